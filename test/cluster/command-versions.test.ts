@@ -3,12 +3,12 @@ import { describeVersionRange, hasCommand } from '../../src/cluster/command-vers
 import { inventory } from '../surface/inventory.js';
 
 const releases = { '3.8': '3.8.9', '3.10': '3.10.8', '4.0': '4.0.5', '4.3': '4.3.6' };
-/** They run here, whatever the node has; the last one is not a rabbitctl command. */
-const here = ['hash_password', 'decrypt_conf_value', 'encrypt_conf_value', 'hipe_compile'];
+/** rabbitctl runs these locally, whatever the node's version. The last one is not a rabbitctl command. */
+const runLocally = ['hash_password', 'decrypt_conf_value', 'encrypt_conf_value', 'hipe_compile'];
 
 it.each(Object.entries(releases))('the commands of %s are those of the inventory', (series, version) => {
-  const told = inventory.filter(({ name }) => !here.includes(name));
-  const wrong = told.filter(
+  const nodeCommands = inventory.filter(({ name }) => !runLocally.includes(name));
+  const wrong = nodeCommands.filter(
     ({ id, name, versions }) => hasCommand(version, (id ?? name).replace('/', ' ')) !== versions.includes(series),
   );
   expect(wrong.map(({ name }) => name)).toEqual([]);

@@ -11,26 +11,26 @@ const cut = () => new ApiUnavailable('cut', 'the connection was cut', { reached:
 
 describe('failover', () => {
   it('uses the first node without a warning', async () => {
-    const { api, said, asked } = cluster({ a: 'A', b: 'B' });
+    const { api, warnings, asked } = cluster({ a: 'A', b: 'B' });
     expect(await api.request('GET', path`queues`)).toBe('A');
-    expect([said, asked]).toEqual([[], ['a GET']]);
+    expect([warnings, asked]).toEqual([[], ['a GET']]);
   });
 
   it('sends a read to the next node, with one warning for each failed node', async () => {
-    const { api, said } = cluster({ a: refused(), b: cut(), c: 'C' });
+    const { api, warnings } = cluster({ a: refused(), b: cut(), c: 'C' });
     expect(await api.request('GET', path`queues`)).toBe('C');
-    expect(said).toEqual([
+    expect(warnings).toEqual([
       'a does not answer (connection refused): using c instead',
       'b does not answer (connection lost): using c instead',
     ]);
   });
 
   it('prefers the node that answered, and warns only once', async () => {
-    const { api, said, asked } = cluster({ a: refused(), b: 'B' });
+    const { api, warnings, asked } = cluster({ a: refused(), b: 'B' });
     await api.request('GET', path`queues`);
     await api.request('GET', path`queues`);
     expect(asked).toEqual(['a GET', 'b GET', 'b GET']);
-    expect(said).toHaveLength(1);
+    expect(warnings).toHaveLength(1);
     expect(api.url).toBe('http://b:15672');
   });
 
@@ -59,13 +59,13 @@ describe('failover', () => {
   });
 
   it('names the node that refuses', async () => {
-    const { api, said } = cluster({ a: refused(), b: new NotFound('404') });
+    const { api, warnings } = cluster({ a: refused(), b: new NotFound('404') });
     await expect(api.request('GET', path`queues`)).rejects.toThrow('404');
-    expect(said).toEqual(['a does not answer (connection refused): using b instead']);
+    expect(warnings).toEqual(['a does not answer (connection refused): using b instead']);
   });
 
   it('names each node and its reason if none answers', async () => {
-    const { api, said } = cluster({
+    const { api, warnings } = cluster({
       a: refused(),
       b: new ApiUnavailable('timeout', 'no', { reached: false }),
       c: cut(),
@@ -78,7 +78,7 @@ describe('failover', () => {
       exitCode: 69,
       why: 'refused',
     });
-    expect(said).toEqual([]);
+    expect(warnings).toEqual([]);
   });
 
   it('does not hide a TLS error behind a closed port', async () => {
@@ -92,9 +92,9 @@ describe('failover', () => {
   });
 
   it('does not report a node as answering after its deadline', async () => {
-    const { api, said } = cluster({ a: refused(), b: new TimedOut('too long') });
+    const { api, warnings } = cluster({ a: refused(), b: new TimedOut('too long') });
     await expect(api.request('GET', path`queues`)).rejects.toThrow('too long');
-    expect(said).toEqual([]);
+    expect(warnings).toEqual([]);
   });
 
   it('gives each node half of the remaining time, and the last node all of it', async () => {
@@ -126,9 +126,9 @@ describe('failover', () => {
 });
 
 describe('members that the settings do not name', () => {
-  it('are learnt with the second answer, and take over', async () => {
+  it('are discovered with the second answer, and used for failover', async () => {
     const answers: Answers = { a: 'A', b: 'B' };
-    const { api, discovered, said } = cluster(answers, ['a']);
+    const { api, discovered, warnings } = cluster(answers, ['a']);
     await api.request('GET', path`queues`);
     expect(discovered()).toBe(0);
     await api.request('GET', path`queues`);
@@ -136,12 +136,12 @@ describe('members that the settings do not name', () => {
     expect(discovered()).toBe(1);
     answers.a = refused();
     expect(await api.request('GET', path`queues`)).toBe('B');
-    expect(said).toEqual(['a does not answer (connection refused): using b instead']);
+    expect(warnings).toEqual(['a does not answer (connection refused): using b instead']);
   });
 });
 
 describe('close', () => {
-  it('ends the search for members that is under way', async () => {
+  it('stops a running search for members', async () => {
     const { port } = await serve((request, response) => {
       if (request.url === '/api/whoami') json(response, {});
     });
@@ -166,7 +166,7 @@ describe('close', () => {
     expect(performance.now() - started).toBeLessThan(2_000);
   });
 
-  it('closes every node once, those found meanwhile too', async () => {
+  it('closes every node once, including discovered nodes', async () => {
     const { api, closed } = cluster({ a: 'A', b: 'B' }, ['a']);
     await api.request('GET', path`queues`);
     await api.request('GET', path`queues`);
@@ -194,9 +194,9 @@ describe('a stream', () => {
 
 type Answers = Record<string, string | Error>;
 
-/** One node a key: it answers with that text or fails with that error. */
+/** Each key is a node, which answers with that text or fails with that error. */
 function cluster(answers: Answers, named = Object.keys(answers), failsLater?: Unavailable, deadline?: number) {
-  const said: string[] = [];
+  const warnings: string[] = [];
   const closed: string[] = [];
   const asked: string[] = [];
   const limits: RequestOptions[] = [];
@@ -235,10 +235,10 @@ function cluster(answers: Answers, named = Object.keys(answers), failsLater?: Un
       discoveries += 1;
       return Object.keys(answers).map(candidate);
     },
-    warn: (line) => said.push(line),
+    warn: (line) => warnings.push(line),
     deadline,
   });
-  return { api, said, asked, closed, limits, discovered: () => discoveries };
+  return { api, warnings, asked, closed, limits, discovered: () => discoveries };
 }
 
 async function textOf(chunks: AsyncIterable<Uint8Array>): Promise<string> {

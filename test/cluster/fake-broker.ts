@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 export interface FakeBroker {
   readonly port: number;
   readonly url: string;
-  /** `GET /api/overview?…`, as they came. */
+  /** The requests in order of arrival: `GET /api/overview?…`. */
   readonly requests: string[];
   close(): Promise<void>;
 }

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 
-// The test that guards this for the whole program measures the bundle; this one says which line broke it.
+// Another test checks this on the whole bundle. This test names the import that broke it.
 it.each(['cluster', 'config'])(
   '%s loads neither the HTTP client nor SSH nor the TOML parser before they are used',
   (name) => {

@@ -8,8 +8,8 @@ import { resolveSettings } from '../../src/config/settings.js';
 import { serve } from '../api/servers.js';
 
 it.each([
-  ['where names can be kept', mkdtempSync(join(tmpdir(), 'rabbitctl-names-')), 1],
-  ['never where they cannot: nobody would have them', '/dev/null', 0],
+  ['if the names can be cached', mkdtempSync(join(tmpdir(), 'rabbitctl-names-')), 1],
+  ['but not without a cache, where the names would be lost', '/dev/null', 0],
 ])('a cluster that hangs is asked again later %s', async (_, cache, expected) => {
   const { port } = await serve(() => {});
   const env = { XDG_CACHE_HOME: cache };

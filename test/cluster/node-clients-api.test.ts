@@ -3,7 +3,7 @@ import { path } from '../../src/api/management-api.js';
 import { lazyApi } from '../../src/cluster/node-clients.js';
 import { Interrupted } from '../../src/errors.js';
 
-it('opens no client after its close', async () => {
+it('opens no client after close', async () => {
   let opened = 0;
   const api = lazyApi('http://mq1:15672', undefined, async () => {
     opened += 1;

@@ -3,7 +3,7 @@ import { lazyHost } from '../../src/cluster/node-clients.js';
 import { Interrupted } from '../../src/errors.js';
 import type { Host } from '../../src/ssh/host.js';
 
-it('opens no machine after its close, used before or not', async () => {
+it('opens no host after close, even a host that was used before', async () => {
   for (const usedBefore of [true, false]) {
     const calls: string[] = [];
     const machine: Host = {

@@ -3,11 +3,11 @@ import { path } from '../../src/api/management-api.js';
 import type { Node } from '../../src/cluster/cluster.js';
 import type { CliError } from '../../src/errors.js';
 import { type BrokerFacts, deadPort } from './fake-broker.js';
-import { broke, open, refusing, three } from './opened.js';
+import { open, refusing, startBroker, three } from './opened.js';
 
 describe('a node’s own API', () => {
-  it('asks once who answers', async () => {
-    const broker = await broke({ name: 'rabbit@lap' });
+  it('asks only once which node answers', async () => {
+    const broker = await startBroker({ name: 'rabbit@lap' });
     const { cluster } = await open({ node: 'rabbit', url: broker.url });
     const node = await cluster.target();
     expect(await node.api.request('GET', path`whoami`)).toMatchObject({ from: 'rabbit@lap' });
@@ -17,8 +17,8 @@ describe('a node’s own API', () => {
     expect(broker.requests[0]).toMatch(/^GET \/api\/overview\?.*disable_stats=true/);
   });
 
-  it('is what cluster.api is when a node is asked for', async () => {
-    const broker = await broke({ name: 'other@lap' });
+  it('is cluster.api if a node is named', async () => {
+    const broker = await startBroker({ name: 'other@lap' });
     const { cluster } = await open({ node: 'rabbit', url: broker.url });
     await expect(cluster.api.request('GET', path`whoami`)).rejects.toMatchObject({
       message: `${broker.url} is answered by other@lap, not by rabbit@lap`,
@@ -30,21 +30,21 @@ describe('a node’s own API', () => {
     expect(broker.requests).toHaveLength(1);
   });
 
-  it('is found by the cluster’s listeners: nodes that share a machine', async () => {
-    const second = await broke({ name: 'second@lap' });
+  it('is found through the cluster’s listeners if nodes share a machine', async () => {
+    const second = await startBroker({ name: 'second@lap' });
     const listeners = [
       { node: 'second@lap', protocol: 'amqp', port: 5673, ip_address: '::' },
       { node: 'second@lap', protocol: 'http', port: second.port, ip_address: '::' },
     ];
-    const first = await broke({ name: 'first@lap', listeners });
+    const first = await startBroker({ name: 'first@lap', listeners });
     const { cluster } = await open({ node: 'second' }, `[defaults]\napi = { url = "${first.url}" }`);
     expect(await cluster.api.request('GET', path`whoami`)).toMatchObject({ from: 'second@lap' });
     expect(cluster.api.url).toBe(second.url);
   });
 
   it('is found by the node tool when the cluster does not know it', async () => {
-    const second = await broke({ name: 'second@lap' });
-    const first = await broke({ name: 'first@lap' });
+    const second = await startBroker({ name: 'second@lap' });
+    const first = await startBroker({ name: 'first@lap' });
     const listeners = [{ node: 'second@lap', protocol: 'http', port: second.port, interface: '[::]' }];
     const { cluster, ran } = await open({ node: 'second' }, `[defaults]\napi = { url = "${first.url}" }`, {
       'rabbitmq-diagnostics': { listeners },
@@ -53,11 +53,11 @@ describe('a node’s own API', () => {
     expect(ran[0]).toMatch(/rabbitmq-diagnostics .*--node second@lap listeners/);
   });
 
-  it('is not taken for a listener that another node answers', async () => {
-    const first = await broke({ name: 'first@lap' });
-    const third = await broke({ name: 'third@lap' });
+  it('is not confused with a listener on which another node answers', async () => {
+    const first = await startBroker({ name: 'first@lap' });
+    const third = await startBroker({ name: 'third@lap' });
     const listeners = [{ node: 'second@lap', protocol: 'http', port: third.port }];
-    const liar = await broke({ name: 'first@lap', listeners });
+    const liar = await startBroker({ name: 'first@lap', listeners });
     const { cluster } = await open({ node: 'second' }, `[defaults]\napi = { url = "${liar.url}" }`);
     await expect(cluster.api.request('GET', path`whoami`)).rejects.toThrow(
       'is answered by first@lap, not by second@lap',
@@ -68,7 +68,7 @@ describe('a node’s own API', () => {
 
   it('does not let another node answer a check behind a round-robin balancer', async () => {
     const facts = { name: 'first@lap' };
-    const balancer = await broke(facts);
+    const balancer = await startBroker(facts);
     const { cluster } = await open({ url: balancer.url });
     const { api } = await cluster.answering();
     await api.request('GET', path`whoami`);
@@ -81,7 +81,7 @@ describe('a node’s own API', () => {
 
   it('asks again after a failure', async () => {
     const facts: BrokerFacts = { name: 'rabbit@lap', status: 500 };
-    const broker = await broke(facts);
+    const broker = await startBroker(facts);
     const { cluster } = await open({ node: 'rabbit', url: broker.url });
     await expect(cluster.api.request('GET', path`whoami`)).rejects.toMatchObject({ exitCode: 69 });
     delete facts.status;
@@ -91,7 +91,7 @@ describe('a node’s own API', () => {
 
 describe('a node known by its address', () => {
   it('gets the name of the answering node', async () => {
-    const broker = await broke({ name: 'bunny@burrow' });
+    const broker = await startBroker({ name: 'bunny@burrow' });
     const { cluster } = await open({ url: broker.url });
     expect([cluster.name, cluster.nodes[0]?.name]).toEqual([broker.url, broker.url]);
     expect((await cluster.target()).name).toBe('bunny@burrow');
@@ -109,7 +109,7 @@ describe('a node known by its address', () => {
     expect((await cluster.target()).name).toBe('bunny@b');
   });
 
-  it('gets the usual name, when its machine cannot say either', async () => {
+  it('gets the default name if its machine cannot report one either', async () => {
     const { cluster } = await open({ url: 'http://mq1.example.com:15672' }, '', {}, refusing);
     expect((await cluster.target()).name).toBe('rabbit@mq1');
   });
@@ -117,38 +117,38 @@ describe('a node known by its address', () => {
 
 describe('a cluster', () => {
   it('reads from the next node, and says so once', async () => {
-    const b = await broke({ name: 'b@lap' });
-    const { cluster, said } = await open({ cluster: 'prod' }, three([await deadPort(), b.port, b.port]));
+    const b = await startBroker({ name: 'b@lap' });
+    const { cluster, messages } = await open({ cluster: 'prod' }, three([await deadPort(), b.port, b.port]));
     expect(await cluster.api.request('GET', path`whoami`)).toMatchObject({ from: 'b@lap' });
     await cluster.api.request('GET', path`whoami`);
-    expect(said).toEqual(['a@lap does not answer (connection refused): using b@lap instead']);
+    expect(messages).toEqual(['a@lap does not answer (connection refused): using b@lap instead']);
   });
 
   it('reads from the next node within --timeout when one hangs', async () => {
-    const hung = await broke({ name: 'a@lap', silent: true });
-    const b = await broke({ name: 'b@lap' });
-    const { cluster, said } = await open({ cluster: 'prod', timeout: 2 }, three([hung.port, b.port, b.port]));
+    const hung = await startBroker({ name: 'a@lap', silent: true });
+    const b = await startBroker({ name: 'b@lap' });
+    const { cluster, messages } = await open({ cluster: 'prod', timeout: 2 }, three([hung.port, b.port, b.port]));
     expect(await cluster.api.request('GET', path`whoami`)).toMatchObject({ from: 'b@lap' });
-    expect(said).toEqual(['a@lap does not answer (no answer in time): using b@lap instead']);
+    expect(messages).toEqual(['a@lap does not answer (no answer in time): using b@lap instead']);
   });
 
-  it('says nothing of others when none answers within --timeout', async () => {
-    const hung = await broke({ name: 'a@lap', silent: true });
+  it('does not mention other nodes if none answers within --timeout', async () => {
+    const hung = await startBroker({ name: 'a@lap', silent: true });
     const file = three([hung.port, hung.port, hung.port]);
-    const { cluster, said } = await open({ cluster: 'prod', timeout: 1 }, file);
+    const { cluster, messages } = await open({ cluster: 'prod', timeout: 1 }, file);
     await expect(cluster.api.request('GET', path`whoami`)).rejects.toMatchObject({ exitCode: 75 });
-    expect(said).toEqual([]);
+    expect(messages).toEqual([]);
   });
 
-  it('never lets another node speak for the target', async () => {
-    const b = await broke({ name: 'b@lap' });
+  it('never lets another node answer for the target', async () => {
+    const b = await startBroker({ name: 'b@lap' });
     const { cluster } = await open({ cluster: 'prod' }, three([await deadPort(), b.port, b.port]));
     const target = await cluster.target();
     expect(target.name).toBe('a@lap');
     await expect(target.api.request('GET', path`whoami`)).rejects.toMatchObject({ why: 'refused' });
   });
 
-  it('tells each node and why when none answers', async () => {
+  it('names each node and its reason if none answers', async () => {
     const dead = await deadPort();
     const { cluster } = await open({ cluster: 'prod' }, three([dead, dead, dead]));
     const error = (await cluster.api.request('GET', path`whoami`).catch((caught: unknown) => caught)) as CliError;
@@ -158,7 +158,7 @@ describe('a cluster', () => {
   });
 
   it('lists configured members with their settings and derives settings for the others', async () => {
-    const b = await broke({ name: 'b@lap', members: ['d@far', 'b@lap', 'a@lap'] });
+    const b = await startBroker({ name: 'b@lap', members: ['d@far', 'b@lap', 'a@lap'] });
     const { cluster } = await open({ cluster: 'prod' }, three([b.port, b.port, b.port]));
     const members = await cluster.members();
     expect(members.map((node) => [node.name, node.host.name])).toEqual([
@@ -171,7 +171,7 @@ describe('a cluster', () => {
     expect((await cluster.members())[2]).toBe(members[2]);
   });
 
-  it('is asked for its members by the node tool where HTTP is missing', async () => {
+  it('gets its members from the node tool if HTTP is unavailable', async () => {
     const dead = await deadPort();
     const { cluster } = await open({ cluster: 'prod' }, three([dead, dead, dead]), {
       rabbitmqctl: { disk_nodes: ['b@lap', 'a@lap'], ram_nodes: ['r@lap'], running_nodes: ['a@lap'] },
@@ -179,14 +179,14 @@ describe('a cluster', () => {
     expect((await cluster.members()).map((node) => node.name)).toEqual(['a@lap', 'b@lap', 'r@lap']);
   });
 
-  it('is asked for its members over HTTP alone with --api-only', async () => {
+  it('gets its members only over HTTP with --api-only', async () => {
     const dead = await deadPort();
     const { cluster } = await open({ cluster: 'prod', 'api-only': true }, three([dead, dead, dead]));
     await expect(cluster.members()).rejects.toThrow('no node of prod answers');
   });
 
   it('asks for a password once, however many nodes are asked', async () => {
-    const [a, b] = [await broke({ name: 'a@lap' }), await broke({ name: 'b@lap' })];
+    const [a, b] = [await startBroker({ name: 'a@lap' }), await startBroker({ name: 'b@lap' })];
     const file = three([a.port, b.port, b.port]).replace(', password = "pw"', '');
     const askSecret = vi.fn(async () => 'typed');
     const { cluster } = await open({ cluster: 'prod' }, file, {}, undefined, askSecret);
@@ -195,8 +195,8 @@ describe('a cluster', () => {
     expect(askSecret.mock.calls).toEqual([['Password for ops: ']]);
   });
 
-  it('connects to nothing before it is asked', async () => {
-    const b = await broke({ name: 'b@lap' });
+  it('opens no connection before the first request', async () => {
+    const b = await startBroker({ name: 'b@lap' });
     const { cluster, ran } = await open({ cluster: 'prod' }, three([b.port, b.port, b.port]));
     await cluster.close();
     expect([b.requests, ran]).toEqual([[], []]);
@@ -205,14 +205,14 @@ describe('a cluster', () => {
 
 describe('the tunnel', () => {
   it('is the node’s own machine, which connects to its loopback', async () => {
-    const broker = await broke({ name: 'rabbit@mq1' });
+    const broker = await startBroker({ name: 'rabbit@mq1' });
     const { cluster, connected } = await open({ node: 'rabbit@mq1', url: `http://mq1:${broker.port}`, tunnel: true });
     expect(await cluster.api.request('GET', path`whoami`)).toMatchObject({ from: 'rabbit@mq1' });
     expect(new Set(connected)).toEqual(new Set([`localhost:${broker.port}`]));
   });
 
-  it('stays shut without --tunnel', async () => {
-    const broker = await broke({ name: 'rabbit@lap' });
+  it('is not opened without --tunnel', async () => {
+    const broker = await startBroker({ name: 'rabbit@lap' });
     const { cluster, connected } = await open({ node: 'rabbit', url: broker.url });
     await cluster.api.request('GET', path`whoami`);
     expect(connected).toEqual([]);

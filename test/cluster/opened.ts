@@ -10,7 +10,7 @@ import { type BrokerFacts, type FakeBroker, fakeBroker } from './fake-broker.js'
 
 const opened: { close(): Promise<void> }[] = [];
 afterEach(async () => {
-  for (const thing of opened.splice(0).reverse()) await thing.close();
+  for (const resource of opened.splice(0).reverse()) await resource.close();
 });
 
 /** Three nodes on this machine, by their ports. */
@@ -24,14 +24,14 @@ export const three = (ports: readonly number[]): string =>
     ),
   ].join('\n');
 
-/** Closed after the test, as everything here. */
-export async function broke(facts: BrokerFacts): Promise<FakeBroker> {
+/** Starts a fake broker. Like every resource in this file, it is closed after the test. */
+export async function startBroker(facts: BrokerFacts): Promise<FakeBroker> {
   const broker = await fakeBroker(facts);
   opened.push(broker);
   return broker;
 }
 
-/** An API at which nothing listens. */
+/** An API that refuses every connection. */
 export const refusing: ProcessContext['openApi'] = ({ url }) => ({
   url,
   request: async () => {
@@ -49,7 +49,7 @@ export const refusing: ProcessContext['openApi'] = ({ url }) => ({
   close: async () => {},
 });
 
-/** A cluster whose machines answer tools with the given JSON and connect from here. */
+/** Opens a cluster whose node tools print the given JSON, and whose tunnels connect from this machine. */
 export async function open(
   flags: SettingsFlags,
   file = '',
@@ -57,7 +57,7 @@ export async function open(
   openApi?: ProcessContext['openApi'],
   askSecret?: ProcessContext['askSecret'],
 ) {
-  const said: string[] = [];
+  const messages: string[] = [];
   const ran: string[] = [];
   const connected: string[] = [];
   const { config } = await parseConfig(file, 'c.toml');
@@ -82,11 +82,11 @@ export async function open(
   };
   const cluster: Cluster = openCluster(settings, {
     env: {},
-    warn: (line) => said.push(line),
+    warn: (line) => messages.push(line),
     openHost: () => host,
     openApi,
     askSecret,
   });
   opened.push(cluster);
-  return { cluster, said, ran, connected };
+  return { cluster, messages, ran, connected };
 }

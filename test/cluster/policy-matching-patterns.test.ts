@@ -14,7 +14,7 @@ it.each([
   ['^[^a-c_]+$', 'abc', false],
   ['\\d\\d$', 'shard-07', true],
   ['^[\\w.-]+$', 'a.b-c', true],
-  // Bytes, as PCRE sees them: one letter is two.
+  // PCRE matches bytes, and this letter has two.
   ['^é$', 'é', true],
   ['^.$', 'é', false],
   ['^..$', 'é', true],
@@ -31,7 +31,7 @@ it.each([
   expect(patternMatches(pattern, 'aaa')).toBeUndefined();
 });
 
-it('letters beyond ASCII, and signs that cannot be seen, are left to the broker', () => {
+it('leaves non-ASCII and invisible characters to the broker', () => {
   expect(patternMatches('^\\w+$', 'é')).toBeUndefined();
   expect(patternMatches('a', 'a\n')).toBeUndefined();
 });

@@ -42,7 +42,7 @@ it('leaves unknown cases to the broker unless another condition decides', () => 
   expect(namesOf([policy('p', { definition: { novelty: 1 }, pattern: '^x' })])).toEqual([]);
 });
 
-describe('keys that another version takes', () => {
+describe('keys that another version accepts', () => {
   it.each([
     ['classic', 'queue-leader-locator', '3.13.7', false],
     ['classic', 'queue-leader-locator', '4.0.5', true],

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { type BrokerFacts, deadPort } from './fake-broker.js';
-import { broke, open, three } from './opened.js';
+import { open, startBroker, three } from './opened.js';
 
 describe('versions', () => {
-  it('come from the node tools where HTTP is missing', async () => {
+  it('come from the node tools if HTTP is unavailable', async () => {
     const { cluster, ran } = await open({ node: 'rabbit' }, `[defaults]\napi = { port = ${await deadPort()} }`, {
       rabbitmqctl: { node: 'rabbit@host22.x', result: 'ok', value: { version: '4.0.5' } },
       'rabbitmq-diagnostics': { result: 'ok', value: '27.3.4.1' },
@@ -13,7 +13,7 @@ describe('versions', () => {
     expect(ran).toHaveLength(2);
   });
 
-  it('come from the package where the node is down', async () => {
+  it('come from the package if the node is down', async () => {
     const { cluster, ran } = await open({ node: 'rabbit' }, `[defaults]\napi = { port = ${await deadPort()} }`, {
       rabbitmqctl: { value: { version: '3.10.8' } },
       'rabbitmq-diagnostics': { result: 'ok', value: ['badrpc', 'nodedown'] },
@@ -40,15 +40,15 @@ describe('the version of a cluster', () => {
     'rabbitmq-diagnostics': { result: 'ok', value: '27.3.4.1' },
   };
 
-  it('is that of whichever node answers, asked once', async () => {
-    const b = await broke({ name: 'b@lap' });
+  it('comes from the first node that answers, with one request', async () => {
+    const b = await startBroker({ name: 'b@lap' });
     const { cluster, ran } = await open({ cluster: 'prod' }, three([await deadPort(), b.port, b.port]));
     expect(await cluster.version()).toEqual({ rabbitmq: '3.10.8', erlang: '25.2.3' });
     await cluster.version();
     expect([b.requests.length, ran]).toEqual([1, []]);
   });
 
-  it('is reported by the target’s own tool where no node answers', async () => {
+  it('comes from the target’s node tool if no node answers', async () => {
     const dead = await deadPort();
     const { cluster, ran } = await open({ cluster: 'prod' }, three([dead, dead, dead]), tools);
     expect(await cluster.version()).toEqual({ rabbitmq: '4.0.5', erlang: '27.3.4.1' });
@@ -56,9 +56,9 @@ describe('the version of a cluster', () => {
   });
 
   it('comes from the node tool if the default user guest is refused', async () => {
-    const a = await broke({ name: 'a@lap', status: 401 });
-    const nobody = three([a.port, a.port, a.port]).replace(', username = "ops", password = "pw"', '');
-    const { cluster } = await open({ cluster: 'prod' }, nobody, tools);
+    const a = await startBroker({ name: 'a@lap', status: 401 });
+    const withoutLogin = three([a.port, a.port, a.port]).replace(', username = "ops", password = "pw"', '');
+    const { cluster } = await open({ cluster: 'prod' }, withoutLogin, tools);
     expect(await cluster.version()).toEqual({ rabbitmq: '4.0.5', erlang: '27.3.4.1' });
     const target = await cluster.target();
     expect(await target.version()).toEqual({ rabbitmq: '4.0.5', erlang: '27.3.4.1' });
@@ -66,7 +66,7 @@ describe('the version of a cluster', () => {
 
   it('does not come from the node tool if an explicit login is refused, or with --api-only', async () => {
     const facts: BrokerFacts = { name: 'a@lap', status: 401 };
-    const a = await broke(facts);
+    const a = await startBroker(facts);
     const file = three([a.port, a.port, a.port]);
     const { cluster, ran } = await open({ cluster: 'prod' }, file, tools);
     await expect(cluster.version()).rejects.toMatchObject({ exitCode: 77 });
@@ -79,7 +79,7 @@ describe('the version of a cluster', () => {
   });
 
   it('is the node’s own with -n', async () => {
-    const other = await broke({ name: 'b@lap' });
+    const other = await startBroker({ name: 'b@lap' });
     const file = three([await deadPort(), other.port, other.port]);
     const { cluster } = await open({ cluster: 'prod', node: 'a@lap' }, file, tools);
     expect(await cluster.version()).toMatchObject({ rabbitmq: '4.0.5' });
@@ -89,7 +89,7 @@ describe('the version of a cluster', () => {
 
 describe('the answering node', () => {
   it('is the target until a node has answered', async () => {
-    const b = await broke({ name: 'b@lap' });
+    const b = await startBroker({ name: 'b@lap' });
     const { cluster } = await open({ cluster: 'prod' }, three([await deadPort(), b.port, b.port]));
     expect((await cluster.answering()).name).toBe('a@lap');
     await cluster.api.request('GET', path`whoami`);
@@ -98,14 +98,14 @@ describe('the answering node', () => {
   });
 
   it('is the node of -n', async () => {
-    const b = await broke({ name: 'b@lap' });
+    const b = await startBroker({ name: 'b@lap' });
     const { cluster } = await open({ cluster: 'prod', node: 'b@lap' }, three([b.port, b.port, b.port]));
     await cluster.api.request('GET', path`whoami`);
     expect((await cluster.answering()).name).toBe('b@lap');
   });
 
-  it('has a name, where only an address is known', async () => {
-    const broker = await broke({ name: 'bunny@burrow' });
+  it('has a name even if only an address is configured', async () => {
+    const broker = await startBroker({ name: 'bunny@burrow' });
     const { cluster } = await open({ url: broker.url });
     await cluster.api.request('GET', path`whoami`);
     expect((await cluster.answering()).name).toBe('bunny@burrow');

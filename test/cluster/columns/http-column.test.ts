@@ -11,9 +11,9 @@ test.each([
   [false, '{"x":1.0}'],
   [false, '{"x":-0.0}'],
   [false, '{"x":[{"y":1.0e3}]}'],
-])('%s of %s', (told, text) => {
+])('%s of %s', (expected, text) => {
   const { arguments: fields } = parseJson(`{"arguments":${text}}`) as { readonly arguments: Properties };
-  expect(isExactOverHttp(fields, false)).toBe(told);
+  expect(isExactOverHttp(fields, false)).toBe(expected);
 });
 
 test('several keys are reported only where the node tool sorts them', () => {

@@ -23,7 +23,7 @@ describe('equal definitions', () => {
     const turned = queue('a', { 'x-expires': 2, 'x-max-length': 1 });
     expect(compare({ queues: [one, other] }, { queues: [other, turned] })).toEqual([]);
     const user = (tags: unknown) => ({ users: [{ name: 'u', password_hash: 'h', tags }] });
-    // 3.8 writes a text.
+    // 3.8 writes the tags as one string.
     expect(compare(user('monitoring,policymaker'), user(['policymaker', 'monitoring']))).toEqual([]);
   });
 

@@ -22,9 +22,9 @@ const file = read({
   queues: [queue('there', { 'x-max-length': 2 }), queue('new')],
 });
 
-it('tells what would be added, changed, kept by the server, and left alone', () => {
+it('lists what an import would add, change and leave alone, and what the server would keep', () => {
   const outlook = { ...previewImport(now, file), ...findObstacles(now, file, { version: '4.0.5' }) };
-  // What the file does not write of a virtual host or a user is not touched.
+  // An import keeps the fields of a virtual host or a user that the file omits.
   expect(JSON.parse([...jsonPieces(dryRunJson(outlook))].join(''))).toMatchObject({
     added: [{ kind: 'queues', name: 'new' }],
     changed: [

@@ -27,23 +27,23 @@ function scan(text: string, step = text.length): Record<string, unknown> | strin
 }
 
 const alphabet = [...'a1e.-"\\/{}[],: \n\0\x01ü😀', '\ud800'];
-const several = <Item>(dice: Random, make: () => Item) => Array.from({ length: dice.whole(0, 4) }, make);
-const anyText = (dice: Random) => several(dice, () => dice.pick(alphabet)).join('');
-const anyObject = (dice: Random, depth: number) =>
-  Object.fromEntries(several(dice, () => [anyText(dice), anyValue(dice, depth - 1)]));
-function anyValue(dice: Random, depth: number): unknown {
-  if (depth <= 0 || dice.chance(0.3)) return dice.pick([anyText(dice), 0, -12.5, 1e-9, true, false, null]);
-  return dice.chance(0.5) ? anyObject(dice, depth) : several(dice, () => anyValue(dice, depth - 1));
+const several = <Item>(rng: Random, make: () => Item) => Array.from({ length: rng.whole(0, 4) }, make);
+const anyText = (rng: Random) => several(rng, () => rng.pick(alphabet)).join('');
+const anyObject = (rng: Random, depth: number) =>
+  Object.fromEntries(several(rng, () => [anyText(rng), anyValue(rng, depth - 1)]));
+function anyValue(rng: Random, depth: number): unknown {
+  if (depth <= 0 || rng.chance(0.3)) return rng.pick([anyText(rng), 0, -12.5, 1e-9, true, false, null]);
+  return rng.chance(0.5) ? anyObject(rng, depth) : several(rng, () => anyValue(rng, depth - 1));
 }
 
 it('agrees with JSON.parse on valid and damaged text, however the text is split', () => {
   for (let seed = 0; seed < 2000; seed++) {
-    const dice = random(seed);
-    const text = JSON.stringify(anyObject(dice, 4), null, dice.pick([0, 2]));
-    expect(scan(text, dice.whole(1, 40)), text).toEqual(JSON.parse(text));
-    const at = dice.whole(0, text.length);
-    const damaged = text.slice(0, at) + dice.pick(['', ...alphabet]) + text.slice(at + dice.whole(0, 2));
-    const [whole, split] = [scan(damaged), scan(damaged, dice.whole(1, 9))];
+    const rng = random(seed);
+    const text = JSON.stringify(anyObject(rng, 4), null, rng.pick([0, 2]));
+    expect(scan(text, rng.whole(1, 40)), text).toEqual(JSON.parse(text));
+    const at = rng.whole(0, text.length);
+    const damaged = text.slice(0, at) + rng.pick(['', ...alphabet]) + text.slice(at + rng.whole(0, 2));
+    const [whole, split] = [scan(damaged), scan(damaged, rng.whole(1, 9))];
     if (typeof whole === 'string') {
       expect(() => JSON.parse(damaged), damaged).toThrow();
       expect(String(split).split('\n')[0], damaged).toBe(whole.split('\n')[0]);
@@ -71,10 +71,10 @@ it('refuses endless nesting', () => {
 });
 
 it('the store returns the last object of each name, whatever characters the names have', () => {
-  const dice = random(1);
+  const rng = random(1);
   const [objects, expected] = [new DefinedObjects(), new Map<string, object>()];
   for (let count = 0; count < 4000; count++) {
-    const queue = { vhost: anyText(dice), name: anyText(dice), arguments: anyObject(dice, 2), pad: 'ü'.repeat(200) };
+    const queue = { vhost: anyText(rng), name: anyText(rng), arguments: anyObject(rng, 2), pad: 'ü'.repeat(200) };
     objects.add('queues', queue);
     expected.set(JSON.stringify([queue.vhost, queue.name]), queue);
   }

@@ -24,7 +24,7 @@ it.each([
   expect(convertSettings({ [key]: value }, 'argument', { version }).changes[0]?.effect).toBe(effect);
 });
 
-it('a feature that is given up no longer blocks', () => {
+it('a feature that the user gives up no longer blocks', () => {
   const queues = [{ name: 'q', arguments: { 'x-overflow': 'reject-publish-dlx' } }];
   expect(convert('3.10.8', queues).queues).toMatchObject([{ outcome: 'blocked' }]);
   expect(convert('3.10.8', queues, [], ['overflow']).queues[0]?.arguments).toEqual({
@@ -51,7 +51,7 @@ it.each([
   expect(convert(version, [{ name: 'orders.2' }], [ha, ...others, ...copies]).copies).toEqual([]);
 });
 
-it('trusts the broker for a pattern that only it can evaluate, and blocks without its word', () => {
+it('trusts the broker for a pattern that only it can evaluate, and blocks without its answer', () => {
   const policies = [{ ...ha, pattern: '(?i)ORDERS' }];
   const { queues } = convert('3.10.8', [{ name: 'orders', policy: 'ha' }, { name: 'unreported' }], policies);
   expect(queues.map(({ outcome }) => outcome)).toEqual(['converted', 'blocked']);
@@ -59,13 +59,13 @@ it('trusts the broker for a pattern that only it can evaluate, and blocks withou
 
 it('for any policies, converted queues keep their limit and no other queue changes', () => {
   for (let seed = 0; seed < 300; seed++) {
-    const dice = random(seed);
-    const version = dice.pick(['3.8.9', '3.10.8', '3.13.7']);
+    const rng = random(seed);
+    const version = rng.pick(['3.8.9', '3.10.8', '3.13.7']);
     const policies = [0, 1, 2, 3, 4]
-      .filter(() => dice.chance(0.6))
+      .filter(() => rng.chance(0.6))
       .map((priority) => {
         const limit = { 'max-length': priority + 1 };
-        const definition = dice.pick([
+        const definition = rng.pick([
           limit,
           { 'ha-mode': 'all' },
           { ...limit, 'ha-mode': 'all' },
@@ -74,17 +74,17 @@ it('for any policies, converted queues keep their limit and no other queue chang
         return withDefaults({
           name: `p${priority}`,
           priority,
-          pattern: dice.pick(['', '^a', 'b', 'c$', '^ab']),
+          pattern: rng.pick(['', '^a', 'b', 'c$', '^ab']),
           definition,
         });
       });
     const queues = ['a', 'ab', 'abc', 'b', 'b.c', 'c'].map((name) => ({
-      ...{ name, type: dice.chance(0.2) ? 'quorum' : 'classic' },
-      arguments: dice.pick([{}, {}, { 'x-queue-mode': 'lazy' }, { 'x-queue-master-locator': 'random' }]),
+      ...{ name, type: rng.chance(0.2) ? 'quorum' : 'classic' },
+      arguments: rng.pick([{}, {}, { 'x-queue-mode': 'lazy' }, { 'x-queue-master-locator': 'random' }]),
     }));
     const result = convertVhost(
       { queues, policies, operatorPolicies: [] },
-      { version, selects: () => dice.chance(0.8) },
+      { version, selects: () => rng.chance(0.8) },
     );
     const all = [...policies, ...result.copies];
     for (const queue of queues) {

@@ -104,17 +104,17 @@ it('convert_to_quorum_queues fails for a blocker', () => {
 
 it('rewriteList changes only the top-level list, wherever the chunks end', async () => {
   for (let seed = 0; seed < 300; seed++) {
-    const dice = random(seed);
-    const item = () => ({ name: dice.pick(['"exchanges":[', '\\', ']}', 'Köln']), exchanges: [{}] });
+    const rng = random(seed);
+    const item = () => ({ name: rng.pick(['"exchanges":[', '\\', ']}', 'Köln']), exchanges: [{}] });
     const document = {
       first: 'exchanges',
       exchanges2: [item()],
       nested: item(),
-      exchanges: [item(), item()].slice(dice.whole(0, 2)),
+      exchanges: [item(), item()].slice(rng.whole(0, 2)),
       last: [item()],
     };
-    const bytes = Buffer.from(JSON.stringify(document, null, dice.whole(0, 2)));
-    const size = dice.whole(1, 90);
+    const bytes = Buffer.from(JSON.stringify(document, null, rng.whole(0, 2)));
+    const size = rng.whole(1, 90);
     const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
       bytes.subarray(at * size, (at + 1) * size),
     );

@@ -9,7 +9,10 @@ const listener = (node: string) => ({ node, protocol: 'amqp', ip_address: '::', 
 const runs = (name: string) => ({ name, type: 'disc', running: true, processors: 2 });
 const down = (name: string) => ({ name, type: 'disc', running: false });
 
-/** The status as mq1 sees it, of a cluster whose three nodes settings name; and whose overview was asked for, before or after the list. */
+/**
+ * Returns mq1's status of a cluster with three configured nodes. Also reports which nodes were asked for their
+ * overview, before or after the node list.
+ */
 async function gather(given: {
   readonly nodes: readonly object[];
   readonly listeners?: readonly object[];
@@ -50,7 +53,7 @@ it('asks the configured nodes that run, without waiting for the node list', asyn
 });
 
 it.each([
-  ['does not tell who listens', undefined],
+  ['reports no listeners', undefined],
   ['does not name one of them', [listener('rabbit@mq1')]],
 ])('waits for the node list if the overview %s', async (_what, listeners) => {
   const { status, asked } = await gather({ nodes, ...(listeners && { listeners }) });
@@ -60,11 +63,11 @@ it.each([
 });
 
 const versions = { rabbitmq_version: '4.3.6', product_name: 'RabbitMQ', product_version: '4.3.6' };
-const told = { ...runs('rabbit@mq2'), rabbitmq_version: '4.3.5', erlang_version: '29.1' };
+const withVersions = { ...runs('rabbit@mq2'), rabbitmq_version: '4.3.5', erlang_version: '29.1' };
 
 it('asks only the first node from 4.3 on', async () => {
   const { status, asked } = await gather({
-    nodes: [runs('rabbit@mq1'), told],
+    nodes: [runs('rabbit@mq1'), withVersions],
     listeners: both.map(listener),
     versions,
   });
@@ -78,8 +81,8 @@ it('asks only the first node from 4.3 on', async () => {
 });
 
 it.each([
-  ['one of an older version, which it does not tell of', { nodes, versions }],
-  ['a product with numbers of its own', { nodes: [told], versions: { ...versions, product_version: '10.2' } }],
+  ['an older node whose version the list omits', { nodes, versions }],
+  ['a product with numbers of its own', { nodes: [withVersions], versions: { ...versions, product_version: '10.2' } }],
 ])('still asks other nodes for %s', async (_what, given) => {
   expect((await gather({ ...given, listeners: both.map(listener) })).asked).toContain('mq2');
 });

@@ -7,7 +7,7 @@ import { NotFound } from '../../../src/errors.js';
 const check = path`health/checks/node-is-quorum-critical`;
 const failed = () => new ApiRefused('503', { status: 503, answer: { status: 'failed', reason: 'two queues' } });
 
-/** Gives these answers one after another, and the last one for ever. */
+/** Returns the answers in order and repeats the last one. */
 function answering(...answers: readonly (object | Error)[]): ManagementApi {
   let asked = 0;
   return {
@@ -27,13 +27,13 @@ test('repeats a failing check until it passes', async () => {
   expect(await wait(answering(failed(), { status: 'ok' }), 5)).toMatchObject({ ok: true });
 });
 
-test('when the time is up the reason of the server is reported', async () => {
+test('reports the server’s reason at the timeout', async () => {
   await expect(wait(answering(failed()), 0)).rejects.toMatchObject({
     ...{ message: 'time is up', exitCode: 69 },
     hint: expect.stringContaining('two queues'),
   });
 });
 
-test('a version without the check is no failure of the node', async () => {
+test('does not count a version without the check as a failure of the node', async () => {
   await expect(wait(answering(new NotFound('no such page')), 5)).rejects.toThrow('before 3.8.10 HTTP has no check');
 });
