@@ -21,12 +21,12 @@ import { requests, rowsOf, runCommand } from './fakes.js';
 const alice = { 'GET users/alice': { name: 'alice', tags: ['a'] } };
 const rights = { username: 'alice', configure: '', write: '', read: '' };
 
-it('clear_password: an unknown user is 69', async () => {
+it('clear_password: exits with 69 for an unknown user', async () => {
   const done = await runCommand(clearPassword, { args: { username: 'alice' } });
   expect(done.error).toMatchObject({ message: 'User "alice" does not exist', exitCode: 69 });
 });
 
-it('set_permissions_globally: every virtual host, none for a user that is missing', async () => {
+it('set_permissions_globally: sets them in every virtual host, and in none for a missing user', async () => {
   const vhosts = { 'GET vhosts': [{ name: 'a' }, { name: 'b' }] };
   const puts = { 'PUT permissions/a/alice': undefined, 'PUT permissions/b/alice': undefined };
   const { seen } = await runCommand(setPermissionsGlobally, {
@@ -37,7 +37,7 @@ it('set_permissions_globally: every virtual host, none for a user that is missin
   expect((await runCommand(setPermissionsGlobally, { args: rights, answers: vhosts })).error?.exitCode).toBe(67);
 });
 
-it('set_topic_permissions: what is refused is 67 for the user, 69 for the rest', async () => {
+it('set_topic_permissions: exits with 67 for an unknown user, and with 69 for other refusals', async () => {
   const given = { args: { username: 'alice', exchange: 'x', write: '(', read: '' } };
   const refused = { 'PUT topic-permissions/%2F/alice': new DataError('invalid_regexp') };
   expect((await runCommand(setTopicPermissions, { ...given, answers: refused })).error?.exitCode).toBe(67);
@@ -46,14 +46,14 @@ it('set_topic_permissions: what is refused is 67 for the user, 69 for the rest',
   );
 });
 
-it('clear_topic_permissions: at one exchange or at all', async () => {
+it('clear_topic_permissions: clears one exchange or all', async () => {
   const one = await runCommand(clearTopicPermissions, { args: { username: 'alice', exchange: 'x/y' } });
   expect(requests(one.seen)).toEqual(['DELETE topic-permissions/%2F/alice/x%2Fy']);
   const all = await runCommand(clearTopicPermissions, { args: { username: 'alice' } });
   expect(requests(all.seen)).toEqual(['DELETE topic-permissions/%2F/alice']);
 });
 
-it('lists of permissions do without what the server leaves out', async () => {
+it('lists of permissions tolerate fields that the server omits', async () => {
   const args = { username: 'alice' };
   const answers = {
     'GET users/alice/permissions': [{ vhost: '/' }],
@@ -68,7 +68,7 @@ it('lists of permissions do without what the server leaves out', async () => {
 });
 
 describe('limits', () => {
-  it('clear_user_limits takes away only what is set', async () => {
+  it('clear_user_limits deletes only the limits that are set', async () => {
     const set = { ...alice, 'GET user-limits/alice': [{ value: { 'max-channels': 1 } }] };
     const answers = { ...set, 'DELETE user-limits/alice/max-channels': undefined };
     const clear = async (limit: string) =>
@@ -79,13 +79,13 @@ describe('limits', () => {
     expect(await clear('max-connections')).toEqual([]);
   });
 
-  it('list_user_limits: none is an empty object', async () => {
+  it('list_user_limits: no limits give an empty object', async () => {
     const answers = { ...alice, 'GET user-limits/alice': [] };
     const { result } = await runCommand(listUserLimits, { flags: { user: 'alice' }, answers });
     expect(result).toMatchObject({ value: '{}' });
   });
 
-  it('list_vhost_limits: none is an empty list', async () => {
+  it('list_vhost_limits: no limits give an empty list', async () => {
     const answers = { 'GET vhosts/%2F': { name: '/' }, 'GET vhost-limits/%2F': [{ vhost: '/', value: {} }] };
     expect(rowsOf((await runCommand(listVhostLimits, { answers })).result)).toEqual([]);
   });
@@ -97,23 +97,25 @@ describe('limits', () => {
   });
 });
 
-it('restart_vhost: starts it where it does not run, and says so', async () => {
+it('restart_vhost: starts a stopped virtual host, and says so', async () => {
   const start = { 'POST vhosts/%2F/start/rabbit%40mq1': undefined };
-  const of = (state: string) => ({ ...start, 'GET vhosts/%2F': { cluster_state: { 'rabbit@mq1': state } } });
-  const stopped = await runCommand(restartVhost, { answers: of('stopped') });
+  const answersWith = (state: string) => ({ ...start, 'GET vhosts/%2F': { cluster_state: { 'rabbit@mq1': state } } });
+  const stopped = await runCommand(restartVhost, { answers: answersWith('stopped') });
   expect([requests(stopped.seen).length, stopped.result]).toEqual([
     2,
     expect.objectContaining({ value: "Successfully restarted vhost '/' on node 'rabbit@mq1'" }),
   ]);
-  expect(requests((await runCommand(restartVhost, { answers: of('running') })).seen)).toEqual(['GET vhosts/%2F']);
+  expect(requests((await runCommand(restartVhost, { answers: answersWith('running') })).seen)).toEqual([
+    'GET vhosts/%2F',
+  ]);
 });
 
-it('trace_off: a virtual host that is missing is no failure, as in the node tool', async () => {
+it('trace_off: succeeds for a missing virtual host, like the node tool', async () => {
   const { result } = await runCommand(traceOff, { flags: { vhost: 'v' }, outputFormat: 'json' });
   expect(result).toMatchObject({ value: { node: 'rabbit@mq1', result: 'ok', value: 'Trace disabled for vhost v' } });
 });
 
-it('disable_vhost_deletion_protection: a virtual host that is missing is 65', async () => {
+it('disable_vhost_deletion_protection: exits with 65 for a missing virtual host', async () => {
   const { error } = await runCommand(disableProtection, { args: { vhost: 'v' }, rabbitmq: '4.3.6' });
   expect(error?.exitCode).toBe(65);
 });

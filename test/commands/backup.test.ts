@@ -32,9 +32,9 @@ describe('invalid arguments are refused before connecting', () => {
     [['restore', 'one', '--definitions', '--nodes', 'rabbit@mq1'], '--nodes needs --configuration'],
     [['rebalance-leaders', 'now'], 'unknown action now'],
     [['diff-definitions', 'a.json', 'b.json', '--ignore', 'queue'], 'unknown kind queue'],
-  ])('%j', async (words, said) => {
+  ])('%j', async (words, expected) => {
     const { code, stderr } = await run(words);
-    expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining(said) });
+    expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining(expected) });
   });
 });
 
@@ -55,7 +55,7 @@ describe('diff-definitions of files', () => {
     expect({ code, answer: JSON.parse(stdout) }).toMatchObject({ code: 0, answer: { equal: true, differences: [] } });
   });
 
-  it('ends with 1 when they are not, and with more than that when they cannot be compared', async () => {
+  it('exits with 1 if they differ, and with a higher code if they cannot be compared', async () => {
     const [one, other] = [file('1.json', { queues: [queue('a')] }), file('2.json', { queues: [queue('b')] })];
     const { code, stdout } = await run(['diff-definitions', one, other]);
     expect({ code, stdout }).toEqual({ code: 1, stdout: `--- ${one}\n+++ ${other}\n- queue a in /\n+ queue b in /\n` });
@@ -67,14 +67,14 @@ describe('diff-definitions of files', () => {
     const good = file('1.json', { queues: [] });
     writeFileSync(join(place, 'text.json'), 'no JSON');
     mkdirSync(join(place, 'empty'));
-    for (const [name, expected, said] of [
+    for (const [name, expected, reason] of [
       ['gone.json', 66, 'gone.json cannot be read: no such file or directory'],
       ['text.json', 65, 'text.json is not valid JSON'],
       ['empty', 66, join('empty', 'definitions.json')],
       ['text.json/below', 66, 'a part of its path is a file'],
     ] as const) {
       const { code, stderr } = await run(['diff-definitions', good, join(place, name)]);
-      expect({ code, stderr }).toEqual({ code: expected, stderr: expect.stringContaining(said) });
+      expect({ code, stderr }).toEqual({ code: expected, stderr: expect.stringContaining(reason) });
     }
   });
 });

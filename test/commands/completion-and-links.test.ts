@@ -12,19 +12,19 @@ import type { Result } from '../../src/format/result.js';
 import { run } from '../cli/world.js';
 import { runCommand } from './fakes.js';
 
-it.each(shells)('completion %s prints a script that asks for what stands at the cursor', async (shell) => {
+it.each(shells)('completion %s prints a script that requests completions for the word at the cursor', async (shell) => {
   const { code, stdout, stderr } = await run(['completion', shell]);
   expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
   expect(stdout).toContain(`__complete ${shell} `);
   expect(stdout).toBe(`${scriptOf((await runCommand(completion, { args: { shell } })).result)}\n`);
 });
 
-it('bash finds nothing wrong with its script', async () => {
+it('the bash script has valid syntax', async () => {
   const { stdout } = await run(['completion', 'bash']);
   expect(spawnSync('bash', ['-n'], { input: stdout, encoding: 'utf8' })).toMatchObject({ status: 0, stderr: '' });
 });
 
-it('the script for PowerShell is PowerShell, by the grammar that VS Code has of it', async () => {
+it('the PowerShell script parses with the grammar of VS Code', async () => {
   const { stdout } = await run(['completion', 'powershell']);
   const read = await powershellReader();
   expect(read(stdout)).toBe(true);
@@ -35,13 +35,13 @@ it.each([
   ['completion', 'bash'],
   ['version', '--client'],
   ['install-links', '--remove', tmpdir()],
-])('%s works whatever is wrong with the settings: a login shell calls it', async (...words) => {
+])('%s works with invalid settings, because a login shell calls it', async (...words) => {
   const env = { RABBITCTL_CONFIG: '/nonexistent', RABBITCTL_CLUSTER: 'nosuch', RABBITCTL_TIMEOUT: 'x' };
   expect(await run(words, { env })).toMatchObject({ code: 0, stderr: '' });
   expect(await run(['settings'], { env })).toMatchObject({ code: 78, stdout: '' });
 });
 
-it('install-links wants a folder, and makes nothing without', async () => {
+it('install-links requires a folder, and creates nothing without one', async () => {
   const place = mkdtempSync(join(tmpdir(), 'rabbitctl-links-'));
   expect(await run(['install-links', join(place, 'none')])).toMatchObject({ code: 65, stdout: '' });
   expect(await run(['install-links'])).toMatchObject({ code: 64 });
@@ -50,7 +50,7 @@ it('install-links wants a folder, and makes nothing without', async () => {
   expect(Object.keys(installLinks.flags ?? {})).toEqual(['force', 'remove']);
 });
 
-/** Says whether all of a text can be read. PowerShell itself comes neither with Debian nor from npm. */
+/** Checks that the whole text parses. Neither Debian nor npm provides PowerShell itself. */
 async function powershellReader(): Promise<(text: string) => boolean> {
   const grammars = dirname(createRequire(import.meta.url).resolve('@vscode/tree-sitter-wasm'));
   await Parser.init({ locateFile: (name: string) => join(grammars, name) });

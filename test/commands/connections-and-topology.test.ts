@@ -29,12 +29,12 @@ it('lists only AMQP network connections', async () => {
   expect(rowsOf((await connections(['name', 'peer_host', 'ssl_cipher'])).result)).toEqual([['c', '10.0.0.1', '']]);
 });
 
-it('where HTTP does not tell the protocols the node tool does', async () => {
+it('falls back to the node tool if HTTP does not report the protocols', async () => {
   const { error } = await connections(['name'], { answers: { ...administrator, 'GET connections': [{ name: 'c' }] } });
   expect(error).toBeInstanceOf(NotOverHttp);
 });
 
-it('an address is text over HTTP, which JSON and Erlang do not print', async () => {
+it('HTTP gives an address as text, which the JSON and Erlang formats cannot use', async () => {
   const json = { outputFormat: 'json', flags: { formatter: 'json' } };
   expect((await connections(['peer_host'], json)).error).toBeInstanceOf(NotOverHttp);
   const { result, notes } = await connections(['peer_host'], { ...json, apiOnly: true });
@@ -42,7 +42,7 @@ it('an address is text over HTTP, which JSON and Erlang do not print', async () 
   expect(notes).toHaveLength(1);
 });
 
-it('what a certificate says and the tuple of AMQP 1.0 are asked of the node tool', async () => {
+it('asks the node tool for certificate fields and the AMQP 1.0 tuple', async () => {
   const answersWith = (item: object) => ({
     answers: { ...administrator, 'GET connections': [{ ...connection, ...item }] },
   });
@@ -51,7 +51,7 @@ it('what a certificate says and the tuple of AMQP 1.0 are asked of the node tool
   expect((await connections(['protocol'], answersWith({ protocol: 'AMQP 1-0' }))).error).toBeInstanceOf(NotOverHttp);
 });
 
-it('channels: pids are not over HTTP, and a column of old versions is refused by new ones', async () => {
+it('channels: HTTP has no pids, and new versions refuse a column of old versions', async () => {
   const given = {
     answers: { ...administrator, 'GET channels': [{ name: 'c (1)', user: 'u', global_prefetch_count: 3 }] },
   };
@@ -62,7 +62,7 @@ it('channels: pids are not over HTTP, and a column of old versions is refused by
   expect(rowsOf((await channels(['global_prefetch_count'], { rabbitmq: '3.10.8' })).result)).toEqual([[3]]);
 });
 
-it('exchanges and bindings: the default exchange has an empty name, arguments are reported while there is one', async () => {
+it('exchanges, bindings: the default exchange has an empty name; several arguments need the node tool', async () => {
   const exchange = { name: '', type: 'direct', arguments: {} };
   const given = { args: { columns: ['name', 'type', 'arguments'] } };
   const one = await runCommand(listExchanges, { ...given, answers: { 'GET exchanges/%2F': [exchange] } });
@@ -75,7 +75,7 @@ it('exchanges and bindings: the default exchange has an empty name, arguments ar
   expect(rowsOf(bound.result)).toEqual([['', 'exchange', 'q', 'queue', 'q']]);
 });
 
-it('an unknown virtual host has none', async () => {
+it('an unknown virtual host gives an empty list', async () => {
   const given = { args: { columns: ['name'] }, answers: { 'GET whoami': { name: 'ops' } } };
   expect(rowsOf((await runCommand(listExchanges, given)).result)).toEqual([]);
 });

@@ -43,7 +43,7 @@ describe('closing connections', () => {
     expect(deletions(seen)).toEqual([first, second].map(closing));
   });
 
-  it('asks the node tool where HTTP lists new ones late; with --api-only it says so', async () => {
+  it('uses the node tool if HTTP lists new connections late, and warns with --api-only', async () => {
     const given = { args: { explanation: 'x' }, flags, answers, rabbitmq: '4.3.6' };
     expect((await runCommand(closeAllConnections, given)).error).toBeInstanceOf(NotOverHttp);
     const { result, notes } = await runCommand(closeAllConnections, { ...given, apiOnly: true });
@@ -51,7 +51,7 @@ describe('closing connections', () => {
     expect(notes).toHaveLength(1);
   });
 
-  it('asks the node tool where HTTP shows a user only its own', async () => {
+  it('uses the node tool if HTTP shows only the user’s own connections', async () => {
     const { error, seen } = await runCommand(closeAllUserConnections, {
       args: { username: 'ann', explanation: 'x' },
       answers: { ...answers, 'GET whoami': { name: 'ops', tags: 'management' } },
@@ -61,7 +61,7 @@ describe('closing connections', () => {
   });
 
   it.each(['é', 'two\nlines', ' begins with a blank', 'bell\u0007'])(
-    'asks the own tool to say %j',
+    'uses the node tool to send the reason %j',
     async (explanation) => {
       const { error } = await runCommand(closeAllUserConnections, { args: { username: 'ann', explanation }, answers });
       expect(error).toBeInstanceOf(NotOverHttp);
@@ -83,7 +83,7 @@ describe('close_connection', () => {
   const close = (connection_pid: string) =>
     runCommand(closeConnection, { args: { connection_pid, explanation: 'x' }, answers });
 
-  it('takes a name, which HTTP knows', async () => {
+  it('closes a connection by name over HTTP', async () => {
     expect((await close(first.name)).error).toBeUndefined();
   });
 

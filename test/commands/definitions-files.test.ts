@@ -55,9 +55,12 @@ it.each([
     await readDefinitions(file).catch((error) => error),
     await readBackupDefinitions(place, { definitions: { path: 'bad.json' } } as Manifest).catch((error) => error),
   ];
-  const said = expect.stringContaining(reason);
-  for (const { exitCode, message, hint } of errors) expect([exitCode, `${message} ${hint}`]).toEqual([65, said]);
-  expect(await run(['diff-definitions', file, saved('whole.json', whole)])).toMatchObject({ code: 65, stderr: said });
+  const withReason = expect.stringContaining(reason);
+  for (const { exitCode, message, hint } of errors) expect([exitCode, `${message} ${hint}`]).toEqual([65, withReason]);
+  expect(await run(['diff-definitions', file, saved('whole.json', whole)])).toMatchObject({
+    code: 65,
+    stderr: withReason,
+  });
 });
 
 it('{} is enough for a new cluster, but cannot be compared', async () => {
@@ -91,7 +94,7 @@ describe('a plain import', () => {
     expect([error, notes[0]]).toEqual([undefined, expect.stringContaining('-p is ignored')]);
   });
 
-  it('warns about JSON that is no definitions', async () => {
+  it('warns about JSON that contains no definitions', async () => {
     const { error, notes } = await importing(saved('other.json', { name: 'app' }), { vhost: '/' }, posting(undefined));
     expect([error, notes]).toEqual([undefined, [expect.stringContaining('has no valid definitions')]]);
   });

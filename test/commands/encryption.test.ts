@@ -31,7 +31,7 @@ it('decrypts a value from 4.0.5; 3.8.9 has a different default cipher', async ()
   expect(await textOf(decode, { args: { value }, secret: 'pass', rabbitmq: '3.8.9', flags })).toBe('<<"secret">>');
 });
 
-it('a hash has its salt in front, another one each time', async () => {
+it('a hash begins with its salt, which differs each time', async () => {
   const [one, other] = [await textOf(hashPassword, { secret }), await textOf(hashPassword, { secret })];
   expect(Buffer.from(one, 'base64')).toHaveLength(36);
   expect(one).not.toBe(other);

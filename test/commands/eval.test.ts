@@ -7,7 +7,7 @@ it('passes an expression to the node tool as an argument', async () => {
   expect((await runCommand(evaluate, { args: { expression: 'node().' } })).passed).toEqual([undefined]);
 });
 
-it('without one the tool gets what is on stdin', async () => {
+it('passes stdin to the node tool if no expression is given', async () => {
   const { passed } = await runCommand(evaluate, { stdin: Buffer.from('node().') });
   expect(passed).toEqual([{ input: 'node().', forward: [] }]);
 });

@@ -12,7 +12,7 @@ import { fakeApi, runCommand } from './fakes.js';
 
 const read = (name: string) => JSON.parse(readFileSync(join(import.meta.dirname, '../fixtures', name), 'utf8'));
 const inventory = new Set((read('commands.json') as readonly { name: string }[]).map(({ name }) => name));
-/** Whole answers of RabbitMQ 4.0.5. */
+/** Complete responses of RabbitMQ 4.0.5. */
 const recorded = Object.entries(read('http-answers.json') as object);
 const answers = Object.fromEntries(recorded.map(([path, answer]) => [`GET ${path}`, answer]));
 
@@ -21,7 +21,7 @@ const folder = join(import.meta.dirname, '../../src/commands');
 const names = readdirSync(folder, { recursive: true, encoding: 'utf8' })
   .filter((file) => file.endsWith('.ts') && inventory.has(file.replace(/^.*\/|\.ts$/g, '')))
   .map((file) => file.replace(/\.ts$/, ''))
-  // It waits for nodes that never come.
+  // It would wait for nodes that never start.
   .filter((name) => name !== 'await_online_nodes')
   .toSorted();
 const commands = await Promise.all(
@@ -31,7 +31,7 @@ const commands = await Promise.all(
   }),
 );
 
-/** Whatever is written succeeds. */
+/** Every write succeeds. */
 const reading = fakeApi(answers);
 const api: ManagementApi = {
   ...reading,
@@ -41,10 +41,10 @@ const api: ManagementApi = {
 describe.each(formatterNames)('%s', (formatter) => {
   const outputFormat = formatter.startsWith('json') ? 'json' : formatter === 'erlang' ? 'erlang' : 'text';
 
-  it('prints what each command gives back, where the node tool is not asked', async () => {
+  it('prints the result of each command that does not use the node tool', async () => {
     const printed: string[] = [];
     for (const [name, command] of commands) {
-      // A defect of a command is thrown here; errors for people are part of the outcome.
+      // A defect in a command is thrown here. Errors for the user are returned.
       const { result } = await run(command);
       if (result === undefined || result.kind === 'nothing' || result.kind === 'passed' || result.kind === 'perNode')
         continue;
@@ -73,7 +73,7 @@ function expectWellFormed(formatter: string, text: string, name: string): void {
   if (formatter === 'erlang') expect(() => parseErlang(text), `${name}: ${text}`).not.toThrow();
 }
 
-/** Required arguments are made up, the rest keeps its default. */
+/** Required arguments get dummy values. The others keep their defaults. */
 async function valuesOf(specs: Arguments | Flags): Promise<Readonly<Record<string, unknown>>> {
   const values: Record<string, unknown> = {};
   for (const [name, spec] of Object.entries(specs))

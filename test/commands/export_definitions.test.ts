@@ -39,7 +39,7 @@ it('writes the whole file, readable only by its owner', async () => {
   expect(readdirSync(place)).toEqual(['backup.json']);
 });
 
-it('keeps the old file when the export breaks off, and leaves nothing else behind', async () => {
+it('keeps the old file and leaves no other file if the export is interrupted', async () => {
   writeFileSync(file, 'the old one');
   const answers = { 'GET definitions': ['{"users":', new Unavailable('cut short')] };
   const { error } = await runCommand(exportDefinitions, { args: { file }, flags, answers });
@@ -79,7 +79,7 @@ it.each<[string, string, (response: ServerResponse) => unknown]>([
   expect(shown).toHaveLength(why === 'cut' ? 1 : 0);
 });
 
-it('a directory that is missing is 65', async () => {
+it('exits with 65 for a missing directory', async () => {
   const given = { args: { file: join(place, 'none/backup.json') }, flags, answers: { 'GET definitions': chunks } };
   expect((await runCommand(exportDefinitions, given)).error).toMatchObject({ exitCode: 65 });
 });

@@ -13,7 +13,10 @@ export interface Seen {
   readonly query?: RequestOptions['query'];
 }
 
-/** An API as a table: `'GET users': […]`; an error is thrown, a function may look at the request, what is missing is not found. */
+/**
+ * The answers of a fake API by request: `'GET users': […]`. An error is thrown, a function receives the request, and a
+ * missing entry is "not found".
+ */
 export type Answers = Readonly<Record<string, unknown>>;
 
 export function fakeApi(answers: Answers, seen: Seen[] = []): ManagementApi {
@@ -49,19 +52,19 @@ export interface Given {
   readonly args?: Readonly<Record<string, unknown>>;
   readonly flags?: Readonly<Record<string, unknown>>;
   readonly answers?: Answers;
-  /** Instead of the answers: a client of a server. */
+  /** A client of a real server, used instead of `answers`. */
   readonly api?: ManagementApi;
   readonly outputFormat?: 'text' | 'json' | 'erlang';
   readonly apiOnly?: boolean;
-  /** What the config file says of health. */
+  /** The health section of the config file. */
   readonly health?: object;
   readonly colour?: { readonly stdout: boolean; readonly stderr: boolean };
   readonly interactive?: boolean;
   readonly rabbitmq?: string;
-  /** Why it cannot be had. */
+  /** The error that the version lookup throws. */
   readonly version?: Error;
   readonly erlang?: string;
-  /** What every program on the node's machine ends with. */
+  /** The exit code of every program on the node's machine. */
   readonly code?: number;
   readonly secret?: string;
   readonly signal?: AbortSignal;
@@ -73,12 +76,12 @@ export interface Done {
   readonly result: Result | undefined;
   readonly seen: readonly Seen[];
   readonly notes: readonly string[];
-  /** What was handed to the node tool. */
+  /** The options of each node tool call. */
   readonly passed: readonly (NodeToolOptions | undefined)[];
   readonly error: CliError | undefined;
 }
 
-/** An instance of a command as `init` leaves it, in a made-up context. */
+/** Creates a command in the state after `init`, with a fake context. */
 export function instanceOf(command: CommandClass, context: Readonly<Record<string, unknown>>): BaseCommand {
   const { args, flags, settings, cluster } = context;
   return Object.assign(new command([], { bin: 'rabbitctl' } as never, {} as never), {
@@ -90,7 +93,7 @@ export function instanceOf(command: CommandClass, context: Readonly<Record<strin
   });
 }
 
-/** A command's `run` with everything around it made up; a CliError is part of the outcome. */
+/** Calls a command's `run` with a fake context. A CliError is returned, not thrown. */
 export async function runCommand(command: CommandClass, given: Given = {}): Promise<Done> {
   const seen: Seen[] = [];
   const notes: string[] = [];
@@ -143,15 +146,15 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
   };
   const done = { seen, notes, passed };
   try {
-    return { ...done, result: await whole(await instanceOf(command, context).run()), error: undefined };
+    return { ...done, result: await withCollectedRows(await instanceOf(command, context).run()), error: undefined };
   } catch (error) {
     if (error instanceof CliError) return { ...done, result: undefined, error };
     throw error;
   }
 }
 
-/** Rows that come as they are read are all there. */
-async function whole(result: Result | undefined): Promise<Result | undefined> {
+/** Collects streamed rows into an array. */
+async function withCollectedRows(result: Result | undefined): Promise<Result | undefined> {
   if (result?.kind !== 'rows' || !(Symbol.asyncIterator in result.rows)) return result;
   return { ...result, rows: await collectItems(result.rows) };
 }

@@ -21,8 +21,8 @@ const enable = (feature_flag: string, flags = {}, answers: Readonly<Record<strin
   runCommand(enableFeatureFlag, { args: { feature_flag }, flags, answers });
 const puts = (seen: Parameters<typeof requests>[0]) => requests(seen).filter((request) => request.startsWith('PUT'));
 
-describe('trap 12: feature flags over HTTP have no opt-in guard and no "all"', () => {
-  it('an experimental one is enabled only with --opt-in', async () => {
+describe('feature flags over HTTP have no opt-in guard and no "all"', () => {
+  it('enables an experimental flag only with --opt-in', async () => {
     const { seen, error } = await enable('bold');
     expect(error).toMatchObject({ exitCode: 64, message: expect.stringContaining('opt-in') });
     expect(puts(seen)).toEqual([]);
@@ -33,7 +33,7 @@ describe('trap 12: feature flags over HTTP have no opt-in guard and no "all"', (
     }
   });
 
-  it('all: every stable one that is not enabled, one after another', async () => {
+  it('all: enables every disabled stable flag in turn', async () => {
     const { seen, error } = await enable('all');
     expect(error).toBeUndefined();
     expect(puts(seen)).toEqual(['PUT feature-flags/one/enable', 'PUT feature-flags/old/enable']);
@@ -45,7 +45,7 @@ describe('trap 12: feature flags over HTTP have no opt-in guard and no "all"', (
     expect(seen).toEqual([]);
   });
 
-  it('all: a failure says what is enabled already', async () => {
+  it('all: a failure lists the flags that were already enabled', async () => {
     const answers = { ...known, 'PUT feature-flags/old/enable': new DataError('missing_clustered_nodes') };
     const { error } = await enable('all', {}, answers);
     expect(error?.message).toContain('old could not be enabled: missing_clustered_nodes');
@@ -53,7 +53,7 @@ describe('trap 12: feature flags over HTTP have no opt-in guard and no "all"', (
   });
 });
 
-it('enable_feature_flag: an unknown one is 64, as is one that some node does not support', async () => {
+it('enable_feature_flag: exits with 64 for an unknown flag, or a flag that a node does not support', async () => {
   expect((await enable('nope')).error).toMatchObject({ exitCode: 64 });
   const answers = { ...known, 'PUT feature-flags/one/enable': new DataError('unsupported') };
   expect((await enable('one', {}, answers)).error).toMatchObject({ exitCode: 64 });
@@ -83,7 +83,7 @@ describe('enable_feature_flag: the server cuts a request after a minute, and con
   });
 });
 
-it('list_feature_flags: the columns that were asked for; a field that a version lacks is empty', async () => {
+it('list_feature_flags: prints the requested columns; a field that a version lacks is empty', async () => {
   const { result } = await runCommand(listFeatureFlags, { args: { columns: ['stability', 'name'] }, answers: known });
   expect(rowsOf(result)).toEqual([
     ['stable', 'done'],
@@ -102,7 +102,7 @@ describe('list_deprecated_features', () => {
       answers: { [used ? 'GET deprecated-features/used' : 'GET deprecated-features']: features },
     });
 
-  it('has the state, and a frame, where the version has them', async () => {
+  it('prints the state and a frame if the version has them', async () => {
     const old = { name: 'a', deprecation_phase: 'removed' };
     expect(rowsOf((await run([old])).result)).toEqual([['a', 'removed']]);
     const { result } = await run([{ ...old, state: 'denied' }], [], false, '4.3.6');
@@ -111,7 +111,7 @@ describe('list_deprecated_features', () => {
     expect((await run([old], ['state'])).error).toMatchObject({ exitCode: 64 });
   });
 
-  it('asks for those in use; before 3.13 there is nothing to ask', async () => {
+  it('requests the features in use, and sends no request before 3.13', async () => {
     expect(rowsOf((await run([{ name: 'a', deprecation_phase: 'x' }], ['name'], true)).result)).toEqual([['a']]);
     expect((await runCommand(listDeprecatedFeatures, { args: { columns: [] }, flags: {} })).error?.exitCode).toBe(64);
   });

@@ -29,7 +29,7 @@ async function text(command: CommandClass, flags: object, cluster: Cluster = who
   return { printed, notes };
 }
 
-test('haproxy: a frontend and a backend for each protocol, TLS passed through, management and metrics only when they are named', async () => {
+test('haproxy: a frontend and backend per protocol, TLS passthrough, management and metrics on request', async () => {
   const { printed, notes } = await text(haproxy, balancer);
   expect(notes).toEqual([]);
   expect(printed.split('\n')[0]).toBe(
@@ -52,7 +52,7 @@ test('haproxy: a frontend and a backend for each protocol, TLS passed through, m
   expect(named.printed).toContain('option httpchk GET /metrics');
 });
 
-test('nginx: ports of the balancer’s own, limits', async () => {
+test('nginx: uses the balancer’s own ports and limits', async () => {
   const { printed } = await text(nginx, {
     ...balancer,
     protocols: ['amqp', 'mqtt'],

@@ -23,13 +23,13 @@ const listeners = {
 const port = (number: string, answers: Readonly<Record<string, unknown>>) =>
   runCommand(checkPortListener, { args: { port: number }, answers });
 
-describe('trap 11: 404 on an old version must not be read as failure', () => {
-  it('check_port_listener looks at the listeners of this node alone', async () => {
+describe('404 on an old version must not be read as failure', () => {
+  it('check_port_listener reads only the listeners of this node', async () => {
     expect((await port('5672', listeners)).error).toBeUndefined();
     expect((await port('1883', listeners)).error).toMatchObject({ exitCode: 69 });
   });
 
-  it('check_virtual_hosts looks at the list of virtual hosts', async () => {
+  it('check_virtual_hosts reads the list of virtual hosts', async () => {
     const state = (first: string) => ({
       'GET vhosts': [{ name: 'v', cluster_state: { 'rabbit@mq1': first, 'rabbit@mq2': 'stopped' } }],
     });
@@ -38,7 +38,7 @@ describe('trap 11: 404 on an old version must not be read as failure', () => {
     expect(error).toMatchObject({ exitCode: 69, details: { down_vhosts: ['v'] } });
   });
 
-  it('check_local_alarms looks at the nodes', async () => {
+  it('check_local_alarms reads the list of nodes', async () => {
     const nodes = (alarmed: string) => ({
       'GET nodes': [{ name: alarmed, running: true, mem_alarm: true, disk_free_alarm: false }],
     });
@@ -84,7 +84,7 @@ describe('a 503 of a health check is its answer, not an outage', () => {
     expect(error).toMatchObject({ exitCode: 69, details: { queues } });
   });
 
-  it('check_certificate_expiration says which, and when', async () => {
+  it('check_certificate_expiration names the certificate and its expiry', async () => {
     const files = { certfile: '/mq.pem', certfile_expires_on: ['2026-12-22 4:28:36'], cacertfile: '/ca.pem' };
     const authorities = ['2027-01-02 14:00:00', '2027-01-03 14:00:00'];
     const expired = [
@@ -128,7 +128,7 @@ it('check_port_listener: accepts leading zeros and a sign, but not text or 0', a
   for (const word of ['x', '0', '-5', '5x', '']) expect(() => validate(word)).toThrow('positive integer');
 });
 
-it('check_protocol_listener: a list is no protocol, though newer servers take one of these', async () => {
+it('check_protocol_listener: does not accept a list as a protocol, although newer servers do', async () => {
   const answers = { ...listeners, 'GET health/checks/protocol-listener/amqp%2Chttp': { status: 'ok' } };
   const { error } = await runCommand(checkProtocolListener, { args: { protocol: 'amqp,http' }, answers });
   expect(error).toMatchObject({ exitCode: 69 });

@@ -11,7 +11,7 @@ import { type Answers, type Given, runCommand } from './fakes.js';
 
 const name = 'rabbit@mq1';
 
-/** What the command prints about a cluster of one node, and its exit code. */
+/** Returns the command's output and exit code for a one-node cluster. */
 async function health(answers: Answers, { flags, ...given }: Given = {}): Promise<{ code: number; stdout: string }> {
   const { api } = nodeOf(name, [name], { answers });
   const { result, error } = await runCommand(command, {
@@ -45,7 +45,7 @@ test('exits with 1 on a warning, and escapes control characters in names', async
   expect(stdout).toContain('a\\e[31m|b (2,000)\n      They need more or faster consumers');
 });
 
-test('critical: 2, the worst first', async () => {
+test('exits with 2 on a critical finding, and lists the worst first', async () => {
   const { code, stdout } = await health({ ...long, ...alarm });
   expect(code).toBe(2);
   expect(stdout).toMatch(
@@ -96,12 +96,14 @@ test('JSON', async () => {
   });
 });
 
-test('a line for Nagios, with what was measured', async () => {
+test('prints a line with measurements for Nagios', async () => {
   const flags = { nagios: true, skip: 'clock' };
-  const well = await health({}, { flags });
-  expect(well.code).toBe(0);
-  expect(well.stdout).toMatch(/^RABBITMQ OK - lab: 1 of 1 nodes run; 23 checks passed \| 'nodes'=1 .*'connections'=1 /);
-  expect(well.stdout).toContain("'rabbit@mq1 memory'=1.2%;80;95;0;100");
+  const healthy = await health({}, { flags });
+  expect(healthy.code).toBe(0);
+  expect(healthy.stdout).toMatch(
+    /^RABBITMQ OK - lab: 1 of 1 nodes run; 23 checks passed \| 'nodes'=1 .*'connections'=1 /,
+  );
+  expect(healthy.stdout).toContain("'rabbit@mq1 memory'=1.2%;80;95;0;100");
   const { code, stdout } = await health({ ...long, ...alarm }, { flags });
   expect(code).toBe(2);
   expect(stdout).toMatch(
@@ -116,8 +118,8 @@ test('a failure to check gives 3 with --nagios, and else an error', async () => 
   const refused = { 'GET overview': new NotPermitted('mon | is refused') };
   await expect(health(refused, { flags: { nagios: true } })).rejects.toBeInstanceOf(NotPermitted);
   expect(unknownLine('mon | is\nrefused', 'lab')).toBe('RABBITMQ UNKNOWN - lab: mon / is refused');
-  const nobody = await run(['--url', 'http://127.0.0.1:1', '--username', 'ops', 'health', '--nagios']);
-  expect(nobody).toMatchObject({ code: 3, stdout: expect.stringContaining('the password of ops is missing') });
+  const unreachable = await run(['--url', 'http://127.0.0.1:1', '--username', 'ops', 'health', '--nagios']);
+  expect(unreachable).toMatchObject({ code: 3, stdout: expect.stringContaining('the password of ops is missing') });
   expect(await run(['--config', '/nowhere.toml', 'health', '--nagios'])).toEqual({
     ...{ code: 3, stderr: '' },
     stdout: 'RABBITMQ UNKNOWN - the config file /nowhere.toml cannot be read: there is no such file\n',

@@ -45,18 +45,18 @@ describe('over HTTP', () => {
     };
     return instanceOf(importDefinitions, context).run();
   };
-  /** What is asked before anything is sent. */
-  const greeted = ({ url }: IncomingMessage, response: ServerResponse): boolean => {
+  /** Answers the requests that precede the upload. */
+  const answersPrecheck = ({ url }: IncomingMessage, response: ServerResponse): boolean => {
     const answer = url?.startsWith('/api/vhosts') ? [{ name: '/' }] : url === '/api/whoami' && { name: 'ops' };
     if (answer) json(response, answer);
     return answer !== false;
   };
-  const taking = async (there = '{}') => {
+  const taking = async (existing = '{}') => {
     const bodies: string[] = [];
     const { port } = await serve(async (request, response) => {
-      if (greeted(request, response)) return;
+      if (answersPrecheck(request, response)) return;
       if (request.method === 'GET')
-        return void response.writeHead(200, { 'content-type': 'application/json' }).end(there);
+        return void response.writeHead(200, { 'content-type': 'application/json' }).end(existing);
       const body = await bodyOf(request).catch(() => undefined);
       if (body === undefined) return;
       bodies.push(body);
@@ -66,12 +66,12 @@ describe('over HTTP', () => {
   };
   const refusing = async (reason: string) => {
     const { port } = await serve((request, response) => {
-      if (!greeted(request, response)) json(response, { error: 'bad_request', reason }, 400);
+      if (!answersPrecheck(request, response)) json(response, { error: 'bad_request', reason }, 400);
     });
     return `http://127.0.0.1:${port}`;
   };
 
-  it('sends a file, packed or not, and stdin, as they are', async () => {
+  it('sends a plain file, a compressed file and stdin unchanged', async () => {
     const { url, bodies } = await taking();
     writeFileSync(file, definitions);
     await run(url, { file });
@@ -152,7 +152,7 @@ describe('over HTTP', () => {
     await expect(refused).rejects.toMatchObject({ hint: expect.stringContaining('management.http.max_body_size') });
   });
 
-  it('what does not begin like definitions is refused before anything is sent', async () => {
+  it('refuses input that does not begin like definitions before sending anything', async () => {
     const { url, bodies } = await taking();
     const broken = gzipSync(definitions).subarray(0, 20);
     for (const [stdin, exitCode] of [
@@ -228,19 +228,19 @@ describe('the importing user', () => {
   });
 });
 
-it('the node tool is not asked: it would read a file of its own machine', async () => {
+it('does not use the node tool, which would read a file on its own machine', async () => {
   const own = instanceOf(importDefinitions, {}).fallback();
   const started = own?.kind === 'passed' ? own.start(() => {}) : Promise.resolve(0);
   await expect(started).rejects.toMatchObject({ hint: expect.stringContaining('on-node') });
 });
 
-it('a list of pairs is an object, as the values of parameters are', () => {
+it('converts a list of pairs to an object, as in parameter values', () => {
   const term = new Dictionary([['value', [new Tuple('src-uri', 'amqp://'), new Tuple('nested', [new Tuple('a', 1)])]]]);
   expect(externalTermJson(encodeTerm(term))).toBe('{"value":{"src-uri":"amqp://","nested":{"a":1}}}');
   expect(() => externalTermJson(encodeTerm([new Tuple('a', 1), 2]))).toThrow('mixes pairs with other terms');
 });
 
-it('a term that definitions never hold is refused', () => {
+it('refuses a term that definitions never contain', () => {
   expect(() => externalTermJson(Buffer.of(131, 104, 0))).toThrow('tag 104');
   expect(() => externalTermJson(Buffer.of(131, 106, 0))).toThrow('unexpected data after the term');
 });

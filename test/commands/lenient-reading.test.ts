@@ -6,7 +6,7 @@ import { NotOverHttp } from '../../src/errors.js';
 import { textOf } from '../format/printing.js';
 import { type Answers, type Done, runCommand } from './fakes.js';
 
-/** Whole answers of RabbitMQ 4.0.5, two items of each list, without rates. */
+/** Complete responses of RabbitMQ 4.0.5, with two items per list and without rates. */
 const fixture = join(import.meta.dirname, '../fixtures/http-answers.json');
 const whole: Answers = Object.fromEntries(
   Object.entries(JSON.parse(readFileSync(fixture, 'utf8')) as object).map(([path, answer]) => [`GET ${path}`, answer]),
@@ -49,7 +49,7 @@ const answered = [
   'list_vhosts',
 ];
 
-it('every list that is answered over HTTP is looked at', async () => {
+it('covers every list that is answered over HTTP', async () => {
   const found: string[] = [];
   for (const [name, command] of commands) {
     const { result } = await run(command, whole);
@@ -90,7 +90,7 @@ describe.each(answered)('%s reads any answer', (name) => {
 });
 
 async function expectAnswer({ result, error }: Done, where: string): Promise<void> {
-  // What HTTP does not tell is asked of the node tool: no failure.
+  // A fallback to the node tool is not a failure.
   if (error instanceof NotOverHttp) return;
   expect(error, where).toBeUndefined();
   if (result === undefined) throw new Error(`${where}: nothing came of it`);
@@ -100,14 +100,14 @@ async function expectAnswer({ result, error }: Done, where: string): Promise<voi
 }
 
 function run(definition: CommandClass, answers: Answers, columns?: readonly string[]): Promise<Done> {
-  const standard = (of: Readonly<Record<string, { readonly default?: unknown }>> = {}) =>
-    Object.fromEntries(Object.entries(of).map(([name, spec]) => [name, spec.default]));
+  const standard = (declared: Readonly<Record<string, { readonly default?: unknown }>> = {}) =>
+    Object.fromEntries(Object.entries(declared).map(([name, spec]) => [name, spec.default]));
   const named = { username: 'ops', user: 'ops' };
   const args = { ...standard(definition.args), ...named, ...(columns && { columns }) };
   return runCommand(definition, { args, flags: { ...standard(definition.flags), vhost: '/' }, answers, apiOnly: true });
 }
 
-/** All columns that 4.0.5 has, asked at once; undefined where the command takes none. */
+/** All the columns of 4.0.5; undefined if the command takes no columns. */
 async function supportedColumns(command: CommandClass): Promise<readonly string[] | undefined> {
   const description: string = command.args?.columns?.description ?? '';
   const all = /^columns: (.*); default/.exec(description)?.[1]?.split(', ');
@@ -118,7 +118,7 @@ async function supportedColumns(command: CommandClass): Promise<readonly string[
   return given.flat();
 }
 
-/** The fields of an answer, those of objects in it too, each as a way to it; of lists only the first item is looked at. */
+/** The path of every field of a response, including nested fields. Only the first item of a list is visited. */
 function fieldsOf(value: unknown, depth = 0): string[][] {
   if (Array.isArray(value)) return fieldsOf(value[0], depth).map((trail) => ['0', ...trail]);
   if (typeof value !== 'object' || value === null || depth > 1) return [];
@@ -128,7 +128,7 @@ function fieldsOf(value: unknown, depth = 0): string[][] {
   ]);
 }
 
-/** A copy in which the last field of the way is changed. */
+/** Returns a copy in which the field at this path is changed. */
 function changed(value: unknown, [name = '', ...rest]: readonly string[], change: (typeof mutations)[string]): unknown {
   if (rest.length === 0) return change(value as Record<string, unknown>, name);
   const inner = changed((value as Record<string, unknown>)[name], rest, change);

@@ -16,18 +16,18 @@ import { run } from '../cli/world.js';
 import { random } from '../operations/simulation/random.js';
 import { fakeApi, instanceOf, runCommand } from './fakes.js';
 
-const dice = random(25);
+const rng = random(25);
 const pieces = [...'a1:@/?#%&"\\ ,$é€{}', '://', '.shard-1', '?password='];
 const texts = Array.from(
   { length: 300 },
-  () => `SEC${Array.from({ length: dice.whole(0, 8) }, () => dice.pick(pieces)).join('')}RET`,
+  () => `SEC${Array.from({ length: rng.whole(0, 8) }, () => rng.pick(pieces)).join('')}RET`,
 );
 
 describe('for any password', () => {
   it('the banner hides it, also in JSON that is cut off', () => {
     for (const text of texts) {
       const json = JSON.stringify({ uri: [`amqp://u:${text}@h/v`], password: text, key: `amqps://h?password=${text}` });
-      for (const form of [json, json.replaceAll('/', '\\/'), json.slice(0, dice.whole(0, json.length))])
+      for (const form of [json, json.replaceAll('/', '\\/'), json.slice(0, rng.whole(0, json.length))])
         expect(hidePasswords(form)).not.toMatch(/SEC|RET/);
     }
   });

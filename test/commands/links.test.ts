@@ -25,7 +25,7 @@ describe('shovels', () => {
     expect(rowsOf(await ask('4.0.5'))).toHaveLength(2);
   });
 
-  it('text has the order of columns of Erlang before 26; later it is the tool’s own', async () => {
+  it('prints columns in the order of Erlang before 26, and uses the node tool for later versions', async () => {
     expect((await runCommand(shovelStatus, { answers: shovels })).error).toBeInstanceOf(NotOverHttp);
     const { result } = await runCommand(shovelStatus, { answers: shovels, erlang: '25.2.3' });
     expect(result).toMatchObject({ kind: 'rows', columns, streamed: true });

@@ -23,14 +23,14 @@ it('uses HTTP if no column holds a pid', async () => {
   expect(rowsOf((await runCommand(listConsumers, { args, answers })).result)).toEqual([['q', 'ctag1', true, 10, '']]);
 });
 
-it('with --api-only the pid is empty, and that is reported', async () => {
+it('with --api-only the pid is empty, and a note says so', async () => {
   const args = { columns: ['queue_name', 'channel_pid'] };
   const { result, notes } = await runCommand(listConsumers, { args, answers, apiOnly: true });
   expect(rowsOf(result)).toEqual([['q', '']]);
   expect(notes).toHaveLength(1);
 });
 
-it('an unknown virtual host has none', async () => {
+it('an unknown virtual host gives an empty list', async () => {
   const given = { args: { columns: ['queue_name'] }, answers: { 'GET whoami': { name: 'ops' } } };
   expect(rowsOf((await runCommand(listConsumers, given)).result)).toEqual([]);
 });
@@ -41,7 +41,7 @@ it('fails if the address answers 404 to everything', async () => {
   expect((await runCommand(listConsumers, given)).error).toBe(wrong);
 });
 
-it('an argument 1.0 may be a float or a decimal: asked of the node tool, and 1.0 with --api-only', async () => {
+it('asks the node tool whether an argument 1.0 is a float or a decimal, and prints 1.0 with --api-only', async () => {
   const consumers = parseJson('[{"queue":{"name":"q"},"consumer_tag":"t","arguments":{"x-rate":1.0}}]');
   const given = {
     args: { columns: ['consumer_tag', 'arguments'] },

@@ -15,7 +15,7 @@ const policy = {
 const answers = { 'GET queues/%2F/matched': { name: 'matched', type: 'classic' }, 'GET policies/%2F': [policy] };
 const args = { name: 'matched' };
 
-it('has definitions as terms; as JSON, in the form of the version', async () => {
+it('prints definitions as terms, or as JSON in the format of the version', async () => {
   const { result } = await runCommand(command, {
     args,
     answers,
@@ -32,22 +32,22 @@ it('has definitions as terms; as JSON, in the form of the version', async () => 
   expect(table.result).toMatchObject({ rows: [['/', 'p', '^m', 'all', glued, 2]] });
   const json = async (rabbitmq: string) =>
     (await runCommand(command, { args, answers, outputFormat: 'json', rabbitmq })).result;
-  const told = (definition: unknown) => ({ value: { result: 'ok', policies: [{ name: 'p', definition }] } });
-  expect(await json('4.0.5')).toMatchObject(told([['max-length', 5]]));
-  expect(await json('4.3.6')).toMatchObject(told({ 'max-length': 5 }));
+  const resultWith = (definition: unknown) => ({ value: { result: 'ok', policies: [{ name: 'p', definition }] } });
+  expect(await json('4.0.5')).toMatchObject(resultWith([['max-length', 5]]));
+  expect(await json('4.3.6')).toMatchObject(resultWith({ 'max-length': 5 }));
 });
 
-it('a queue that is missing is an error, as JSON an answer; an exchange is not looked for', async () => {
-  const nobody = { args: { name: 'nobody' }, answers };
-  expect((await runCommand(command, nobody)).error).toMatchObject({ exitCode: 65 });
-  const { result } = await runCommand(command, { ...nobody, outputFormat: 'json' });
+it('a missing queue is an error, except in JSON; an exchange is not looked up', async () => {
+  const missingQueue = { args: { name: 'nobody' }, answers };
+  expect((await runCommand(command, missingQueue)).error).toMatchObject({ exitCode: 65 });
+  const { result } = await runCommand(command, { ...missingQueue, outputFormat: 'json' });
   expect(result).toMatchObject({ value: { result: 'error', policies: [] } });
-  const exchange = await runCommand(command, { ...nobody, flags: { 'object-type': 'exchange' } });
+  const exchange = await runCommand(command, { ...missingQueue, flags: { 'object-type': 'exchange' } });
   expect(exchange.result).toMatchObject({ rows: [] });
   expect((await runCommand(command, { args: { name: '' }, answers })).error).toMatchObject({ exitCode: 65 });
 });
 
-it('a definition that HTTP has no term of goes to the tool', async () => {
+it('falls back to the node tool if HTTP cannot give a definition as a term', async () => {
   const nested = { ...answers, 'GET policies/%2F': [{ ...policy, definition: { 'max-length': { a: 1 } } }] };
   expect((await runCommand(command, { args, answers: nested })).error).toBeInstanceOf(NotOverHttp);
 });

@@ -37,19 +37,19 @@ describe('list_queues', () => {
     const bare = [{ name: 'c', vhost: '/', type: 'classic' }];
     const given = (off: boolean) => ({ args, answers: { [route]: bare, 'GET overview': { disable_stats: off } } });
     expect((await runCommand(listQueues, given(true))).error).toBeInstanceOf(NotOverHttp);
-    // One that is new has none yet.
+    // A new queue has no statistics yet.
     const { result } = await runCommand(listQueues, given(false));
     expect(rowsOf(result)).toEqual([['c', '']]);
   });
 
-  it('a subscription of MQTT with QoS 0 has a type and a number, whatever else is listed', async () => {
+  it('an MQTT QoS 0 subscription has a type and a number, whatever else is listed', async () => {
     const subscription = { name: 'm', vhost: '/', type: 'rabbit_mqtt_qos0_queue' };
     const args = { columns: ['type', 'messages'] };
     const { result } = await runCommand(listQueues, { args, answers: { [route]: [subscription] } });
     expect(rowsOf(result)).toEqual([['MQTT QoS 0', 0]]);
   });
 
-  it('fills the totals of streams, which the cheap way leaves out, with one more request', async () => {
+  it('gets the totals of streams, which the fast request omits, with one more request', async () => {
     const stream = { name: 's', vhost: '/', type: 'stream' };
     const answer = ({ query }: { query: Record<string, unknown> }) =>
       query.disable_stats === true ? [classic, stream] : [classic, { ...stream, messages: 7 }];
@@ -63,7 +63,7 @@ describe('list_queues', () => {
   });
 
   it.each(['pid', 'owner_pid', 'slave_pids', 'effective_policy_definition'])(
-    '%s is asked of the node’s own tool',
+    '%s comes from the node tool',
     async (column) => {
       const { seen, error } = await runCommand(listQueues, { args: { columns: ['name', column] } });
       expect(error).toBeInstanceOf(NotOverHttp);
@@ -72,7 +72,7 @@ describe('list_queues', () => {
     },
   );
 
-  it('with --api-only a pid is empty, and that is reported', async () => {
+  it('with --api-only a pid is empty, and a note says so', async () => {
     const given = { args: { columns: ['name', 'pid'] }, answers: { [route]: [classic] }, apiOnly: true };
     const { result, notes } = await runCommand(listQueues, given);
     expect(rowsOf(result)).toEqual([['c', '']]);
@@ -86,7 +86,7 @@ describe('list_queues', () => {
     expect((await runCommand(listQueues, { ...given, outputFormat: 'erlang' })).error).toBeInstanceOf(NotOverHttp);
   });
 
-  it('an argument 1.0 may be a float or a decimal: asked of the node tool, and 1.0 with --api-only', async () => {
+  it('asks the node tool whether an argument 1.0 is a float or a decimal, and prints 1.0 with --api-only', async () => {
     const queues = parseJson('[{"name":"q","type":"classic","consumer_capacity":1.0,"arguments":{"x":[1.0,1]}}]');
     const given = { args: { columns: ['consumer_capacity', 'arguments'] }, answers: { [route]: queues } };
     expect((await runCommand(listQueues, given)).error).toBeInstanceOf(NotOverHttp);

@@ -30,10 +30,10 @@ it('selects queues only when a run starts', () => {
 });
 
 it('pauses a URI of any virtual host, and restores it exactly', () => {
-  const dice = random(7);
+  const rng = random(7);
   for (let round = 0; round < 500; round++) {
-    const vhost = Array.from({ length: dice.whole(1, 8) }, () => dice.pick([..."a/ %2F?@:'(ü注$&#"])).join('');
-    const uri = localUri(vhost) + dice.pick(['', '?heartbeat=5']);
+    const vhost = Array.from({ length: rng.whole(1, 8) }, () => rng.pick([..."a/ %2F?@:'(ü注$&#"])).join('');
+    const uri = localUri(vhost) + rng.pick(['', '?heartbeat=5']);
     const paused = withPause(uri, vhost, true);
     expect(paused).not.toBe(uri);
     expect([localVhostOf(uri), withPause(paused, vhost, true), withPause([paused], vhost, false)]).toEqual([

@@ -46,12 +46,13 @@ describe('all policies that mirror', () => {
 
   it('make the check fail and are named; without them it passes', async () => {
     const { error } = await runCommand(check, { rabbitmq, answers: both });
-    const said = 'Policy mirrors enables classic queue mirroring\nOperator policy rule enables classic queue mirroring';
-    expect(error).toMatchObject({ exitCode: 69, message: said });
+    const failText =
+      'Policy mirrors enables classic queue mirroring\nOperator policy rule enables classic queue mirroring';
+    expect(error).toMatchObject({ exitCode: 69, message: failText });
     expect(error?.details).toMatchObject({ policies: [{ name: 'mirrors' }], operator_policies: [{ name: 'rule' }] });
     const none = { ...administrator, 'GET policies': [], 'GET operator-policies': [] };
-    const well = 'Cluster reported no policies that enable classic queue mirroring';
-    expect((await runCommand(check, { rabbitmq, answers: none })).result).toEqual({ kind: 'value', value: well });
+    const passText = 'Cluster reported no policies that enable classic queue mirroring';
+    expect((await runCommand(check, { rabbitmq, answers: none })).result).toEqual({ kind: 'value', value: passText });
   });
 
   it('lose their mirroring keys, and are deleted if no key is left', async () => {
@@ -83,12 +84,12 @@ describe('all policies that mirror', () => {
 
 describe('environment', () => {
   const answers = { 'GET config/effective': '[{rabbit,[{a,b}]}]\n' };
-  const told = [new Tuple(new Atom('rabbit'), [new Tuple(new Atom('a'), new Atom('b'))])];
+  const expectedTerm = [new Tuple(new Atom('rabbit'), [new Tuple(new Atom('a'), new Atom('b'))])];
 
-  it('as JSON comes over HTTP; as text, in the order of the tool, from the tool', async () => {
+  it('comes over HTTP as JSON, and from the node tool as text to keep the tool’s order', async () => {
     expect((await runCommand(environment, { outputFormat: 'json', answers })).result).toEqual({
       kind: 'value',
-      value: told,
+      value: expectedTerm,
     });
     const { error, seen } = await runCommand(environment, { answers });
     expect(error).toBeInstanceOf(NotOverHttp);
@@ -96,7 +97,10 @@ describe('environment', () => {
   });
 
   it('comes over HTTP in any format with --api-only', async () => {
-    expect((await runCommand(environment, { apiOnly: true, answers })).result).toEqual({ kind: 'value', value: told });
+    expect((await runCommand(environment, { apiOnly: true, answers })).result).toEqual({
+      kind: 'value',
+      value: expectedTerm,
+    });
   });
 
   it('falls back to the node tool if the version lacks the route, but not if access is denied', async () => {

@@ -87,7 +87,7 @@ describe('information about a node', () => {
     expect(await answerOf(erlangVersion, { flags: { offline: true } })).toBeInstanceOf(NotOverHttp);
   });
 
-  it('log_location: the default file, or all; before there are statistics the tool is asked', async () => {
+  it('log_location: prints the default file or all files, and uses the node tool until statistics exist', async () => {
     const answers = { 'GET nodes': [{ name: 'rabbit@mq1', log_files: ['/a.log', '<stdout>'] }] };
     expect(await answerOf(logLocation, { answers })).toBe('/a.log');
     expect(await answerOf(logLocation, { answers, flags: { all: true } })).toBe('/a.log\n<stdout>');
@@ -173,7 +173,7 @@ describe('checks', () => {
     expect((await runCommand(deprecated)).error?.exitCode).toBe(64);
   });
 
-  it('node_health_check fails by its answer, not by its status; since 4.0 it asks nothing', async () => {
+  it('node_health_check reads the body, not the status, and sends no request since 4.0', async () => {
     const answers = { 'GET healthchecks/node/rabbit%40mq1': { status: 'failed', reason: 'no channel' } };
     const { error } = await runCommand(nodeHealthCheck, { answers, rabbitmq: '3.10.8' });
     expect(error).toMatchObject({ exitCode: 70, message: expect.stringContaining('no channel') });

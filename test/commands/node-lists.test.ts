@@ -7,7 +7,7 @@ import reset from '../../src/commands/reset_node_auth_attempt_metrics.js';
 import { NotOverHttp, UsageError } from '../../src/errors.js';
 import { instanceOf, requests, rowsOf, runCommand } from './fakes.js';
 
-it('what Erlang supports, and whether a queue answers, only the node tool says', async () => {
+it('only the node tool reports what Erlang supports and whether a queue responds', async () => {
   for (const command of [listCiphers, listHashes, listUnresponsive])
     expect((await runCommand(command)).error).toBeInstanceOf(NotOverHttp);
   const validate = (input: Record<string, unknown>) => instanceOf(listUnresponsive, input).validate();
@@ -31,7 +31,7 @@ it('prints a sentence if there are no logins', async () => {
   expect(result).toEqual({ kind: 'value', value: 'Node rabbit@mq1 reported no authentication attempt stats' });
 });
 
-it('before 3.8.10 nothing is counted: the node tool says so', async () => {
+it('uses the node tool before 3.8.10, where logins are not counted', async () => {
   expect((await runCommand(listAttempts)).error).toBeInstanceOf(NotOverHttp);
   expect((await runCommand(reset)).error).toBeInstanceOf(NotOverHttp);
   const { seen } = await runCommand(reset, { answers: { 'DELETE auth/attempts/rabbit%40mq1': undefined } });

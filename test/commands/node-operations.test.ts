@@ -87,11 +87,11 @@ describe('create-cluster', () => {
     [['--guest', 'change-password', '--admin', 'ops'], 'cannot prompt for two passwords'],
     [['--guest', 'forget'], 'keep, delete, change-password'],
     [['--definitions', '/nowhere/definitions.json'], '/nowhere/definitions.json'],
-  ])('refuses %s before it asks a cluster', async (options, said) => {
+  ])('refuses %s before it asks a cluster', async (options, expected) => {
     const { code, stderr } = await run([...nodes, ...options]);
     expect({ code: [64, 65, 66].includes(code), stderr }).toEqual({
       code: true,
-      stderr: expect.stringContaining(said),
+      stderr: expect.stringContaining(expected),
     });
   });
 });

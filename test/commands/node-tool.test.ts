@@ -14,7 +14,7 @@ const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
 
 // These inherit `run` from NodeToolCommand.
 it.each(files.filter((file) => !readFileSync(join(folder, file), 'utf8').includes('async run(')))(
-  "%s: the words go to the node's own tool, and nothing is asked over HTTP",
+  '%s: passes the arguments to the node tool and sends no HTTP request',
   async (file) => {
     const { default: command } = (await import(join(folder, file))) as { default: CommandClass };
     expect(command.tool).toBeDefined();

@@ -41,7 +41,7 @@ describe('check_alarms', () => {
   ];
   const raised = new ApiRefused('alarms', { status: 503, answer: { status: 'failed', reason: 'alarms', alarms } });
 
-  it('says that there are none', async () => {
+  it('reports that there are no alarms', async () => {
     const given = { answers: { [route]: { status: 'ok' } } };
     expect((await runCommand(checkAlarms, given)).result).toEqual({
       kind: 'value',
@@ -53,14 +53,14 @@ describe('check_alarms', () => {
     });
   });
 
-  it('fails with 69 when there are, the node’s own and the others told apart', async () => {
+  it('exits with 69 on alarms, and separates local alarms from those of other nodes', async () => {
     const { error } = await runCommand(checkAlarms, { answers: { [route]: raised } });
     expect(error?.exitCode).toBe(69);
     expect(error?.message.split('\n')).toHaveLength(2);
     expect(error?.details).toMatchObject({ local: [expect.any(String)], global: [expect.any(String)] });
   });
 
-  it('fails with the server’s reason when the check does and names no alarm', async () => {
+  it('fails with the server’s reason if the check fails without naming an alarm', async () => {
     const answer = { status: 'failed', reason: 'the alarm handler does not answer' };
     const silent = new ApiRefused(answer.reason, { status: 503, answer });
     for (const outputFormat of ['text', 'json'] as const) {
@@ -69,7 +69,7 @@ describe('check_alarms', () => {
     }
   });
 
-  it('a version without that check is asked for its nodes', async () => {
+  it('reads the node list on a version without the check', async () => {
     const nodes = [{ name: 'rabbit@mq1', mem_alarm: true, disk_free_alarm: false }];
     const { error } = await runCommand(checkAlarms, { answers: { 'GET nodes': nodes } });
     expect(error?.message).toContain('rabbit@mq1');
@@ -131,11 +131,11 @@ describe('cluster_status', () => {
   });
 });
 
-it('ping and await_startup are content with an answer over HTTP, and leave the rest to the tool', async () => {
+it('ping and await_startup succeed on an HTTP answer, and otherwise use the node tool', async () => {
   const answers = { 'GET overview': { node: 'rabbit@mq1' } };
   expect((await runCommand(ping, { answers })).result).toEqual({ kind: 'value', value: 'Ping succeeded' });
   expect((await runCommand(awaitStartup, { answers })).error).toBeUndefined();
-  // A restarting node cuts lines that were up already: that, too, is what these two wait for.
+  // A restarting node also closes open connections. Both commands must wait for it in that case too.
   const cut = { 'GET overview': new Unavailable('cut', { reached: true }) };
   expect((await runCommand(ping, { answers: cut })).error).toBeInstanceOf(NotOverHttp);
   expect((await runCommand(awaitStartup, { answers: cut })).error).toBeInstanceOf(NotOverHttp);
@@ -157,8 +157,8 @@ it('version prints the version of the node; --client prints rabbitctl’s withou
   expect((await runCommand(version, { answers, outputFormat: 'json' })).result).toMatchObject({
     value: { node: 'rabbit@mq1', result: 'ok', value: { version: '4.0.5' } },
   });
-  const ours = await runCommand(version, { flags: { client: true } });
-  expect(ours.result).toMatchObject({
+  const client = await runCommand(version, { flags: { client: true } });
+  expect(client.result).toMatchObject({
     kind: 'value',
     value: [expect.stringMatching(/^\d+\.\d+\.\d+$/), 'commit: unknown', expect.stringMatching(/^build: Node\.js /)],
   });

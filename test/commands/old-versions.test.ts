@@ -25,15 +25,12 @@ const queues = { 'GET queues/%2F': [{ name: 'q', type: 'classic', node: 'rabbit@
 it.each([
   ['add_vhost', addVhost, { args: { vhost: 'v' }, flags: { 'default-queue-type': 'quorum' } }],
   ['import_definitions', importDefinitions, { args: {}, flags: { format: 'json', 'skip-if-unchanged': true } }],
-])(
-  '%s: an option that came later is refused by name and version, and nothing done',
-  async (_, command, given: Given) => {
-    const { error, seen } = await runCommand(command, { ...given, rabbitmq });
-    expect(error).toBeInstanceOf(UsageError);
-    expect(error?.message).toMatch(/^RabbitMQ 3\.8\.9 has no --/);
-    expect(seen).toEqual([]);
-  },
-);
+])('%s: refuses a newer option with its name and version, and changes nothing', async (_, command, given: Given) => {
+  const { error, seen } = await runCommand(command, { ...given, rabbitmq });
+  expect(error).toBeInstanceOf(UsageError);
+  expect(error?.message).toMatch(/^RabbitMQ 3\.8\.9 has no --/);
+  expect(seen).toEqual([]);
+});
 
 it.each([
   ['set_user_limits', setUserLimits, { username: 'alice', definition: limits }],
@@ -67,7 +64,7 @@ it.each([
   ['list_queues', listQueues, ['name', 'leader'], queues],
   ['list_queues', listQueues, ['name', 'online'], queues],
   ['list_queues', listQueues, ['name', 'consumer_capacity'], queues],
-])('%s: a column that came later is refused before, and listed since', async (_, command, columns, answers) => {
+])('%s: refuses a newer column on older versions, and lists it on newer ones', async (_, command, columns, answers) => {
   const { error } = await runCommand(command, { args: { columns }, answers, rabbitmq });
   expect(error?.message).toBe(`Info key(s) ${columns[1]} are not supported`);
   const { result } = await runCommand(command, { args: { columns }, answers, rabbitmq: '3.10.8' });
@@ -94,7 +91,7 @@ it.each([
   expect(await instanceOf(decode, context).banner?.()).toBe(decrypting);
 });
 
-it('decode: asks no node for the words of its banner either when all is given', async () => {
+it('decode: asks no node, even for its banner, if all options are given', async () => {
   const flags = { cipher: 'aes_128_cbc', hash: 'sha256', iterations: 1 };
   const version = async () => Promise.reject(new Error('nobody may be asked'));
   expect(await instanceOf(decode, { flags, version }).banner?.()).toContain('advanced.config');

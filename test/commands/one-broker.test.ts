@@ -3,9 +3,9 @@ import startNode from '../../src/commands/start-node.js';
 import stopNode from '../../src/commands/stop-node.js';
 import { run } from '../cli/world.js';
 
-// What they do to brokers is tried on real ones: test/hosts/second-broker.test.ts.
+// test/hosts/second-broker.test.ts tests these commands on real brokers.
 test.each(Object.entries({ 'start-node': startNode, 'stop-node': stopNode }))(
-  '%s is about one node that is named, and about no other',
+  '%s acts only on the named node',
   async (name, definition) => {
     expect(Object.keys(definition.args ?? {})).toEqual(['node']);
     expect(await run([name])).toMatchObject({ code: 64, stdout: '' });

@@ -14,25 +14,25 @@ import setParameter from '../../src/commands/set_parameter.js';
 import { DataError, NotOverHttp, NotPermitted } from '../../src/errors.js';
 import { administrator, rowsOf, runCommand } from './fakes.js';
 
-describe('DELETE of something absent: 404, where the tool has its own code', () => {
+describe('DELETE of a missing object gives 404, but the node tool has its own exit code', () => {
   it.each([
     [clearParameter, { component_name: 'shovel', name: 'x' }],
     [clearGlobalParameter, { name: 'x' }],
     [clearOperatorPolicy, { name: 'x' }],
-  ])('is 69 (%#)', async (command, args) => {
+  ])('exits with 69 (%#)', async (command, args) => {
     const { error } = await runCommand(command, { args });
     expect(error).toMatchObject({ message: 'Parameter does not exist', exitCode: 69 });
   });
 });
 
-it('set_parameter: a shovel into a virtual host without permissions is left to the node tool, which asks for none', async () => {
+it('set_parameter: a shovel into a forbidden vhost uses the node tool, which needs no permissions', async () => {
   const refusal = new DataError('Validation failed\n\nuser "ops" may not connect to vhost "shop"');
   const answers = { ...administrator, 'PUT parameters/shovel/%2F/s': refusal };
   const args = { component_name: 'shovel', name: 's', value: jsonText('{}', 'value') };
   expect((await runCommand(setParameter, { args, answers })).error).toBeInstanceOf(NotOverHttp);
 });
 
-describe('a virtual host without parameters, for users who may not ask for it by its name', () => {
+describe('a virtual host without parameters, for users who may not request it by name', () => {
   const refusal = new NotPermitted('Not administrator user');
   const answers = { 'GET parameters': [], 'GET vhosts/%2F': refusal };
 
@@ -50,7 +50,7 @@ describe('a virtual host without parameters, for users who may not ask for it by
 describe('parameters', () => {
   const args = { component_name: 'shovel', name: 's', value: jsonText('{"a":1.0}', 'value') };
 
-  it('sends the value as it was typed, and what is refused is 69', async () => {
+  it('sends the value as it was typed, and exits with 69 on a refusal', async () => {
     const route = 'PUT parameters/shovel/%2F/s';
     const { seen } = await runCommand(setParameter, { args, answers: { [route]: undefined } });
     expect(printJson(seen[0]?.body)).toBe('{"component":"shovel","vhost":"/","name":"s","value":{"a":1.0}}');
@@ -59,14 +59,14 @@ describe('parameters', () => {
     expect((await runCommand(setParameter, { args })).error).toMatchObject({ exitCode: 65 });
   });
 
-  it('a value that is not JSON is 69, and nothing is sent', async () => {
+  it('exits with 69 and sends nothing if the value is not JSON', async () => {
     const value = jsonText('{', 'value');
     const { seen, error } = await runCommand(setGlobalParameter, { args: { name: 'g', value } });
     expect(error).toMatchObject({ exitCode: 69 });
     expect(seen).toEqual([]);
   });
 
-  it('lists those of the virtual host, with floats as they are', async () => {
+  it('lists the parameters of the virtual host and preserves floats', async () => {
     const text =
       '[{"vhost":"/","component":"shovel","name":"s","value":{"b":2.0}},{"vhost":"x","component":"shovel","name":"t","value":1}]';
     const answers = { 'GET parameters': parseJson(text) };
@@ -76,11 +76,11 @@ describe('parameters', () => {
   it('checks that the virtual host exists when the list is empty', async () => {
     const answers = { 'GET parameters': [] };
     expect((await runCommand(listParameters, { answers })).error).toMatchObject({ exitCode: 65 });
-    const there = { ...answers, 'GET vhosts/%2F': { name: '/' } };
-    expect(rowsOf((await runCommand(listParameters, { answers: there })).result)).toEqual([]);
+    const withVhost = { ...answers, 'GET vhosts/%2F': { name: '/' } };
+    expect(rowsOf((await runCommand(listParameters, { answers: withVhost })).result)).toEqual([]);
   });
 
-  it('lists global ones, the one without a name too', async () => {
+  it('lists global parameters, including one without a name', async () => {
     const answers = { 'GET global-parameters': [{ name: null, value: 1 }, { name: 'a', value: 'é' }, { name: 'b' }] };
     const { result } = await runCommand(listGlobalParameters, { answers });
     expect(rowsOf(result)).toEqual([
@@ -112,11 +112,11 @@ describe('operator policies', () => {
       message: "Virtual host '/' does not exist",
       exitCode: 65,
     });
-    const there = { ...answers, 'GET vhosts/%2F': { name: '/' } };
-    expect((await runCommand(setOperatorPolicy, { args, flags, answers: there })).error).toBe(crash);
+    const withVhost = { ...answers, 'GET vhosts/%2F': { name: '/' } };
+    expect((await runCommand(setOperatorPolicy, { args, flags, answers: withVhost })).error).toBe(crash);
   });
 
-  it('trap 16: restrictions turn routes into 405: management.restrictions.operator_policy_changes.disabled', async () => {
+  it('restrictions turn routes into 405: management.restrictions.operator_policy_changes.disabled', async () => {
     const answers = { [route]: new ApiRefused('Method Not Allowed', { status: 405, answer: {} }) };
     const { error } = await runCommand(setOperatorPolicy, { args, flags, answers });
     expect(error).toMatchObject({ exitCode: 69 });

@@ -72,7 +72,7 @@ describe('set_permissions_globally', () => {
   const world = { 'GET users/ann': {}, 'GET vhosts': ['a', 'b', 'c'].map((name) => ({ name })) };
   const put = (vhost: string) => `PUT permissions/${vhost}/ann`;
 
-  it('says in how many virtual hosts they are set when one refuses', async () => {
+  it('reports how many virtual hosts were changed if one refuses', async () => {
     const answers = { ...world, [put('a')]: undefined, [put('b')]: new NotPermitted('no') };
     const { error } = await runCommand(setPermissionsGlobally, { args, answers });
     expect(error).toMatchObject({ exitCode: 77, message: 'no', hint: expect.stringContaining('in 1 of 3 virtual') });

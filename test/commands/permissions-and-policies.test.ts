@@ -18,7 +18,7 @@ describe('set_permissions', () => {
     expect(seen).toEqual([{ request: route, body: { configure: '^a', write: '.*', read: '' } }]);
   });
 
-  it('an unknown user is 67, an unknown virtual host 69, though HTTP says the same of both', async () => {
+  it('exits with 67 for an unknown user and 69 for an unknown vhost, though HTTP answers both alike', async () => {
     const missing = { [route]: new DataError('bad_request: not_found') };
     const known = { 'GET users/alice': { name: 'alice' } };
     expect((await runCommand(setPermissions, { args, answers: missing })).error).toMatchObject({
@@ -34,7 +34,7 @@ describe('set_permissions', () => {
     ).toMatchObject({ exitCode: 69 });
   });
 
-  it('a bad regular expression is 69, with the reason of the server', async () => {
+  it('exits with 69 and the server’s reason for an invalid regular expression', async () => {
     const answers = { [route]: new DataError('invalid regexp'), 'GET users/alice': { name: 'alice' } };
     expect((await runCommand(setPermissions, { args, answers })).error).toMatchObject({
       message: 'invalid regexp',
@@ -43,7 +43,7 @@ describe('set_permissions', () => {
   });
 });
 
-it('list_permissions: of a virtual host; an unknown one is 65', async () => {
+it('list_permissions: lists one virtual host, and exits with 65 for an unknown one', async () => {
   const answers = { 'GET vhosts/%2F/permissions': [{ user: 'a', configure: '^a', write: '.*', read: '' }] };
   expect(rowsOf((await runCommand(listPermissions, { answers })).result)).toEqual([['a', '^a', '.*', '']]);
   expect((await runCommand(listPermissions)).error?.exitCode).toBe(65);
@@ -77,13 +77,13 @@ describe('set_policy', () => {
     expect(seen).toEqual([]);
   });
 
-  it('bad JSON is 69, and nothing is sent', async () => {
+  it('exits with 69 and sends nothing for invalid JSON', async () => {
     const { seen, error } = await runCommand(setPolicy, { args: sample('{"max-length":}'), flags });
     expect(error).toMatchObject({ exitCode: 69, hint: expect.stringMatching(/\n {14}\^$/) });
     expect(seen).toEqual([]);
   });
 
-  it('a definition that the server refuses is 69, an unknown virtual host 65', async () => {
+  it('exits with 69 for a refused definition, and with 65 for an unknown virtual host', async () => {
     const answers = { 'PUT policies/%2F/p': new DataError('Validation failed') };
     const refused = await runCommand(setPolicy, { args: sample('{}'), flags, answers });
     expect(refused.error).toMatchObject({ message: 'Validation failed', exitCode: 69 });
@@ -91,7 +91,7 @@ describe('set_policy', () => {
   });
 });
 
-it('clear_policy: an unknown one is 69', async () => {
+it('clear_policy: exits with 69 for an unknown policy', async () => {
   const { error } = await runCommand(clearPolicy, { args: { name: 'p' } });
   expect(error).toMatchObject({ message: 'Parameter does not exist', exitCode: 69 });
   const { seen } = await runCommand(clearPolicy, {

@@ -24,7 +24,7 @@ const answers = {
 };
 const given = (columns: string[], more = {}) => ({ args: { columns }, answers, ...more });
 
-it('connections are told apart by their protocol', async () => {
+it('filters connections by protocol', async () => {
   expect(rowsOf((await runCommand(listMqtt, given(['client_id', 'conn_name']))).result)).toEqual([['é', 'm']]);
   expect(rowsOf((await runCommand(listStomp, given(['conn_name', 'peer_host']))).result)).toEqual([['s', '10.0.0.1']]);
   const streams = await runCommand(listStreamConnections, given(['node', 'conn_name', 'peer_cert_subject']));
@@ -38,7 +38,7 @@ it('returns an empty list if the plugin runs, and else falls back to the node to
   expect((await runCommand(listMqtt, given(columns, none))).error).toBeInstanceOf(NotOverHttp);
 });
 
-it('before 4.0 the node tool answers, and for every column at once', async () => {
+it('uses the node tool before 4.0, and when all columns are requested', async () => {
   expect((await runCommand(listMqtt, given(['conn_name'], { rabbitmq: '3.10.8' }))).error).toBeInstanceOf(NotOverHttp);
   const streams = given(['stream'], { rabbitmq: '3.10.8' });
   expect((await runCommand(listStreamPublishers, streams)).error).toBeInstanceOf(NotOverHttp);
@@ -46,7 +46,7 @@ it('before 4.0 the node tool answers, and for every column at once', async () =>
   expect((await runCommand(listMqtt, verbose)).error).toBeInstanceOf(NotOverHttp);
 });
 
-it('consumers and publishers of streams; properties only while there are none', async () => {
+it('lists consumers and publishers of streams, and their properties only if these are empty', async () => {
   const client = {
     ...{ queue: { name: 'events' }, connection_details: { node: 'rabbit@mq1' } },
     ...{ subscription_id: 3, consumed: 5, published: 7, properties: {} },
@@ -71,7 +71,7 @@ it('consumers and publishers of streams; properties only while there are none', 
   expect((await runCommand(listStreamPublishers, { ...publishers, answers: administrator })).error).toBeInstanceOf(
     NotOverHttp,
   );
-  // What a server without the plugin says to %2F.
+  // A server without the plugin gives this answer to a path with %2F.
   const off = { ...administrator, 'GET stream/publishers/%2F': new DataError('HTTP 400') };
   expect((await runCommand(listStreamPublishers, { ...publishers, answers: off })).error).toBeInstanceOf(NotOverHttp);
   const asErlang = await runCommand(listStreamPublishers, { ...publishers, flags: { formatter: 'erlang' } });
@@ -93,7 +93,7 @@ it('tracking: offsets and writers are rows of one list', async () => {
   expect(() => instanceOf(listStreamTracking, both).validate()).toThrow(UsageError);
 });
 
-it('groups, and AMQP 1.0 of old versions, only the node tool lists', async () => {
+it('only the node tool lists groups, and the AMQP 1.0 connections of old versions', async () => {
   expect((await runCommand(listAmqp10, { apiOnly: true })).error).toBeInstanceOf(NotOverHttp);
   for (const command of [listGroups, listGroupConsumers])
     expect((await runCommand(command)).error).toBeInstanceOf(NotOverHttp);

@@ -17,7 +17,7 @@ const crash = new ApiUnavailable('server', 'mq1 failed to answer: HTTP 500', { r
 describe('a refusal that the server cannot encode because of a non-ASCII name', () => {
   const flags = { durable: true };
 
-  it('says that the queue is there already and not the same', async () => {
+  it('reports that the queue exists with other properties', async () => {
     const answers = { 'PUT queues/%2F/%C3%BC': crash, 'GET queues/%2F/%C3%BC': {} };
     const { error } = await runCommand(declareQueue, { args: { name: 'ü' }, flags, answers });
     expect(error).toMatchObject({ exitCode: 65, message: 'queue "ü" already exists with different properties' });
@@ -29,7 +29,7 @@ describe('a refusal that the server cannot encode because of a non-ASCII name', 
     expect(error).toMatchObject({ exitCode: 65, message: 'exchange "ü" was refused' });
   });
 
-  it('is a failure of the server with other names', async () => {
+  it('counts as a server failure for other names', async () => {
     const answers = { 'PUT queues/%2F/u': crash, 'GET queues/%2F/u': {} };
     const { error } = await runCommand(declareQueue, { args: { name: 'u' }, flags, answers });
     expect(error).toBe(crash);
@@ -45,7 +45,7 @@ describe('a refusal that the server cannot encode because of a non-ASCII name', 
   });
 });
 
-it('an exchange or binding whose name has a line break is not deleted: the server would take another', async () => {
+it('does not delete an exchange or binding whose name has a line break: the server would delete another', async () => {
   const exchange = await runCommand(deleteExchange, { args: { name: 'orders\n' }, flags: { 'dry-run': false } });
   expect([exchange.error?.message, requests(exchange.seen)]).toEqual([
     expect.stringContaining('read the name as "orders"'),
@@ -75,7 +75,7 @@ describe('deleting by pattern', () => {
     expect(rowsOf(result)).toEqual([['a1'], ['a3']]);
   });
 
-  it('says how far it came when one cannot be deleted', async () => {
+  it('reports its progress if a deletion fails', async () => {
     const answers = {
       ...list,
       'DELETE exchanges/%2F/a1': undefined,
@@ -97,11 +97,11 @@ describe('deleting by pattern', () => {
     expect(asked[0]).not.toContain('\u001b');
   });
 
-  it('takes no empty pattern', async () => {
+  it('refuses an empty pattern', async () => {
     await expect(pattern.parse('', {} as never, { name: 'pattern' } as never)).rejects.toThrow(UsageError);
   });
 
-  it('shows twenty at most in its question', async () => {
+  it('lists at most twenty names in its prompt', async () => {
     const many = Array.from({ length: 30 }, (_, index) => ({ name: `a${index}` }));
     const asked: string[] = [];
     const confirm = async (question: string) => asked.push(question) === 0;
@@ -117,7 +117,7 @@ describe('delete_binding', () => {
   const flags = { source: 'e', destination: 'q', 'destination-type': 'queue', 'routing-key': 'k' };
   const between = 'GET bindings/%2F/e/e/q/q';
 
-  it('finds it by its arguments, in whatever order', async () => {
+  it('finds the binding by its arguments, in any order', async () => {
     const binding = { routing_key: 'k', arguments: { a: 1, b: { c: [1], d: 2 } }, properties_key: 'k~x' };
     const wanted = jsonText('{"b":{"d":2,"c":[1]},"a":1}', 'arguments');
     const answers = { [between]: [binding], 'DELETE bindings/%2F/e/e/q/q/k~x': undefined };
@@ -125,7 +125,7 @@ describe('delete_binding', () => {
     expect([error, requests(seen).at(-1)]).toEqual([undefined, 'DELETE bindings/%2F/e/e/q/q/k~x']);
   });
 
-  it('by pattern: with --destination-type alone, those to that kind', async () => {
+  it('by pattern: --destination-type alone selects the bindings to that type', async () => {
     const binding = { source: 'e', destination: 'x', routing_key: 'k', properties_key: 'k' };
     const bindings = ['queue', 'exchange'].map((destination_type) => ({ ...binding, destination_type }));
     const given = { answers: { 'GET bindings/%2F': bindings } };
@@ -154,7 +154,7 @@ describe('messages', () => {
     expect(seen[0]?.body).toEqual({ routing_key: '', properties: {}, payload: 'AP8K', payload_encoding: 'base64' });
   });
 
-  it('a virtual host, and an exchange or queue, that is missing', async () => {
+  it('reports a missing virtual host, exchange or queue', async () => {
     const nowhere = { 'POST exchanges/%2F/amq.default/publish': new NotFound('vhost_not_found') };
     expect((await runCommand(publishMessage, { answers: nowhere })).error?.message).toMatch(/^Virtual host/);
     const { error } = await runCommand(getMessages, { args: { queue: 'q' }, flags: { count: 1 } });

@@ -37,7 +37,7 @@ describe('delete_queue', () => {
     expect(notes).toEqual([expect.stringContaining('a few seconds old')]);
   });
 
-  it('finds the messages in the list where a single queue does not tell them', async () => {
+  it('reads the message count from the list if the queue’s own response lacks it', async () => {
     const { result } = await erase({
       'GET queues/%2F/q': { type: 'classic' },
       'GET queues/%2F': [
@@ -50,7 +50,7 @@ describe('delete_queue', () => {
   });
 });
 
-it('delete_queue: a name with a line break, which the server would take for another, is left to the node tool', async () => {
+it('delete_queue: uses the node tool for a name with a line break, which the server would misread', async () => {
   const { error, seen } = await runCommand(deleteQueue, { args: { queue_name: 'orders\n' }, flags: {} });
   expect([error, requests(seen)]).toEqual([expect.any(NotOverHttp), []]);
 });
@@ -67,7 +67,7 @@ it('delete_queue: deletes the queue even if the list request fails', async () =>
 
 describe('purge_queue', () => {
   it.each([locked, new NotPermitted('Access refused.')])(
-    'asks the node tool, which may do all: %s',
+    'uses the node tool, which needs no permissions: %s',
     async (refusal) => {
       const { error } = await runCommand(purgeQueue, {
         args: { queue: 'q' },

@@ -29,7 +29,7 @@ describe('add_member', () => {
     expect(voter.seen.at(-1)?.body).toEqual({ node: 'rabbit@mq2', membership: 'voter' });
   });
 
-  it('refuses a node that is no member or does not run, and a membership before 4.0', async () => {
+  it('refuses a node that is stopped or not a member, and a membership before 4.0', async () => {
     for (const node of ['rabbit@other', 'rabbit@mq3']) {
       const { error } = await runCommand(addMember, { args: { ...args, node }, answers: nodes });
       expect(error).toBeInstanceOf(UsageError);
@@ -58,7 +58,7 @@ describe('delete_member', () => {
     expect((await runCommand(deleteMember, { args, answers })).seen.at(-1)?.body).toEqual({ node: 'rabbit@mq2' });
   });
 
-  it('is done where the node is no member of the cluster', async () => {
+  it('succeeds if the node is not a member of the cluster', async () => {
     const answers = { 'DELETE queues/quorum/%2F/q/replicas/delete': new DataError('Node is not a cluster member') };
     expect((await runCommand(deleteMember, { args, answers })).error).toBeUndefined();
   });
@@ -86,7 +86,7 @@ describe('quorum_status', () => {
     expect((await status([leader], false, 'erlang')).error).toBeInstanceOf(NotOverHttp);
   });
 
-  it('shows with --api-only what there is', async () => {
+  it('shows the available fields with --api-only', async () => {
     const { result } = await status([leader, away], true, 'csv');
     expect(rowsOf(result)).toEqual([
       ['rabbit@mq1', 'leader', 3, ''],
@@ -141,7 +141,7 @@ describe('mirrors', () => {
     expect((await runCommand(each, { args: { queue: 'q' } })).error).toBeInstanceOf(UsageError);
   });
 
-  it('are looked for first: HTTP says yes to any queue', async () => {
+  it('are looked up first, because HTTP reports success for any queue', async () => {
     const { error, seen } = await runCommand(syncQueue, {
       ...{ args: { queue: 'q' }, rabbitmq: '3.10.8' },
       answers: { 'GET queues/%2F/q': { type: 'classic' } },

@@ -3,7 +3,7 @@ import command from '../../src/commands/rolling-upgrade.js';
 import { run } from '../cli/world.js';
 
 describe('rolling-upgrade', () => {
-  it('asks its own questions, and stops in order on Ctrl-C', () => {
+  it('has its own prompts, and stops cleanly on Ctrl-C', () => {
     expect({ ...command }).toMatchObject({ stopsGracefully: true, section: 'whole_cluster' });
   });
 
@@ -26,7 +26,7 @@ describe('rolling-upgrade', () => {
     expect(stderr).toContain(message);
   });
 
-  it('says which state may have been meant', async () => {
+  it('suggests the closest state name', async () => {
     const { stderr } = await run(['rolling-upgrade', '--to', '4.0.9', '--state-timeout', 'instal=3']);
     expect(stderr).toContain('Did you mean install?');
   });

@@ -7,7 +7,7 @@ import { parseConfig } from '../../src/config/config-parser.js';
 import { run } from '../cli/world.js';
 import { runCommand } from './fakes.js';
 
-it('each value with its origin, and no password among them', async () => {
+it('shows each value with its origin, but no password', async () => {
   const env = { RABBITCTL_PASSWORD: 's3cret', RABBITCTL_USERNAME: 'ops' };
   const ran = await run(['-n', 'rabbit@mq1', '--json', 'settings'], { env });
   expect(ran).toMatchObject({ code: 0, stderr: '' });
@@ -32,6 +32,6 @@ it('--import prints a config file that rabbitctl can read', async () => {
   expect([...config.clusters.keys()]).toEqual(['prod']);
 });
 
-it('--import of a file that is missing is 65', async () => {
+it('--import exits with 65 for a missing file', async () => {
   expect((await runCommand(settings, { flags: { import: '/dev/null/x.conf' } })).error?.exitCode).toBe(65);
 });

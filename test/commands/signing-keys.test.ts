@@ -7,7 +7,7 @@ import { run } from '../cli/world.js';
 const key = '{"kty":"oct","k":"c2VjcmV0"}';
 const nowhere = 'http://127.0.0.1:1';
 
-it('both are about one node, which alone then knows the key', () => {
+it('both commands act on one node, and only that node then has the key', () => {
   expect([addSigningKey, addUaaKey].map((definition) => definition.target)).toEqual(['node', 'node']);
 });
 
@@ -26,7 +26,7 @@ describe.each(['add_signing_key', 'add_uaa_key'])('%s', (name) => {
     expect(ran.stdout.includes(key)).toBe(input === undefined);
   });
 
-  it('a file on the machine of the node goes there by its name', async () => {
+  it('passes a file on the node’s machine by its name', async () => {
     const tool = nodeTool(nowhere);
     await run(['--config', tool.config, name, 'id', '--pem-file', '/etc/key.pem']);
     expect(tool.calls()[0]?.words).toEqual(['--node', 'rabbit@mq1', name, '--pem-file', '/etc/key.pem', 'id']);

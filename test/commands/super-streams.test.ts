@@ -14,7 +14,7 @@ const add = (flags: object = {}, answer: unknown = undefined, rabbitmq = '4.1.1'
     rabbitmq,
   });
 
-it('three partitions by default, or as many, or keys', async () => {
+it('creates three partitions by default, or the given number, or one per key', async () => {
   const { result, seen } = await add();
   expect(seen).toEqual([{ request: path, body: { partitions: 3, arguments: {} } }]);
   expect(result).toEqual({ kind: 'value', value: 'Super stream or/ders has been created' });
@@ -55,9 +55,9 @@ it('falls back to the node tool for options that HTTP lacks', async () => {
   for (const { error } of errors) expect(error).toBeInstanceOf(NotOverHttp);
 });
 
-it('a refusal is reported without the Erlang around it, with the tool’s exit code', async () => {
-  const there = '{reference_already_exists,"there is already an exchange named or/ders"}';
-  const { error } = await add({}, new DataError(there));
+it('reports a refusal without Erlang syntax, with the node tool’s exit code', async () => {
+  const alreadyExists = '{reference_already_exists,"there is already an exchange named or/ders"}';
+  const { error } = await add({}, new DataError(alreadyExists));
   expect(error).toMatchObject({ exitCode: 70, message: 'there is already an exchange named or/ders' });
   const tuple = '{validation_failed,{"Duplicate partition names found a"}}';
   expect((await add({}, new DataError(tuple))).error?.message).toBe('Duplicate partition names found a');

@@ -19,13 +19,13 @@ import { requests, runCommand } from './fakes.js';
 const user = { name: 'alice', tags: ['b', 'c'], password_hash: 'hash', hashing_algorithm: 'sha256' };
 const users = { 'GET users/alice': user, 'PUT users/alice': undefined };
 
-describe('trap 2: PUT is a replace', () => {
+describe('PUT is a replace', () => {
   it('set_user_tags re-sends the hash of the password', async () => {
     const { seen } = await runCommand(setUserTags, { args: { username: 'alice', tag: ['x'] }, answers: users });
     expect(seen.at(-1)?.body).toEqual({ password_hash: 'hash', hashing_algorithm: 'sha256', tags: ['x'] });
   });
 
-  it('set_user_tags sends text to a server that says tags as text', async () => {
+  it('set_user_tags sends a string to a server that reports tags as a string', async () => {
     const answers = { ...users, 'GET users/alice': { ...user, tags: 'a' } };
     const { seen } = await runCommand(setUserTags, { args: { username: 'alice', tag: ['x', 'y'] }, answers });
     expect(seen.at(-1)?.body).toMatchObject({ tags: 'x,y' });
@@ -46,19 +46,19 @@ describe('trap 2: PUT is a replace', () => {
     expect(seen.at(-1)?.body).toEqual({ password: 'p', tags: ['b', 'c'] });
   });
 
-  it('change_password does not take apart a tag with a comma', async () => {
+  it('change_password does not split a tag with a comma', async () => {
     const answers = { ...users, 'GET users/alice': { ...user, tags: ['a,b'] } };
     const { error, seen } = await runCommand(changePassword, { args: { username: 'alice' }, secret: 'p', answers });
     expect([error, requests(seen)]).toEqual([expect.any(NotOverHttp), ['GET users/alice']]);
   });
 
-  it.each(['überwachung', ' a'])('change_password leaves alone what HTTP would spoil: the tag %j', async (tag) => {
+  it.each(['überwachung', ' a'])('change_password does not let HTTP corrupt the tag %j', async (tag) => {
     const answers = { ...users, 'GET users/alice': { ...user, tags: [tag] } };
     const { error, seen } = await runCommand(changePassword, { args: { username: 'alice' }, secret: 'p', answers });
     expect([error, requests(seen)]).toEqual([expect.any(NotOverHttp), ['GET users/alice']]);
   });
 
-  it('set_user_tags: a comma makes no administrator where tags are one text', async () => {
+  it('set_user_tags: a comma does not grant administrator on a server that takes tags as one string', async () => {
     const answers = { ...users, 'GET users/alice': { ...user, tags: 'a' } };
     const tag = ['administrator,monitoring'];
     const { error } = await runCommand(setUserTags, { args: { username: 'alice', tag }, answers });
@@ -82,7 +82,7 @@ describe('trap 2: PUT is a replace', () => {
     expect(seen.at(-1)?.body).toEqual({ tracing: true });
   });
 
-  it('3.8 leaves the metadata of a virtual host as they are: the node tool is asked', async () => {
+  it('uses the node tool on 3.8, where HTTP does not change the metadata of a virtual host', async () => {
     const given = { args: { vhost: 'v', tag: ['z'] }, rabbitmq: '3.8.9' };
     expect((await runCommand(setVhostTags, given)).error).toBeInstanceOf(NotOverHttp);
   });
@@ -99,23 +99,23 @@ it('change_password: exits with 69 if the broker rejects the password, like rabb
   expect(error).toMatchObject({ exitCode: 69, message: 'the password does not meet the broker’s password rules' });
 });
 
-it('trap 3: creating a virtual host gives the HTTP user full permissions in it', async () => {
+it('creating a virtual host gives the HTTP user full permissions in it', async () => {
   const answers = { 'GET whoami': { name: 'ops' }, 'PUT vhosts/v': undefined, 'DELETE permissions/v/ops': undefined };
   const { seen } = await runCommand(addVhost, { args: { vhost: 'v' }, answers });
   expect(requests(seen).at(-1)).toBe('DELETE permissions/v/ops');
 });
 
-it('trap 4: the key of the default queue type has two names', async () => {
+it('the key of the default queue type has two names', async () => {
   const given = { args: { vhost: 'v' }, flags: { 'default-queue-type': 'quorum' } };
   const answers = { 'GET vhosts/v': { name: 'v' }, 'PUT vhosts/v': undefined };
   const { seen } = await runCommand(updateVhostMetadata, { ...given, answers });
   expect(seen.at(-1)?.body).toEqual({ default_queue_type: 'quorum', defaultqueuetype: 'quorum' });
-  // It takes either and changes nothing.
+  // 3.10.8 accepts both keys but changes nothing.
   const early = await runCommand(updateVhostMetadata, { ...given, answers, rabbitmq: '3.10.8' });
   expect(early.error).toBeInstanceOf(NotOverHttp);
 });
 
-it('trap 5: add_user refuses duplicates, add_vhost ignores them, PUT takes both', async () => {
+it('add_user refuses duplicates, add_vhost ignores them, PUT takes both', async () => {
   const twice = await runCommand(addUser, { args: { username: 'alice', password: 'p' }, answers: users });
   expect([twice.error?.exitCode, requests(twice.seen)]).toEqual([70, ['GET users/alice']]);
   const answers = { 'GET whoami': { name: 'ops' }, 'GET vhosts/v': { name: 'v' } };
@@ -123,16 +123,16 @@ it('trap 5: add_user refuses duplicates, add_vhost ignores them, PUT takes both'
   expect([again.error, requests(again.seen).some((one) => one.startsWith('PUT'))]).toEqual([undefined, false]);
 });
 
-describe('trap 6: DELETE of something absent is 404', () => {
+describe('DELETE of something absent is 404', () => {
   const given = { args: { username: 'alice' }, flags: { vhost: 'v' } };
 
-  it('clear_permissions has nothing to do then', async () => {
+  it('clear_permissions succeeds without a change', async () => {
     expect((await runCommand(clearPermissions, given)).error).toBeUndefined();
     const answers = { 'GET users/alice': user, 'GET vhosts/v': { name: 'v' } };
     expect((await runCommand(clearPermissions, { ...given, answers, rabbitmq: '3.10.8' })).error).toBeUndefined();
   });
 
-  it('RabbitMQ 3 has codes for a user and a virtual host that are missing', async () => {
+  it('RabbitMQ 3 has exit codes for a missing user and a missing virtual host', async () => {
     const old = { ...given, rabbitmq: '3.10.8' };
     expect((await runCommand(clearPermissions, old)).error?.exitCode).toBe(67);
     const answers = { 'GET users/alice': user };
@@ -140,33 +140,33 @@ describe('trap 6: DELETE of something absent is 404', () => {
   });
 });
 
-it('trap 11: a 404 from an old version does not mean a missing virtual host', async () => {
+it('a 404 from an old version does not mean a missing virtual host', async () => {
   const { error, seen } = await runCommand(enableProtection, { args: { vhost: 'v' }, rabbitmq: '4.0.5' });
   expect([error?.exitCode, seen]).toEqual([64, []]);
 });
 
-describe('trap 14: authorisation failures are 401 in two spellings', () => {
+describe('authorisation failures are 401 in two spellings', () => {
   const login = (answer: unknown, username = 'alice') =>
     runCommand(authenticateUser, { args: { username, password: 'p' }, answers: { 'GET whoami': answer } });
   const refused = (message: string) => new LoginRefused(message, { credentialsGiven: true });
 
-  it('a user without a tag has logged in all the same', async () => {
+  it('a user without a tag still counts as authenticated', async () => {
     const tagless = new TagNeeded('Not management user', { tag: 'management', username: 'alice' });
     expect((await login(tagless)).result).toMatchObject({ value: 'Success' });
     expect((await login(refused('mq1 refuses the login'))).error).toMatchObject({ exitCode: 65 });
   });
 
-  it('a refusal that says nothing of the password is no success', async () => {
+  it('a refusal that is not about the password does not count as success', async () => {
     expect((await login(new NotPermitted('basic authentication is off'))).error).toBeInstanceOf(NotOverHttp);
   });
 
-  it('a user that may log in on the machine only, or whose name has a colon, is for the node tool', async () => {
+  it('uses the node tool for a loopback-only user, or a user name with a colon', async () => {
     expect((await login(refused('may log in only from the node’s own machine'))).error).toBeInstanceOf(NotOverHttp);
     expect((await login(undefined, 'a:b')).error).toBeInstanceOf(NotOverHttp);
   });
 });
 
-it('trap 15: users with the tag protected cannot be changed over HTTP', async () => {
+it('users with the tag protected cannot be changed over HTTP', async () => {
   const refusal = new DataError('Protected users cannot be modified via the HTTP API');
   const answers = { ...users, 'PUT users/alice': refusal };
   const { error } = await runCommand(changePassword, { args: { username: 'alice', newpassword: 'p' }, answers });
@@ -178,7 +178,7 @@ it('trap 15: users with the tag protected cannot be changed over HTTP', async ()
   expect(deleted.error).toBeInstanceOf(NotOverHttp);
 });
 
-it('set_user_limits sends what may be refused before it changes anything', async () => {
+it('set_user_limits sends the limits that may be refused before it changes anything', async () => {
   const definition = jsonText('{"max-channels":1,"max":2}', 'definition');
   const answers = { 'GET users/alice': user, 'PUT user-limits/alice/max': new DataError('Unrecognised terms') };
   const { error, seen } = await runCommand(setUserLimits, { args: { username: 'alice', definition }, answers });

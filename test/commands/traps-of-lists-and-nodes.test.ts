@@ -21,20 +21,17 @@ import { NotOverHttp, NotPermitted } from '../../src/errors.js';
 import { api, json, serve } from '../api/servers.js';
 import { administrator, requests, rowsOf, runCommand } from './fakes.js';
 
-// Numbers and titles: facts about RabbitMQ's HTTP API that a plain call does not survive.
+// Each title begins with a behaviour of RabbitMQ's HTTP API that makes a plain request give a wrong result.
 
 it.each([
   ['drain', drain],
   ['revive', revive],
   ['suspend_listeners', suspendListeners],
   ['resume_listeners', resumeListeners],
-])(
-  'trap 1: drain and suspend_listeners close the node’s own management port: %s is its own tool’s',
-  async (_, command) => {
-    const { passed, seen } = await runCommand(command, { answers: administrator });
-    expect({ passed, seen }).toEqual({ passed: [undefined], seen: [] });
-  },
-);
+])('drain and suspend_listeners close the node’s own management port: %s uses the node tool', async (_, command) => {
+  const { passed, seen } = await runCommand(command, { answers: administrator });
+  expect({ passed, seen }).toEqual({ passed: [undefined], seen: [] });
+});
 
 const refused = new AccessRefused('Access refused.', { username: 'ops' });
 const purge = (tags: string[], apiOnly = false) =>
@@ -43,12 +40,12 @@ const purge = (tags: string[], apiOnly = false) =>
     answers: { 'DELETE queues/v/q/contents': refused, 'GET whoami': { name: 'ops', tags } },
   });
 
-it('trap 7: queue writes run with the permissions of the HTTP user: an administrator’s own tool asks for none', async () => {
+it('queue writes run with the permissions of the HTTP user: an administrator falls back to the node tool', async () => {
   expect((await purge(['administrator'])).error).toBeInstanceOf(NotOverHttp);
   expect((await purge(['management'])).error).toBe(refused);
 });
 
-it('trap 7: what only HTTP can do names the permission that is missing', async () => {
+it('a queue write that only HTTP can do names the missing permission', async () => {
   const answers = { ...administrator, 'POST queues/v/q/get': refused };
   const given = { args: { queue: 'q' }, flags: { vhost: 'v', count: 1 } };
   const { error } = await runCommand(getMessages, { ...given, answers });
@@ -60,29 +57,26 @@ it.each([
   ['list_vhosts', listVhosts, 'GET vhosts', { name: 'v' }],
   ['list_connections', listConnections, 'GET connections', { name: 'v', type: 'network', protocol: 'AMQP 0-9-1' }],
   ['list_channels', listChannels, 'GET channels', { name: 'v' }],
-])(
-  'trap 8: lists are silently filtered to what the HTTP user can see: %s says so',
-  async (_, command, request, item) => {
-    const asked = (tags: string[]) =>
-      runCommand(command, {
-        args: { columns: ['name'] },
-        answers: { [request]: [item], 'GET whoami': { name: 'me', tags } },
-      });
-    for (const tag of ['administrator', 'monitoring']) expect((await asked([tag])).notes).toEqual([]);
-    const { result, notes } = await asked(['management']);
-    expect(rowsOf(result)).toEqual([['v']]);
-    expect(notes).toEqual(['user "me" sees only its own objects; the tag monitoring shows all']);
-  },
-);
+])('lists are silently filtered to what the HTTP user can see: %s says so', async (_, command, request, item) => {
+  const asked = (tags: string[]) =>
+    runCommand(command, {
+      args: { columns: ['name'] },
+      answers: { [request]: [item], 'GET whoami': { name: 'me', tags } },
+    });
+  for (const tag of ['administrator', 'monitoring']) expect((await asked([tag])).notes).toEqual([]);
+  const { result, notes } = await asked(['management']);
+  expect(rowsOf(result)).toEqual([['v']]);
+  expect(notes).toEqual(['user "me" sees only its own objects; the tag monitoring shows all']);
+});
 
-it('trap 9: no pids anywhere: the node tool knows them', async () => {
+it('HTTP reports no pids: the node tool does', async () => {
   const closed = await runCommand(closeConnection, { args: { connection_pid: '<11213.834.0>', explanation: 'x' } });
   expect([closed.error, closed.seen]).toEqual([expect.any(NotOverHttp), []]);
   const listed = await runCommand(listQueues, { args: { columns: ['name', 'pid'] } });
   expect([listed.error, listed.seen]).toEqual([expect.any(NotOverHttp), []]);
 });
 
-it('trap 9: names of connections contain blanks and "->", and a / in a virtual host is %2F', async () => {
+it('encodes spaces and "->" in connection names, and / in a virtual host as %2F', async () => {
   const seen: (string | undefined)[] = [];
   const { port } = await serve((request, response) => {
     seen.push(request.url?.replace(/\?.*/, ''));
@@ -98,7 +92,7 @@ it('trap 9: names of connections contain blanks and "->", and a / in a virtual h
   ]);
 });
 
-it('trap 10: statistics are samples: a new queue without counters is a row, not a failure', async () => {
+it('statistics are samples: a new queue without counters is a row, not a failure', async () => {
   const columns = ['name', 'messages', 'consumers', 'memory', 'state'];
   const { result, error } = await runCommand(listQueues, {
     args: { columns },
@@ -111,7 +105,7 @@ it('trap 10: statistics are samples: a new queue without counters is a row, not 
   expect(rowsOf(result)).toEqual([['new', expect.anything(), expect.anything(), expect.anything(), expect.anything()]]);
 });
 
-it('trap 10: message counts alone are asked without statistics, so that they are of this moment', async () => {
+it('requests message counts alone without statistics, so that they are current', async () => {
   const answers = { 'GET queues/%2F': [{ name: 'q', messages: 1 }] };
   const { seen } = await runCommand(listQueues, { args: { columns: ['name', 'messages'] }, answers });
   expect(seen[0]?.query).toMatchObject({ disable_stats: true, enable_queue_totals: true });
@@ -121,17 +115,17 @@ it.each([
   ['grow', grow, { node: 'rabbit@mq2', strategy: 'all' }],
   ['shrink', shrink, { node: 'rabbit@mq2' }],
   ['rebalance', rebalance, { type: 'all' }],
-])('trap 12: %s returns no table of queues over HTTP: the node tool answers', async (_, command, args) => {
+])('%s returns no table of queues over HTTP: the node tool answers', async (_, command, args) => {
   const { error, passed, seen } = await runCommand(command, { args });
   expect(error instanceof NotOverHttp || passed.length === 1).toBe(true);
   expect(seen).toEqual([]);
 });
 
-it('trap 13: Content-Type is mandatory on some routes: it is sent always, without a body too', async () => {
+it('Content-Type is mandatory on some routes: it is always sent, even without a body', async () => {
   const seen: string[] = [];
   const { port } = await serve((request, response) => {
     seen.push(`${request.method} ${request.headers['content-type']}`);
-    // As cowboy does it for a route that wants it.
+    // Cowboy answers like this on a route that requires the header.
     if (request.headers['content-type'] !== 'application/json') return json(response, { error: 'x' }, 415);
     response.writeHead(204).end();
   });
@@ -142,7 +136,7 @@ it('trap 13: Content-Type is mandatory on some routes: it is sent always, withou
   expect(seen).toEqual(['PUT', 'POST', 'DELETE'].map((method) => `${method} application/json`));
 });
 
-it('trap 17: the tool of 3.10.8 writes JSON that does not import: definitions come over HTTP', async () => {
+it('the tool of 3.10.8 writes JSON that does not import: definitions come over HTTP', async () => {
   const given = { args: { file: '-' }, flags: { format: 'json' }, rabbitmq: '3.10.8' };
   const { result, seen } = await runCommand(exportDefinitions, { ...given, answers: { 'GET definitions': ['{}'] } });
   expect(result?.kind).toBe('bytes');
@@ -150,7 +144,7 @@ it('trap 17: the tool of 3.10.8 writes JSON that does not import: definitions co
   expect(requests(seen)).toEqual(['GET definitions']);
 });
 
-it('trap 17: --skip-if-unchanged does nothing in any version: the definitions are sent', async () => {
+it('--skip-if-unchanged does nothing in any version: the definitions are sent', async () => {
   const flags = { format: 'json', 'skip-if-unchanged': true };
   const given = { args: { file: '-' }, flags, stdin: Buffer.from('{"users":[]}') };
   const answers = { ...administrator, 'GET vhosts': [], 'POST definitions': [''] };

@@ -14,7 +14,7 @@ describe('add_user', () => {
     expect(result).toMatchObject({ kind: 'value', value: expect.stringContaining("Done. Don't forget") });
   });
 
-  it('refuses a user that is there, and leaves it alone', async () => {
+  it('refuses an existing user and leaves it unchanged', async () => {
     const { seen, error } = await runCommand(addUser, { args, answers: { 'GET users/alice': { name: 'alice' } } });
     expect(error).toMatchObject({ message: 'User "alice" already exists', exitCode: 70 });
     expect(requests(seen)).toEqual(['GET users/alice']);
@@ -54,7 +54,7 @@ it('delete_user: exits with 67 for an unknown user, but succeeds on RabbitMQ 4',
   expect([requests(seen), error]).toEqual([['DELETE users/bob'], undefined]);
 });
 
-it('list_users: tags as lists or as text, as the version has them', async () => {
+it('list_users: reads tags as a list or a string, depending on the version', async () => {
   const answers = {
     'GET users': [
       { name: 'a', tags: ['x', 'y'] },

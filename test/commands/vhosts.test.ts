@@ -7,22 +7,22 @@ import { CheckFailed, DataError, NotFound, NotOverHttp, NotPermitted, Unavailabl
 import { administrator, instanceOf, requests, rowsOf, runCommand } from './fakes.js';
 
 describe('add_vhost', () => {
-  const me = { 'GET whoami': { name: 'ops' } };
+  const whoami = { 'GET whoami': { name: 'ops' } };
 
-  it('creates it, and takes from its creator the permissions that HTTP gives', async () => {
-    const answers = { ...me, 'PUT vhosts/shop': undefined, 'DELETE permissions/shop/ops': undefined };
+  it('creates the virtual host, and revokes the permissions that HTTP gives its creator', async () => {
+    const answers = { ...whoami, 'PUT vhosts/shop': undefined, 'DELETE permissions/shop/ops': undefined };
     const { seen } = await runCommand(addVhost, { args: { vhost: 'shop' }, answers });
     expect(requests(seen)).toEqual(['GET vhosts/shop', 'GET whoami', 'PUT vhosts/shop', 'DELETE permissions/shop/ops']);
   });
 
   it('leaves an existing virtual host and its permissions unchanged', async () => {
-    const answers = { ...me, 'GET vhosts/shop': { name: 'shop' } };
+    const answers = { ...whoami, 'GET vhosts/shop': { name: 'shop' } };
     const { seen, error } = await runCommand(addVhost, { args: { vhost: 'shop' }, answers });
     expect([requests(seen), error]).toEqual([['GET vhosts/shop', 'GET whoami'], undefined]);
   });
 
   it('succeeds if there are no permissions to revoke', async () => {
-    const answers = { ...me, 'PUT vhosts/shop': undefined };
+    const answers = { ...whoami, 'PUT vhosts/shop': undefined };
     const { error } = await runCommand(addVhost, { args: { vhost: 'shop' }, answers });
     expect(error).toBeUndefined();
   });
@@ -31,18 +31,18 @@ describe('add_vhost', () => {
     new Unavailable('the connection was cut', { reached: true }),
     new Unavailable('refused', { reached: false }),
     new NotPermitted('401'),
-  ])('says whose permissions stayed when %s keeps it from taking them', async (failure) => {
-    const answers = { ...me, 'PUT vhosts/shop': undefined, 'DELETE permissions/shop/ops': failure };
+  ])('names the user who keeps the permissions if %s prevents revoking them', async (failure) => {
+    const answers = { ...whoami, 'PUT vhosts/shop': undefined, 'DELETE permissions/shop/ops': failure };
     const { error } = await runCommand(addVhost, { args: { vhost: 'shop' }, answers });
-    // Not Unavailable: the node tool would find the virtual host there, and be content.
+    // Not Unavailable: that would fall back to the node tool, which would find the virtual host and succeed.
     expect(error).toBeInstanceOf(CheckFailed);
     expect(error?.message).toBe('virtual host "shop" was created, but ops still has full permissions there');
     expect(error?.hint).toContain('clear_permissions -p shop ops');
   });
 
-  it('sends only what was given, the type in the spelling of every version', async () => {
+  it('sends only the given fields, with the queue type under the key of every version', async () => {
     const flags = { description: 'the shop', tags: 'a,b', 'default-queue-type': 'quorum' };
-    const answers = { ...me, 'PUT vhosts/a%2Fb': undefined };
+    const answers = { ...whoami, 'PUT vhosts/a%2Fb': undefined };
     const { seen } = await runCommand(addVhost, { args: { vhost: 'a/b' }, flags, answers });
     expect(seen[2]).toEqual({
       request: 'PUT vhosts/a%2Fb',
@@ -58,14 +58,14 @@ describe('add_vhost', () => {
   });
 });
 
-it('delete_vhost: an unknown one is 65', async () => {
+it('delete_vhost: exits with 65 for an unknown virtual host', async () => {
   const { error } = await runCommand(deleteVhost, { args: { vhost: 'none' } });
   expect(error).toMatchObject({ message: "Virtual host 'none' does not exist", exitCode: 65 });
   const { seen } = await runCommand(deleteVhost, { args: { vhost: '/' }, answers: { 'DELETE vhosts/%2F': undefined } });
   expect(requests(seen)).toEqual(['DELETE vhosts/%2F']);
 });
 
-describe('delete_vhost: the server cuts the request after a minute, and the deletion with it', () => {
+describe('delete_vhost: the server aborts the request and the deletion after a minute', () => {
   const cut = new ApiUnavailable('cut', 'closed the connection', { reached: true });
   afterEach(() => vi.useRealTimers());
   const deleting = (seconds: number, there: unknown) => {
@@ -97,7 +97,7 @@ describe('delete_vhost: the server cuts the request after a minute, and the dele
   });
 });
 
-it('delete_vhost: one that is protected from deletion is 65', async () => {
+it('delete_vhost: exits with 65 for a protected virtual host', async () => {
   const answers = { 'DELETE vhosts/shop': new ApiRefused('it is protected', { status: 412, answer: {} }) };
   const { error } = await runCommand(deleteVhost, { args: { vhost: 'shop' }, answers });
   expect(error).toMatchObject({ message: 'it is protected', exitCode: 65 });
@@ -105,7 +105,7 @@ it('delete_vhost: one that is protected from deletion is 65', async () => {
   expect(asJson.error?.exitCode).toBe(69);
 });
 
-it('list_vhosts: columns as the node tool fills them where HTTP is silent', async () => {
+it('list_vhosts: fills the columns that HTTP omits as the node tool does', async () => {
   const answers = {
     ...administrator,
     'GET vhosts': [{ name: '/' }, { name: 'shop', tracing: true, tags: ['a'], default_queue_type: 'quorum' }],
@@ -120,7 +120,7 @@ it('list_vhosts: columns as the node tool fills them where HTTP is silent', asyn
   );
 });
 
-it('list_vhosts: columns that the version lacks are refused; only JSON does not show the order of the metadata', async () => {
+it('list_vhosts: refuses columns that the version lacks; only JSON hides the order of the metadata', async () => {
   const answers = {
     ...administrator,
     'GET vhosts': [{ name: '/', protected_from_deletion: true, metadata: { tags: [] } }],

@@ -11,15 +11,15 @@ import { instanceOf } from './fakes.js';
 
 const name = 'rabbit@mq1';
 const directory = mkdtempSync(join(tmpdir(), 'rabbitctl-watch-'));
-const night = join(directory, 'night.ndjson');
-writeFileSync(night, [0, 2, 4].map((after) => `${JSON.stringify(record(after))}\n`).join(''));
+const recordingFile = join(directory, 'night.ndjson');
+writeFileSync(recordingFile, [0, 2, 4].map((after) => `${JSON.stringify(record(after))}\n`).join(''));
 
 interface Events {
   typed(text: string): void;
   resized(): void;
 }
 
-/** What is printed, what is drawn, and how it ends. `keys` are typed one after the other, one a picture. */
+/** Returns the output, the frames and the exit status of watch. One of `keys` is typed per frame. */
 async function watched(
   flags: object,
   { keys = [] as readonly string[], terminal = false, signal = new AbortController().signal, onOutput = () => {} } = {},
@@ -90,14 +90,14 @@ test('prints one line of JSON per interval in a pipe', async () => {
   });
 });
 
-test('on a terminal it is drawn until q, and the terminal is given back', async () => {
+test('draws on a terminal until q, then restores the terminal', async () => {
   const { stdout, drawn, code, closed } = await watched({}, { terminal: true, keys: ['?', '?', 's', '\t', 'q'] });
   expect({ stdout, code, closed }).toEqual({ stdout: '', code: 0, closed: 1 });
   expect(drawn[0]).toMatch(/^\x1b\[0m\x1b\[2J\x1b\[1;1H\x1b\[1mlab/);
   expect(drawn.join('')).toContain('show or hide this help');
 });
 
-test('Ctrl-C there ends with 130; so does a signal, and what was seen is kept', async () => {
+test('exits with 130 on Ctrl-C or a signal, and keeps the recorded data', async () => {
   const { code, closed } = await watched({}, { terminal: true, keys: ['\x03'] });
   expect(code).toBeInstanceOf(Interrupted);
   expect(closed).toBe(1);
@@ -114,16 +114,19 @@ test('Ctrl-C there ends with 130; so does a signal, and what was seen is kept', 
 });
 
 test('replays a recording: unchanged in a pipe, and on a terminal until the user quits', async () => {
-  const piped = await watched({ replay: night, speed: 0 });
-  expect({ code: piped.code, stdout: piped.stdout }).toEqual({ code: 0, stdout: readFileSync(night, 'utf8') });
-  const { drawn, code } = await watched({ replay: night, speed: 0 }, { terminal: true, keys: ['', '', '', 'q'] });
+  const piped = await watched({ replay: recordingFile, speed: 0 });
+  expect({ code: piped.code, stdout: piped.stdout }).toEqual({ code: 0, stdout: readFileSync(recordingFile, 'utf8') });
+  const { drawn, code } = await watched(
+    { replay: recordingFile, speed: 0 },
+    { terminal: true, keys: ['', '', '', 'q'] },
+  );
   expect(code).toBe(0);
   expect(drawn.join('')).toContain('ended');
 });
 
-test('a page is made of a recording at once, and nothing else is printed', async () => {
+test('turns a recording into a page at once, and prints nothing else', async () => {
   const report = join(directory, 'night.html');
-  const { stdout, drawn, notes } = await watched({ replay: night, report }, { terminal: true });
+  const { stdout, drawn, notes } = await watched({ replay: recordingFile, report }, { terminal: true });
   expect({ stdout, drawn, notes }).toEqual({ stdout: '', drawn: [], notes: [`Report written to ${report}`] });
   expect(readFileSync(report, 'utf8')).toContain('3 records');
 });
@@ -131,13 +134,13 @@ test('a page is made of a recording at once, and nothing else is printed', async
 test('refuses to overwrite a recording with a report, even through another path', async () => {
   const kept = join(directory, 'kept.ndjson');
   const link = join(directory, 'link.html');
-  writeFileSync(kept, readFileSync(night));
+  writeFileSync(kept, readFileSync(recordingFile));
   symlinkSync(kept, link);
   for (const flags of [{ record: kept }, { replay: kept }]) {
     const { code } = await watched({ ...flags, report: link, for: 'record' in flags ? 300 : undefined });
     expect(code).toBeInstanceOf(UsageError);
   }
-  expect(readFileSync(kept, 'utf8')).toBe(readFileSync(night, 'utf8'));
+  expect(readFileSync(kept, 'utf8')).toBe(readFileSync(recordingFile, 'utf8'));
   const dangling = join(directory, 'dangling.html');
   symlinkSync(join(directory, 'new.ndjson'), dangling);
   expect((await watched({ record: join(directory, 'new.ndjson'), report: dangling, for: 300 })).code).toBeInstanceOf(
