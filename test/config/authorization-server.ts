@@ -3,7 +3,7 @@ import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Issued } from '../api/certificates.js';
 
-/** What a fake token server was asked: path, who identified itself in the header, the form. */
+/** A request to the fake token server: its path, the client named in its header, and its form. */
 export interface Asked {
   readonly path: string;
   readonly authorization: string | undefined;
@@ -12,7 +12,10 @@ export interface Asked {
 
 type Answer = readonly [status: number, answer: unknown];
 
-/** A token server on 127.0.0.1 that answers as it is told to; each list of answers is used up except for its last. With a certificate it speaks TLS. */
+/**
+ * A token server on 127.0.0.1. It gives each list of answers in order and repeats the last one. With a certificate it
+ * uses TLS.
+ */
 export async function authorizationServer(answers: Record<string, Answer[]>, certificate?: Issued) {
   const asked: Asked[] = [];
   const listener: RequestListener = async (request, response) => {
@@ -38,7 +41,7 @@ export async function authorizationServer(answers: Record<string, Answer[]>, cer
   };
 }
 
-/** What a grant is answered with. */
+/** A successful token response. */
 export const given = (token: string, more: object = {}): Answer => [
   200,
   { access_token: token, token_type: 'Bearer', expires_in: 3600, ...more },

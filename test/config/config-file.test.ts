@@ -145,7 +145,7 @@ describe('the config file', () => {
     expect((await readConfig({}, { HOME: join(home, 'nobody') })).clusters.size).toBe(0);
   });
 
-  it('is looked for in the home directory, $XDG_CONFIG_HOME, RABBITCTL_CONFIG and --config, the last first', async () => {
+  it('is taken from --config, RABBITCTL_CONFIG, $XDG_CONFIG_HOME or the home directory, in that order', async () => {
     const env = { HOME: home };
     const named = async (flags: { config?: string }, more: Record<string, string>) =>
       (await readConfig(flags, { ...env, ...more })).default?.value;
@@ -162,7 +162,7 @@ describe('the config file', () => {
     );
   });
 
-  it('must be there when it was asked for', async () => {
+  it('must exist if it was named explicitly', async () => {
     await expect(readConfig({ config: join(home, 'no.toml') }, {})).rejects.toThrow(
       `${join(home, 'no.toml')} cannot be read: there is no such file`,
     );
@@ -170,7 +170,7 @@ describe('the config file', () => {
     await expect(readConfig({ config: home }, {})).rejects.toThrow('cannot be read');
   });
 
-  it('has its relative paths beside it, and ~ in the home directory', async () => {
+  it('resolves relative paths against its own directory, and ~ to the home directory', async () => {
     const config = await readConfig({ config: join(home, 'own.toml') }, {});
     const api = config.clusters.get('own')?.layer.api;
     expect(api?.ca?.value).toBe(join(home, 'ca.pem'));

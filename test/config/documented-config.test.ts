@@ -20,7 +20,7 @@ const blocksOf = (page: string, language: string): readonly Block[] => {
     text: match[1] ?? '',
   }));
 };
-/** A line that stands for what a cluster has. */
+/** Puts a fragment without a section into a cluster section. */
 const whole = ({ text }: Block): string =>
   /^\s*\[/m.test(text) ? text : `[clusters.one]\nnodes = ["rabbit@mq1", "rabbit@mq2"]\n${text}`;
 const read = async (block: Block) => (await parseConfig(whole(block), '/etc/rabbitctl.toml')).config;
@@ -59,20 +59,23 @@ describe('docs/containers.md', () => {
     expect(set).toContain('replicas: 3\n');
     const pod = `rabbitmq-${index}`;
     const { name, exec } = await nodeOf(forSet, pod);
-    // What the pod makes of its name is what the config calls the node.
+    // The node name that the pod derives from its own name must match the config.
     const [, pattern = ''] = /RABBITMQ_NODENAME, value: "([^"]+)"/.exec(set) ?? [];
     expect(name).toBe(pattern.replace('$(POD)', pod));
     expect(exec).toEqual(['kubectl', '-n', 'default', 'exec', '-i', pod, '--']);
   });
 
-  it.each([compose, set])('YAML is indented by twos, without tabs, quotes and brackets closed', (text) => {
-    expect(text).not.toMatch(/\t/);
-    for (const line of text.split('\n')) {
-      expect((/^ */.exec(line)?.[0].length ?? 0) % 2, line).toBe(0);
-      for (const [open, close] of ['{}', '[]']) {
-        expect(line.split(open as string).length, line).toBe(line.split(close as string).length);
+  it.each([compose, set])(
+    'the YAML is indented by two spaces, has no tabs, and closes its quotes and brackets',
+    (text) => {
+      expect(text).not.toMatch(/\t/);
+      for (const line of text.split('\n')) {
+        expect((/^ */.exec(line)?.[0].length ?? 0) % 2, line).toBe(0);
+        for (const [open, close] of ['{}', '[]']) {
+          expect(line.split(open as string).length, line).toBe(line.split(close as string).length);
+        }
+        expect(line.split('"').length % 2, line).toBe(1);
       }
-      expect(line.split('"').length % 2, line).toBe(1);
-    }
-  });
+    },
+  );
 });

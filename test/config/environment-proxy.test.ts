@@ -19,7 +19,7 @@ it('is chosen by the scheme, from variables in upper or lower case', () => {
 });
 
 it.each(['http://localhost:15672', 'https://127.0.0.1', 'https://[::1]:15671', 'http://a.localhost'])(
-  'never stands before this machine: %s',
+  'is never used for this machine: %s',
   (url) => expect(environmentProxy(url, { ...both, NO_PROXY: '' })).toBeUndefined(),
 );
 

@@ -13,7 +13,7 @@ const device = (more: object = {}) =>
   ] as const;
 
 describe('a login with a device code', () => {
-  it('says where to log in, waits, and keeps what it got', async () => {
+  it('says where to log in, waits, and stores the token', async () => {
     const { url, asked } = await server({
       '/device': [device()],
       '/token': [
@@ -22,10 +22,10 @@ describe('a login with a device code', () => {
         given('acc3ss-one', { refresh_token: 'r3fresh' }),
       ],
     });
-    const { said, tokens } = run(atTerminal);
+    const { messages, tokens } = run(atTerminal);
     expect(await tokens.fetch(person(url))).toBe('acc3ss-one');
-    expect(said).toContain('To log in, open https://sso/device and enter the code WDJB-MJHT');
-    secretFree(said);
+    expect(messages).toContain('To log in, open https://sso/device and enter the code WDJB-MJHT');
+    secretFree(messages);
     expect(asked.map(({ path }) => path)).toEqual(['/device', '/token', '/token', '/token']);
     expect(asked[0]?.form).toEqual({ client_id: 'rabbit ctl', scope: 'rabbitmq.tag:administrator rabbitmq.read:*/*' });
     expect(asked[1]?.form).toEqual({ client_id: 'rabbit ctl', grant_type: deviceGrant, device_code: 'd3vice' });
@@ -34,7 +34,7 @@ describe('a login with a device code', () => {
     expect(asked).toHaveLength(4);
   });
 
-  it('is not asked for again while it can be refreshed', async () => {
+  it('is not repeated while the token can be refreshed', async () => {
     const { url, asked } = await server({
       '/device': [device()],
       '/token': [
@@ -45,14 +45,14 @@ describe('a login with a device code', () => {
     });
     await run(atTerminal).tokens.fetch(person(url));
     expect(await run().tokens.fetch(person(url))).toBe('acc3ss-two');
-    // The server gave no other one to refresh with: the old one stays.
+    // The server sent no new refresh token, so the old one is kept.
     expect(await run().tokens.fetch(person(url))).toBe('acc3ss-one');
     expect(asked.slice(2).map(({ form }) => form)).toEqual(
       Array(2).fill({ client_id: 'rabbit ctl', grant_type: 'refresh_token', refresh_token: 'r3fresh' }),
     );
   });
 
-  it('is not asked for because the server has trouble for a moment', async () => {
+  it('is not repeated after a temporary server error', async () => {
     const { url, asked } = await server({
       '/device': [device()],
       '/token': [given('acc3ss-one', { refresh_token: 'r3fresh', expires_in: 1 }), [503, {}], given('acc3ss-two')],
@@ -104,22 +104,22 @@ describe('a login with a device code', () => {
   it('ends with Ctrl-C', async () => {
     const { url } = await server({ '/device': [device({ interval: 60 })] });
     const control = new AbortController();
-    const { said, tokens } = run({ ...atTerminal, signal: control.signal });
+    const { messages, tokens } = run({ ...atTerminal, signal: control.signal });
     const login = failing(tokens.fetch(person(url)));
-    await expect.poll(() => said.length).toBe(2);
+    await expect.poll(() => messages.length).toBe(2);
     control.abort();
     expect(await login).toBeInstanceOf(Interrupted);
   });
 
-  it('keeps control characters of the server from the terminal', async () => {
+  it('keeps the server’s control characters off the terminal', async () => {
     const { url } = await server({
       '/device': [
         device({ user_code: 'A\u001b[2J', verification_uri: undefined, verification_url: 'https://sso/\u0007' }),
       ],
       '/token': [given('acc3ss-one')],
     });
-    const { said, tokens } = run(atTerminal);
+    const { messages, tokens } = run(atTerminal);
     await tokens.fetch(person(url));
-    expect(said).toContain('To log in, open https://sso/ and enter the code A[2J');
+    expect(messages).toContain('To log in, open https://sso/ and enter the code A[2J');
   });
 });

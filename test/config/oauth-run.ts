@@ -17,7 +17,7 @@ beforeEach(() => {
   home = mkdtempSync(join(tmpdir(), 'rabbitctl-oauth-'));
 });
 afterEach(async () => {
-  for (const thing of opened.splice(0)) await thing.close();
+  for (const resource of opened.splice(0)) await resource.close();
   rmSync(home, { recursive: true });
 });
 
@@ -27,12 +27,12 @@ export async function server(...settings: Parameters<typeof authorizationServer>
   return made;
 }
 
-/** One run of the tool: what is reported on stderr, --debug too, and the tokens. */
+/** Simulates one rabbitctl process. Returns its stderr messages, including --debug, and its tokens. */
 export function run(more: Partial<ProcessContext> = {}) {
-  const said: string[] = [];
+  const messages: string[] = [];
   const env = { XDG_CACHE_HOME: home, CLIENT_SECRET: secrets[0], HTTP_PROXY: 'http://not.used:1' };
-  const warn = (line: string) => void said.push(line);
-  return { said, tokens: new Tokens({ env, warn, debug: warn, ...more }) };
+  const warn = (line: string) => void messages.push(line);
+  return { messages, tokens: new Tokens({ env, warn, debug: warn, ...more }) };
 }
 
 export const service = (url: string, more: Partial<OAuthClient> = {}) => ({

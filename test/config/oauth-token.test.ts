@@ -3,7 +3,7 @@ import { path } from '../../src/api/management-api.js';
 import { deviceLogin } from '../../src/config/oauth/oauth-token.js';
 import { TokenServer } from '../../src/config/oauth/token-server.js';
 import type { ProcessContext } from '../../src/config/process-context.js';
-import { broke, open, three } from '../cluster/opened.js';
+import { open, startBroker, three } from '../cluster/opened.js';
 import { authorizationServer, given, refusing } from './authorization-server.js';
 
 const surroundings: ProcessContext = { env: {}, warn: () => {}, askSecret: async () => 'nothing is asked here' };
@@ -25,16 +25,16 @@ const clientOf = (url: string) =>
     surroundings,
   );
 
-it('asks more slowly when the server says so', async () => {
+it('polls more slowly when the server asks for it', async () => {
   const answers = [refusing('slow_down'), given('t')];
   const { url } = await served({ '/device': [device as never], '/token': answers });
   const began = performance.now();
   expect((await deviceLogin(clientOf(url), surroundings)).accessToken).toBe('t');
-  // Five seconds more (RFC 8628, 3.5).
+  // The interval grows by five seconds (RFC 8628, 3.5).
   expect(performance.now() - began).toBeGreaterThan(5000);
 });
 
-it('continues when the server is away for a moment', async () => {
+it('continues if the server is briefly unreachable', async () => {
   const server = await served({
     '/device': [device as never],
     '/token': [refusing('authorization_pending'), given('t')],
@@ -53,13 +53,13 @@ it('continues when the server is away for a moment', async () => {
 
 it('uses the same token for the next node without a second login', async () => {
   const sso = await served({ '/device': [device as never], '/token': [given('t0ken')] });
-  const nodes = await Promise.all(['b@lap', 'c@lap'].map((name) => broke({ name })));
+  const nodes = await Promise.all(['b@lap', 'c@lap'].map((name) => startBroker({ name })));
   const oauth = `oauth = { token_url = "${sso.url}/token", device_url = "${sso.url}/device", client_id = "tests" }`;
   const file = three([1, ...nodes.map(({ port }) => port)]).replace('username = "ops", password = "pw"', oauth);
-  const { cluster, said } = await open({ cluster: 'prod' }, file, {}, undefined, async () => 'not asked');
+  const { cluster, messages } = await open({ cluster: 'prod' }, file, {}, undefined, async () => 'not asked');
   expect(await cluster.api.request('GET', path`whoami`)).toMatchObject({ from: 'b@lap' });
   await nodes[0]?.close();
   expect(await cluster.api.request('GET', path`whoami`)).toMatchObject({ from: 'c@lap' });
   expect(sso.asked.map((one) => one.path)).toEqual(['/device', '/token']);
-  expect(said.filter((line) => line.startsWith('To log in'))).toHaveLength(1);
+  expect(messages.filter((line) => line.startsWith('To log in'))).toHaveLength(1);
 });

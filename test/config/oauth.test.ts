@@ -27,8 +27,8 @@ describe('client credentials', () => {
     expect(statSync(file).mode & 0o777).toBe(0o600);
     expect(statSync(join(home, 'rabbitctl/tokens')).mode & 0o777).toBe(0o700);
     expect(readFileSync(file, 'utf8')).not.toContain('s3cret');
-    secretFree(first.said, file);
-    expect(first.said).toEqual([expect.stringMatching(/^POST http:.*\/token -> 200 \(\d+ ms\)$/)]);
+    secretFree(first.messages, file);
+    expect(first.messages).toEqual([expect.stringMatching(/^POST http:.*\/token -> 200 \(\d+ ms\)$/)]);
   });
 
   it('are sent in the form if the server requires it, together with the audience', async () => {
@@ -48,14 +48,14 @@ describe('client credentials', () => {
     ]);
   });
 
-  it('another client, or other scopes, have a token of their own', async () => {
+  it('give a separate token for another client or other scopes', async () => {
     const { url } = await server({ '/token': [given('acc3ss-one'), given('acc3ss-two')] });
     expect(await run().tokens.fetch(service(url))).toBe('acc3ss-one');
     expect(await run().tokens.fetch(service(url, { scopes: [] }))).toBe('acc3ss-two');
     expect(kept()).toHaveLength(2);
   });
 
-  it('are exchanged anew when the token ends, when a node refuses it, and when the file is damaged or open to others', async () => {
+  it('are exchanged again if the token expires or is refused, or if its file is damaged or not private', async () => {
     const { url, asked } = await server({ '/token': [given('acc3ss-one', { expires_in: '5' }), given('acc3ss-two')] });
     expect(await run().tokens.fetch(service(url))).toBe('acc3ss-one');
     expect(await run().tokens.fetch(service(url))).toBe('acc3ss-two');
@@ -65,11 +65,11 @@ describe('client credentials', () => {
     writeFileSync(file, '{"accessToken": "acc3ss');
     const damaged = run();
     expect(await damaged.tokens.fetch(service(url))).toBe('acc3ss-two');
-    expect(damaged.said[0]).toBe(`${file} is ignored: it is damaged`);
+    expect(damaged.messages[0]).toBe(`${file} is ignored: it is damaged`);
     await chmod(file, 0o640);
     const open = run();
     expect(await open.tokens.fetch(service(url))).toBe('acc3ss-two');
-    expect(open.said[0]).toBe(`${file} is ignored: other users can read or write it`);
+    expect(open.messages[0]).toBe(`${file} is ignored: other users can read or write it`);
     expect(statSync(file).mode & 0o777).toBe(0o600);
     expect(asked).toHaveLength(5);
   });
@@ -78,9 +78,9 @@ describe('client credentials', () => {
     const { url } = await server({ '/token': [given('acc3ss-one')] });
     await mkdir(join(home, 'rabbitctl'));
     writeFileSync(join(home, 'rabbitctl/tokens'), 'a file');
-    const { said, tokens } = run();
+    const { messages, tokens } = run();
     expect(await tokens.fetch(service(url))).toBe('acc3ss-one');
-    expect(said.at(-1)).toMatch(/^the token could not be cached for the next run: E/);
+    expect(messages.at(-1)).toMatch(/^the token could not be cached for the next run: E/);
   });
 
   it('fail with the server’s reason and their origin if they are refused', async () => {
@@ -97,7 +97,7 @@ describe('client credentials', () => {
     ['an error page', [502, 'Bad gateway'], /did not issue a token to client "rabbit ctl": HTTP 502$/],
     ['no object', [200, ['acc3ss-one']], /\/token did not return a token$/],
     ['no token', [200, { token_type: 'Bearer' }], /\/token did not return a token$/],
-    ['a token that is none', [200, { access_token: 'a\r\nX: y' }], /\/token did not return a token$/],
+    ['a malformed token', [200, { access_token: 'a\r\nX: y' }], /\/token did not return a token$/],
   ])('fail if the answer is %s', async (_name, answer, says) => {
     const { url } = await server({ '/token': [answer] });
     const error = await failing(run().tokens.fetch(service(url)));
@@ -105,7 +105,7 @@ describe('client credentials', () => {
     expect(error.message).toMatch(says);
   });
 
-  it('are tried again after a server that had trouble', async () => {
+  it('are tried again after a server error', async () => {
     const { url } = await server({ '/token': [[503, {}], given('acc3ss-one'), [502, ''], given('acc3ss-two')] });
     const { tokens } = run();
     expect(await failing(tokens.fetch(service(url)))).toBeInstanceOf(NoTokenNow);
@@ -114,7 +114,7 @@ describe('client credentials', () => {
     expect(await tokens.fetch(service(url), 'acc3ss-one')).toBe('acc3ss-two');
   });
 
-  it('are exchanged once for all nodes that refuse a token at a time', async () => {
+  it('are exchanged once if several nodes refuse a token at the same time', async () => {
     const { url, asked } = await server({ '/token': [given('acc3ss-one'), given('acc3ss-two')] });
     const { tokens } = run();
     await tokens.fetch(service(url));
@@ -152,7 +152,7 @@ describe('client credentials', () => {
   });
 
   it.each(['client_credentials', 'device_code'] as const)(
-    'are not sent without TLS where the issuer has it, unless a setting says so (%s)',
+    'are not sent without TLS if the issuer uses TLS, unless a setting allows it (%s)',
     async (flow) => {
       const authority = new Authority();
       try {
@@ -199,7 +199,7 @@ describe('a token of another program', () => {
     writeFileSync(file, 'acc3ss-two');
     expect(await tokens.fetch(from({ from: 'file', file }))).toBe('acc3ss-one');
     expect(await tokens.fetch(from({ from: 'file', file }), 'acc3ss-one')).toBe('acc3ss-two');
-    // A second node that refused the first one as well.
+    // A second node has also refused the first token.
     expect(await tokens.fetch(from({ from: 'file', file }), 'acc3ss-one')).toBe('acc3ss-two');
   });
 

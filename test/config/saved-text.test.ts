@@ -153,7 +153,7 @@ describe('variables', () => {
       env: Object.fromEntries(Object.entries(values).map(([name, value]) => [`RABBITCTL_${name}`, change(value)])),
     });
 
-  it.each(['\n', '\r', '\r\n'])('may have a mark and end in %j', async (end) => {
+  it.each(['\n', '\r', '\r\n'])('may have a byte order mark and end in %j', async (end) => {
     expect(await settings((value) => `\ufeff${value}${end}`)).toEqual({ ...(await settings(String)), code: 0 });
   });
 

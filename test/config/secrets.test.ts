@@ -45,8 +45,8 @@ describe('a password', () => {
       return `typed at ${prompt}`;
     });
     const passwords = new Passwords({ env: {}, askSecret });
-    const of = (username: string) => passwords.fetch({ value: { from: 'prompt' }, origin: 'x' }, username);
-    const [first, ...others] = await Promise.all([of('ops'), of('ops'), of('two')]);
+    const passwordOf = (username: string) => passwords.fetch({ value: { from: 'prompt' }, origin: 'x' }, username);
+    const [first, ...others] = await Promise.all([passwordOf('ops'), passwordOf('ops'), passwordOf('two')]);
     expect([first, ...others]).toEqual([first, first, 'typed at Password for two: ']);
     expect(askSecret).toHaveBeenCalledTimes(2);
   });

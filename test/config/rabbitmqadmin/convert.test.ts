@@ -79,7 +79,7 @@ api = { url = "https://otherhost:15671/rabbit", username = "ops", password_env =
     expect(text).toContain('[clusters."by uri"]\napi = { url = "https://mq2.example.com:8443"');
   });
 
-  it('a key that is not known is named, without what may be a secret', async () => {
+  it('names an unknown key without its value, which may be a secret', async () => {
     const text = await convertRabbitmqadminConf('[prod]\ntls_ca_cert_path = "s3cret"\n"odd\\nkey" = 1\n', 'x.conf');
     expect(text).toContain('# Not imported: tls_ca_cert_path (unknown key).\n');
     expect(text).toContain('# Not imported: odd?key (unknown key).\n');

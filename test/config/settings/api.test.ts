@@ -1,8 +1,8 @@
 import { file } from './config-files.js';
 import { settingsOf } from './resolved.js';
 
-settingsOf('where the API is, and who asks', {
-  '--url alone: whoever answers there': {
+settingsOf('the API address and the user', {
+  '--url alone: the node that answers there': {
     flags: { url: 'http://mq1:8080' },
     is: {
       cluster: 'http://mq1:8080 | flag --url',

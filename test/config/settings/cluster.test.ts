@@ -158,7 +158,7 @@ settingsOf('clusters of the config file', {
     flags: { cluster: 'box', node: 'rabbitmq2' },
     is: { 'ssh.host': 'docker-rabbitmq2', 'ssh.exec': 'docker,exec,-i,rabbitmq2' },
   },
-  'an entry without nodes: whoever answers at its URL': {
+  'an entry without nodes: the node that answers at its URL': {
     file,
     flags: { cluster: 'bare' },
     is: {

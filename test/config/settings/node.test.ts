@@ -1,7 +1,7 @@
 import { file } from './config-files.js';
 import { settingsOf } from './resolved.js';
 
-settingsOf('the node that is meant', {
+settingsOf('the target node', {
   'a port of the file is no part of --url': {
     flags: { url: 'http://other:15999' },
     file: '[defaults]\napi = { port = 15673 }\n',
@@ -109,7 +109,7 @@ settingsOf('the node that is meant', {
     env: { RABBITMQ_NODENAME: 'bunny' },
     is: { node: 'rabbit@mq1' },
   },
-  'an empty variable is none': {
+  'an empty variable counts as unset': {
     env: { RABBITCTL_NODE: '', RABBITCTL_URL: '' },
     is: { node: 'rabbit@lap', url: 'http://localhost:15672' },
   },

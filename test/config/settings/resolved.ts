@@ -15,7 +15,7 @@ export interface Row {
   readonly is: Readonly<Record<string, string>>;
 }
 
-/** Has a test for each row: what these flags, variables and this config file come to. */
+/** Defines one test per row: the settings that result from its flags, variables and config file. */
 export function settingsOf(title: string, rows: Readonly<Record<string, Row>>): void {
   describe(title, () => {
     for (const [name, row] of Object.entries(rows)) {

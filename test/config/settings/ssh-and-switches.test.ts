@@ -1,7 +1,7 @@
 import { file } from './config-files.js';
 import { settingsOf } from './resolved.js';
 
-settingsOf('the way over SSH, and switches', {
+settingsOf('SSH settings and switches', {
   '--ssh alone: the node there': {
     flags: { ssh: 'ops@mq1:2222' },
     is: {
