@@ -4,7 +4,7 @@ import { reportToStderr } from '../lab/report.js';
 import { publishSome } from './application.js';
 import { Shell } from './shell.js';
 
-// Three hosts become a cluster, are used, and come apart again; the demo stops at the first unexpected result.
+// The demo clusters three hosts, uses the cluster and takes it apart. It stops at the first unexpected result.
 
 const suite = process.argv[2] ?? 'trixie';
 const started = Date.now();

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import type { Lab } from '../lab/lab.js';
 import { programArgv } from '../program.js';
 
-/** Types commands as a person would, into a real shell, and shows what comes. */
+/** Types commands into a real shell, as a person would, and shows their output. */
 export class Shell {
   readonly #env: NodeJS.ProcessEnv;
 
@@ -22,7 +22,7 @@ export class Shell {
     if (!fits(stdout, expected)) throw new Error(`\`${line}\` printed something else than ${expected}`);
   }
 
-  /** Statistics come in every five seconds: waits until they are in, then shows the line as `run` does. */
+  /** Statistics update every five seconds. Waits for the expected output, then shows the line as `run` does. */
   async runOnceIn(line: string, expected: string | RegExp): Promise<void> {
     const deadline = Date.now() + 20_000;
     while (Date.now() < deadline && !fits((await this.#type(line, false)).stdout, expected)) {
@@ -31,7 +31,7 @@ export class Shell {
     await this.run(line, expected);
   }
 
-  /** `rabbitctl` in the line is this checkout's. */
+  /** `rabbitctl` in the line runs the program of this checkout. */
   #type(line: string, shown = true): Promise<{ readonly stdout: string; readonly code: number | null }> {
     const program = programArgv([]).map((word) => `"${word}"`);
     const here = `rabbitctl() { ${program.join(' ')} "$@"; }`;
