@@ -21,6 +21,6 @@ test('shows passed and failed checks and the first thing to fix', () => {
   HTTP from here
     ✗ port: nothing listens
   Fix first: service: is \\e[31mfailed`);
-  const well = { node: 'rabbit@mq1', branches: [{ title: 'HTTP', items: [ok('port', 'open')] }] };
-  expect(treeText([well], false)).toContain('  No check failed.');
+  const healthy = { node: 'rabbit@mq1', branches: [{ title: 'HTTP', items: [ok('port', 'open')] }] };
+  expect(treeText([healthy], false)).toContain('  No check failed.');
 });
