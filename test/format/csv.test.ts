@@ -24,7 +24,7 @@ test('an empty list: nothing when streamed, else an empty header and an empty re
   expect(await textOf(list(['name'], [], false), 'csv')).toBe('\r\n\r\n\n');
 });
 
-test('a single value ends its lines by CRLF, and then the printer adds its own', async () => {
+test('a single value ends its lines with CRLF, and the printer adds its own line end', async () => {
   expect(await textOf(value({ a: 1, b: new Tuple(127, 0, 0, 1) }), 'csv')).toBe('"a","b"\r\n"1","127.0.0.1"\r\n\n');
   expect(await textOf(value('x'), 'csv')).toBe('"x"\r\n\n');
 });
@@ -33,7 +33,7 @@ test('the header stays when silent', async () => {
   expect(await textOf(list(['n'], [[1]]), 'csv', { silent: true, tableHeaders: false })).toBe('"n"\n"1"\n');
 });
 
-test.each(Object.entries(awkward))('%s is quoted and otherwise as it is', async (_, text) => {
+test.each(Object.entries(awkward))('%s is quoted and otherwise unchanged', async (_, text) => {
   const printed = await textOf(list(['n'], [[text]]), 'csv');
   expect(printed).toBe(`"n"\n"${text.replaceAll('"', '""')}"\n`);
 });

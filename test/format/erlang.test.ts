@@ -36,7 +36,7 @@ test('long values are broken at 80 columns', async () => {
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80);
 });
 
-test('a streamed list is one term, too: as the real formatter of 3.10 and 4.0 has it', async () => {
+test('a streamed list is also one term, as in the real formatter of 3.10 and 4.0', async () => {
   const rows = Array.from({ length: 3 }, (_, index) => [`q${index}`, new Atom('running')]);
   const text = await textOf(list(['name', 'state'], rows), 'erlang');
   expect(text).toBe(await textOf(list(['name', 'state'], rows, false), 'erlang'));
@@ -45,11 +45,12 @@ test('a streamed list is one term, too: as the real formatter of 3.10 and 4.0 ha
 
 test('parity takes rows in any order, but no other line breaks', async () => {
   const argv = ['list_queues', '--formatter', 'erlang'];
-  const said = (stdout: string) => comparable({ code: 0, stdout: `Listing ...\n${stdout}`, stderr: '' }, { argv });
+  const comparableOf = (stdout: string) =>
+    comparable({ code: 0, stdout: `Listing ...\n${stdout}`, stderr: '' }, { argv });
   const rows = ['a', 'name somewhat longer', 'c'].map((name) => [name, new Atom('running'), { x: name }]);
   const text = await textOf(list(['name', 'state', 'arguments'], rows), 'erlang');
   const turned = await textOf(list(['name', 'state', 'arguments'], rows.toReversed()), 'erlang');
-  expect(said(text)).toBe(said(turned));
-  expect(said(text)).not.toBe(said(text.replace('},\n', '}, ')));
-  expect(said(text)).not.toBe(said(text.replaceAll(/\n +/g, '')));
+  expect(comparableOf(text)).toBe(comparableOf(turned));
+  expect(comparableOf(text)).not.toBe(comparableOf(text.replace('},\n', '}, ')));
+  expect(comparableOf(text)).not.toBe(comparableOf(text.replaceAll(/\n +/g, '')));
 });

@@ -30,10 +30,10 @@ test('an unknown name is a usage error with the nearest name and all names', asy
   expect(error).toHaveProperty('hint', `Did you mean 'pretty_table'?\nFormatters: ${formatterNames.join(', ')}`);
 });
 
-test('nothing is guessed for a name far from all', async () => {
+test('suggests nothing for a name that resembles no formatter', async () => {
   await expect(loadFormatter('plain-text')).rejects.toHaveProperty('hint', `Formatters: ${formatterNames.join(', ')}`);
 });
 
-test('names of object members are no formatters', async () => {
+test('does not accept the name of an Object property as a formatter', async () => {
   await expect(loadFormatter('constructor')).rejects.toBeInstanceOf(UsageError);
 });

@@ -56,7 +56,7 @@ describe('text survives', () => {
     expect(json).not.toMatch(/[\x00-\x1f\x7f-\x9f]/);
   });
 
-  test('letters beyond ASCII stay letters', () => {
+  test('non-ASCII letters are not escaped', () => {
     expect(jsonText('日本 é 🐰')).toBe('"日本 é 🐰"');
   });
 });

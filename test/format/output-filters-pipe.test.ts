@@ -7,12 +7,12 @@ const copied = (...chunks: readonly Uint8Array[]): string => {
 };
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'utf8');
 
-describe('what old tools write into pipes', () => {
-  test('loses its bold', () => {
+describe('the piped output of old node tools', () => {
+  test('loses its bold codes', () => {
     expect(copied(bytes('\x1b[1mBasics\x1b[0m\n\nCluster name: é日\n'))).toBe('Basics\n\nCluster name: é日\n');
   });
 
-  test('gets boxes of Unicode for the drawing characters of a terminal', () => {
+  test('gets Unicode box characters instead of a terminal’s drawing characters', () => {
     const drawn = '\x1b(0lqqwqk\x1b(B\n\x1b(0x\x1b(B lqk \x1b(0x\x1b(B\n\x1b(0mqvqj\x1b(B\n';
     expect(copied(bytes(drawn))).toBe('┌──┬─┐\n│ lqk │\n└─┴─┘\n');
   });

@@ -48,17 +48,17 @@ describe('a hostile name in the output of the node tool', () => {
     },
   });
 
-  async function said(result: Result, terminal: boolean, formatter = 'table') {
+  async function outputOf(result: Result, terminal: boolean, formatter = 'table') {
     const streams = capture(terminal);
     await print(result, options(formatter), streams);
     return { out: streams.out(), err: streams.err() };
   }
 
   test('reaches a terminal as text', async () => {
-    expect(await said(tool(), true)).toEqual({ out: `\x1b[1mname\x1b[0m\n${shown}\n`, err: `Error: ${shown}` });
+    expect(await outputOf(tool(), true)).toEqual({ out: `\x1b[1mname\x1b[0m\n${shown}\n`, err: `Error: ${shown}` });
   });
 
-  test.each([true, false])('is not lost when the tool breaks off in its line: terminal %s', async (terminal) => {
+  test.each([true, false])('is not lost if the tool stops in mid-line: terminal %s', async (terminal) => {
     const streams = capture(terminal);
     const broken: Result = {
       kind: 'passed',
@@ -71,17 +71,17 @@ describe('a hostile name in the output of the node tool', () => {
     expect(streams.out()).toBe('one\ntwo \x1b[1mthr');
   });
 
-  test('is left alone where the bytes were asked for, and in pipes', async () => {
-    expect(await said(tool(true), true)).toEqual({
+  test('is unchanged in pipes and if raw bytes were requested', async () => {
+    expect(await outputOf(tool(true), true)).toEqual({
       out: `\x1b[1mname\x1b[0m\n${hostile}\n`,
       err: `Error: ${hostile}`,
     });
-    expect(await said(tool(), false)).toEqual({ out: `name\n${hostile}\n`, err: `Error: ${hostile}` });
+    expect(await outputOf(tool(), false)).toEqual({ out: `name\n${hostile}\n`, err: `Error: ${hostile}` });
   });
 
-  test.each(['table', 'json'])('reaches it as text from all nodes, too: %s', async (formatter) => {
+  test.each(['table', 'json'])('reaches a terminal as text from all nodes, too: %s', async (formatter) => {
     const nodes: Result = { kind: 'perNode', results: new Map([['a', tool]]) };
-    const { out, err } = await said(nodes, true, formatter);
+    const { out, err } = await outputOf(nodes, true, formatter);
     expect(out + err).not.toMatch(/\x1b[^[]|\x1b\[2J|\x07/);
     expect(out).toContain('pwned');
   });
@@ -93,7 +93,7 @@ describe('a hostile name in the output of the node tool', () => {
       return 0;
     };
     const nodes: Result = { kind: 'perNode', results: new Map([['a', () => ({ kind: 'passed', start })]]) };
-    expect(await said(nodes, true, 'json')).toEqual({ out: '{"a":{"name":"\\u009b2J"}}\n', err: `a: ${shown}\n` });
+    expect(await outputOf(nodes, true, 'json')).toEqual({ out: '{"a":{"name":"\\u009b2J"}}\n', err: `a: ${shown}\n` });
   });
 
   test('a printed file reaches a terminal as text, too', async () => {
@@ -101,7 +101,7 @@ describe('a hostile name in the output of the node tool', () => {
       yield bytes('{"name":"é\u009b');
       yield bytes('"}\n');
     }
-    expect((await said({ kind: 'bytes', chunks: chunks() }, true)).out).toBe('{"name":"é\\x9b"}\n');
-    expect((await said({ kind: 'bytes', chunks: chunks() }, false)).out).toBe('{"name":"é\u009b"}\n');
+    expect((await outputOf({ kind: 'bytes', chunks: chunks() }, true)).out).toBe('{"name":"é\\x9b"}\n');
+    expect((await outputOf({ kind: 'bytes', chunks: chunks() }, false)).out).toBe('{"name":"é\u009b"}\n');
   });
 });

@@ -12,7 +12,7 @@ test('writes whole lines for any chunking, and terminates the last line', async 
   expect(seen.text()).toBe('a: one\na: two\na: three\na: \na: four\n');
 });
 
-test('a chunk that its writer uses again is not changed', async () => {
+test('a chunk is not corrupted when its writer reuses the buffer', async () => {
   const seen = target();
   const lines = prefixedOutlet(seen, '');
   const chunk = Buffer.from('abc');
@@ -22,7 +22,7 @@ test('a chunk that its writer uses again is not changed', async () => {
   expect(seen.text()).toBe('abc\n');
 });
 
-test('a long line is put together once, not at every piece of it', async () => {
+test('joins a long line once, not for every chunk', async () => {
   const seen = target();
   const lines = prefixedOutlet(seen, 'a: ');
   const concat = vi.spyOn(Buffer, 'concat');

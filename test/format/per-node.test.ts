@@ -24,7 +24,7 @@ const says = (stdout: string, code = 0, stderr = ''): Result =>
   });
 
 describe('as text', () => {
-  test('each line has its node, each stream stays itself, the highest exit code wins', async () => {
+  test('prefixes each line with its node, keeps stdout and stderr apart, and exits with the highest code', async () => {
     const results = { 'rabbit@a': says('one\n\ntwo\n', 64, 'oh\n'), 'rabbit@long': says('open end', 69), c: says('') };
     expect(await printed(perNode(results), options('table'))).toEqual({
       code: 69,
@@ -38,7 +38,7 @@ describe('as text', () => {
     expect((await printed(perNode(results), options('table'))).out).toBe('a: text\nb: n\tm\nb: 1\t2\n');
   });
 
-  test('a node out of reach is a line on stderr and does not hide the others', async () => {
+  test('an unreachable node gives a line on stderr and does not hide the others', async () => {
     const results = { a: new Unavailable('a does not answer', { hint: 'is it up?' }), b: says('fine\n') };
     expect(await printed(perNode(results), options('table'))).toEqual({
       code: 69,
@@ -58,13 +58,13 @@ describe('as text', () => {
     expect(err).toMatch(/b: Error: oops\nb: {3}This is a bug/);
   });
 
-  test('lines are never mixed, however the pieces come, and bytes survive', async () => {
+  test('never mixes lines and preserves bytes, for any chunking', async () => {
     const pieces = (word: string) =>
       passed(async (sink) => {
         for (let line = 0; line < 200; line++) {
           for (const byte of Buffer.from(`${word} ${line} é日\r\n`)) {
             if (line % 50 === 0) await new Promise((resolve) => setImmediate(resolve));
-            // Half of the pieces are not waited for.
+            // Half of the writes are not awaited.
             const taken = sink('stdout', Uint8Array.of(byte));
             if (byte % 2) await taken;
           }
@@ -84,7 +84,7 @@ describe('as text', () => {
     expect(out.split('\n')).toHaveLength(601);
   });
 
-  test('nodes run side by side', async () => {
+  test('nodes run concurrently', async () => {
     let release = (): void => {};
     const opened = new Promise<void>((resolve) => {
       release = resolve;
@@ -148,7 +148,7 @@ describe('as JSON', () => {
     return { code, err, out, nodes: JSON.parse(out) as Record<string, unknown> };
   }
 
-  test('what a tool printed, with its exit code', async () => {
+  test('includes a tool’s output and exit code', async () => {
     const { code, nodes, err } = await object({ 'rabbit@a': says('plain\n', 64, 'oh\n'), b: says('') });
     expect(nodes).toEqual({
       'rabbit@a': { code: 64, stdout: 'plain\n', stderr: 'oh\n' },
@@ -158,7 +158,7 @@ describe('as JSON', () => {
     expect(JSON.parse(err)).toEqual({ result: 'error', message: 'Failed on 1 of 2 nodes', codes: { 'rabbit@a': 64 } });
   });
 
-  test("a node's own JSON in place, to the last digit, its warnings on stderr", async () => {
+  test('embeds a node’s own JSON with exact numbers, and prints its warnings on stderr', async () => {
     const { out, err } = await object({
       a: says('[\n{"n":18446744073709551615}\n,{"s":"x\\ny"}\n]\n', 0, 'careful\n'),
     });
@@ -166,7 +166,7 @@ describe('as JSON', () => {
     expect(err).toBe('a: careful\n');
   });
 
-  test('our own results', async () => {
+  test('includes rabbitctl’s own results', async () => {
     const { nodes } = await object({ a: value({ x: 1 }), b: list(['n'], [[1], [2]]), c: nothing, d: value('text') });
     expect(nodes).toEqual({
       a: { x: 1 },

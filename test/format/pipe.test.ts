@@ -12,7 +12,7 @@ import { print, printBanner } from '../../src/format/print.js';
 import type { Result } from '../../src/format/result.js';
 import { capture, options } from './printing.js';
 
-/** Rows without end, and how many of them were taken. */
+/** An endless stream of rows that counts the rows read. */
 function endless(wait: boolean) {
   const seen = { pulled: 0, closed: false };
   function* now() {
@@ -91,7 +91,7 @@ test('does not wait for a tool after the reader has left', async () => {
   await sleep(20);
 });
 
-test('bytes stop when nobody reads them', async () => {
+test('stops writing bytes when the reader closes the pipe', async () => {
   const head = spawn('head', ['-c', '10'], { stdio: ['pipe', 'ignore', 'inherit'] });
   let closed = false;
   async function* zeros() {
@@ -122,7 +122,7 @@ test('all nodes stop together', async () => {
   expect(await print(nodes, options('table'), { stdout: gone, stderr: capture().stderr })).toBe(0);
 });
 
-test('a reader that left before we began is noticed, too', async () => {
+test('notices a reader that closed before the first write', async () => {
   const gone = new PassThrough();
   gone.destroy();
   await once(gone, 'close');
@@ -157,7 +157,7 @@ test('reports a full disk for every kind of output', async () => {
   expect(said).toMatch(/^a: Error: the output cannot be written: .*ENOSPC/);
 });
 
-test('banner and rows through a shell pipe, from a process of its own', async () => {
+test('prints the banner and rows from a separate process through a shell pipe', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'rabbitctl-pipe-'));
   try {
     const script = join(folder, 'endless.mts');
@@ -181,7 +181,7 @@ test('banner and rows through a shell pipe, from a process of its own', async ()
   }
 }, 20_000);
 
-test('a banner nobody reads is no failure', async () => {
+test('does not fail if the reader closes before the banner', async () => {
   const gone = new PassThrough();
   gone.destroy();
   await printBanner(options('table', { banner: ['x'] }), { stdout: gone, stderr: capture().stderr });

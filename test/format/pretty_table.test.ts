@@ -55,7 +55,7 @@ describe('no name breaks the box', () => {
   });
 });
 
-test('many rows: drawn in pieces, seen as one box', async () => {
+test('draws many rows in chunks that form one box', async () => {
   const rows = Array.from({ length: 1_001 }, (_, index) => [`q${index}`, index === 777 ? 'a wide cell' : '']);
   const lines = (await textOf(list(['name', 'note'], rows), 'pretty_table')).trimEnd().split('\n');
   // A rule above each row, and one below the last.

@@ -63,7 +63,7 @@ describe('rows', () => {
     expect(await textOf(rows, 'table')).toBe('name\tn\na\t1\nb\t2\n');
   });
 
-  test('an async row is written before the next one is there', async () => {
+  test('writes an async row before the next one arrives', async () => {
     const streams = capture();
     const seen: string[] = [];
     async function* watching() {
@@ -76,7 +76,7 @@ describe('rows', () => {
     expect(seen).toEqual(['[\n{"n":"a"}\n', '[\n{"n":"a"}\n,{"n":"b"}\n']);
   });
 
-  test('an error on the way is thrown, after what came before it', async () => {
+  test('throws an error in the stream after printing the earlier rows', async () => {
     const streams = capture();
     async function* breaking() {
       yield [['a']];
@@ -87,7 +87,7 @@ describe('rows', () => {
     expect(streams.out()).toBe('n\na\n');
   });
 
-  test.each(['table', 'csv', 'json', 'erlang'])('many at once lose none as %s', async (formatter) => {
+  test.each(['table', 'csv', 'json', 'erlang'])('loses no row of a large batch as %s', async (formatter) => {
     const rows = Array.from({ length: 5000 }, (_, index) => [`queue-${index}`]);
     const lines = (await textOf(list(['name'], rows), formatter)).split('\n');
     expect(lines.filter((line) => line.includes('queue-'))).toHaveLength(5000);
@@ -117,7 +117,7 @@ describe('the output of a tool', () => {
     kind: 'passed',
     ...(verbatim === undefined ? {} : { verbatim }),
     start: async (sink) => {
-      // Not awaited, as an event handler would not.
+      // Not awaited, as in an event handler.
       sink('stdout', bytes('\x1b[1mBasics\x1b[0m\n'));
       sink('stderr', bytes('Error: no\n'));
       sink('stdout', bytes('end'));
@@ -133,11 +133,11 @@ describe('the output of a tool', () => {
     });
   });
 
-  test('keeps even the escapes it writes into a pipe, where that is asked for', async () => {
+  test('keeps its escapes in a pipe on request', async () => {
     expect((await printed(tool(0, true), options('string'))).out).toBe('\x1b[1mBasics\x1b[0m\nend');
   });
 
-  test('is done when the last of its bytes has been taken', async () => {
+  test('finishes when its last byte has been read', async () => {
     const streams = capture();
     streams.stdout._write = (_chunk, _encoding, done) => {
       setTimeout(() => {

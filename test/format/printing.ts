@@ -2,7 +2,7 @@ import { Writable } from 'node:stream';
 import { type PrintOptions, print } from '../../src/format/print.js';
 import type { Result, Row, Rows } from '../../src/format/result.js';
 
-/** What a test prints with unless it says otherwise: into a pipe, with nothing switched on. */
+/** The default print options of the tests: output to a pipe, with every switch off. */
 export function options(formatter: string, changed: Partial<PrintOptions> = {}): PrintOptions {
   return {
     formatter,
@@ -40,7 +40,7 @@ function remembering(isTTY: boolean) {
   return Object.assign(stream, { isTTY, text: () => Buffer.concat(chunks).toString('utf8') });
 }
 
-/** Prints, and gives back all that can be seen of it. */
+/** Prints the result and returns everything that a user would see. */
 export async function printed(result: Result, how: PrintOptions) {
   const streams = capture(how.forPeople || how.colour.stdout);
   const code = await print(result, how, streams);

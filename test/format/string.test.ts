@@ -35,7 +35,7 @@ test('string_per_line prints the pairs of a row, and an empty line between rows'
   expect(await textOf(value(['x', 'y']), 'string_per_line')).toBe('x\ny\n');
 });
 
-test('encrypted_conf_value puts its word before a text', async () => {
+test('encrypted_conf_value prefixes a text with its keyword', async () => {
   expect(await textOf(value('c2VjcmV0'), 'encrypted_conf_value')).toBe('encrypted:c2VjcmV0\n');
   expect(await textOf(value(7), 'encrypted_conf_value')).toBe('encrypted:7\n');
   expect(await textOf(list(['n'], [[1]]), 'encrypted_conf_value')).toBe('encrypted:[n: 1]\n');

@@ -16,7 +16,7 @@ describe('rows', () => {
     expect(await textOf(queues, 'table')).toBe('name\tmessages\nq1\t0\na longer name\t12345\n');
   });
 
-  test('no header when silent or told so', async () => {
+  test('no header when silent or when headers are off', async () => {
     expect(await textOf(queues, 'table', { silent: true })).toBe('q1\t0\na longer name\t12345\n');
     expect(await textOf(queues, 'table', { tableHeaders: false })).toBe('q1\t0\na longer name\t12345\n');
     expect(await textOf(queues, 'table', { quiet: true })).toMatch(/^name\tmessages\n/);

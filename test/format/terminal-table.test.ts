@@ -163,7 +163,7 @@ describe('a formatter that was asked for', () => {
     expect(await on(true, list(['name'], [], false), 'csv')).toBe('\r\n\r\n\n');
   });
 
-  test('shows in JSON as JSON does', async () => {
+  test('uses JSON escapes in JSON', async () => {
     const text = await on(true, list(['name'], [[hostile]]), 'json');
     expect(text).not.toMatch(/\u202e/);
     expect(JSON.parse(text)).toEqual([{ name: hostile }]);
@@ -174,7 +174,7 @@ describe('a formatter that was asked for', () => {
   });
 });
 
-test.each([0, undefined])('a terminal that does not know its width is one of 80 columns: %s', async (columns) => {
+test.each([0, undefined])('assumes 80 columns if the terminal reports no width: %s', async (columns) => {
   const { stdout, stderr, out } = capture(true);
   const outside = {
     env: { NO_COLOR: '1' },

@@ -26,7 +26,7 @@ describe('terms in the external format', () => {
     expect(back).toEqual(typeof term === 'bigint' ? Number(term) : term);
   });
 
-  test('a number beyond what a double holds stays whole', () => {
+  test('a number that is too large for a double stays exact', () => {
     const huge = -(2n ** 4000n) - 1n;
     expect(decodeTerm(encodeTerm(huge))).toBe(huge);
   });

@@ -19,7 +19,7 @@ interface Pair {
   readonly tp_width80?: string;
 }
 
-/** `term` is what `~w` prints; `tp` and `line` (`~1000000000000tp`) are left out where they say nothing new. */
+/** `term` is the output of `~w`. `tp` and `line` (`~1000000000000tp`) are omitted if they add nothing. */
 interface Recording {
   readonly otp: number;
   readonly term: string;

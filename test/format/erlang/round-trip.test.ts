@@ -63,7 +63,7 @@ class Generator {
     return Array.from({ length: this.#below(longest + 1) }, () => characters[this.#below(characters.length)]).join('');
   }
 
-  /** A linear congruential generator: good enough, and the same everywhere. */
+  /** A linear congruential generator: random enough, and deterministic on every platform. */
   #below(limit: number): number {
     this.#state = (Math.imul(this.#state, 1664525) + 1013904223) >>> 0;
     return Math.floor((this.#state / 2 ** 32) * limit);
