@@ -31,7 +31,7 @@ test('assumes that a down node uses the same ports as the others', async () => {
   expect(shown(services)).toEqual(['amqp 5673 mq1:5673 mq2:5673? mq3:5673']);
 });
 
-test('a node that is down is left out where the others do not agree on a port, or one shares its machine', async () => {
+test('omits a down node if the other nodes use different ports, or if one shares its machine', async () => {
   const leftOutOf = async (...given: Parameters<typeof clusterOf>) => {
     const { services } = await clusterServices(clusterOf(...given));
     return [shown(services), services[0]?.leftOut];
