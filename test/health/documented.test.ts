@@ -25,6 +25,8 @@ it.each(thresholdNames)('the threshold %s is described, with its default', (name
 });
 
 it('the documented exit codes match the levels', () => {
-  const told = rows.filter(([, , code = '']) => /^\d$/.test(code)).map(([, level, code]) => [level, Number(code)]);
-  expect(told).toEqual(Object.entries(exitCodeOf));
+  const documented = rows
+    .filter(([, , code = '']) => /^\d$/.test(code))
+    .map(([, level, code]) => [level, Number(code)]);
+  expect(documented).toEqual(Object.entries(exitCodeOf));
 });

@@ -32,7 +32,7 @@ async function monitor(rounds: readonly Answers[], options: Partial<MonitorOptio
     Object.assign(node.api, api);
     Object.assign(node.address, address);
   };
-  const said = { text: '', notes: [] as string[] };
+  const output = { text: '', notes: [] as string[] };
   const worst = await monitorHealth(
     { ...clusterOf([node], [name]), named: async () => [node] },
     {
@@ -41,13 +41,13 @@ async function monitor(rounds: readonly Answers[], options: Partial<MonitorOptio
       ...{ output: 'lines' as const, colour: false, signal: new AbortController().signal },
       clock: { now: () => now, sleep, every: () => () => {} },
       write: (text) => {
-        said.text += text;
+        output.text += text;
       },
-      note: (line) => said.notes.push(line),
+      note: (line) => output.notes.push(line),
       ...options,
     },
   );
-  return { worst, lines: said.text.trimEnd().split('\n'), notes: said.notes };
+  return { worst, lines: output.text.trimEnd().split('\n'), notes: output.notes };
 }
 
 test('continues through an outage and a refused login, and ends with the worst level', async () => {
