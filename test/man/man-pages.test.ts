@@ -16,13 +16,13 @@ beforeAll(async () => {
   if (labUnavailable() === undefined) await installMissing(['mandoc', 'groff-base'], reportToStderr);
 }, 180_000);
 
-it('there is a page for each command, and one for all', () => {
+it('there is a page for each command, and a main page', () => {
   expect(pages.size).toBe(table.names.length + 1);
   expect(pages.get('rabbitctl-plugins-list.1')).toContain('.SH SYNOPSIS\nrabbitctl plugins list ');
 });
 
 it.skipIf(labUnavailable() !== undefined)(
-  'mandoc and groff find nothing wrong with them',
+  'mandoc and groff report no problems',
   async () => {
     const place = mkdtempSync(join(tmpdir(), 'rabbitctl-man-'));
     const files = [...pages].map(([name, roff]) => {
@@ -30,7 +30,7 @@ it.skipIf(labUnavailable() !== undefined)(
       return join(place, name);
     });
     const mandoc = await tryRun(['mandoc', '-T', 'lint', '-W', 'warning', ...files], { deadline: 60 });
-    // The pages have no date on purpose: two builds are the same bytes.
+    // The pages have no date, so that two builds are identical.
     expect(mandoc.stdout.split('\n').filter((line) => line !== '' && !line.includes('missing date'))).toEqual([]);
     for (const file of files.slice(0, 1).concat(files.filter((each) => /set_policy|plugins-list|health/.test(each)))) {
       expect(await tryRun(['groff', '-man', '-Tutf8', '-ww', '-z', file], { deadline: 60 })).toMatchObject({

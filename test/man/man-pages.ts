@@ -7,7 +7,10 @@ import type { Flag } from '../../src/cli/input.js';
 import { filesAndVariables } from './facts.js';
 import { bold, section, tagged, text } from './roff.js';
 
-/** The manual: `rabbitctl.1`, and a page for each command (`rabbitctl-list_queues.1`), name to roff. No dates. */
+/**
+ * The roff text of each manual page by name: `rabbitctl.1`, and one page per command (`rabbitctl-list_queues.1`). The
+ * pages have no dates.
+ */
 export async function manPages(table: CommandTable): Promise<ReadonlyMap<string, string>> {
   const pages = new Map([['rabbitctl.1', mainPage(table)]]);
   for (const name of table.names) {

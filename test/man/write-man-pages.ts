@@ -1,4 +1,4 @@
-// npm run man: dist/man/*.1, made from the declarations. After `npm run build`, which makes dist/ anew.
+// npm run man: writes dist/man/*.1 from the declarations. Run it after `npm run build`, which recreates dist/.
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
