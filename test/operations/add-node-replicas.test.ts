@@ -18,18 +18,19 @@ vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
 }));
 
 describe('replicas', () => {
-  const queues = (of: Scene) => Object.fromEntries(of.world.queues.map(({ name, members }) => [name, members.length]));
+  const queues = (scene: Scene) =>
+    Object.fromEntries(scene.world.queues.map(({ name, members }) => [name, members.length]));
   const withStream = (more: Partial<RunOptions> = {}): Scene => {
-    const of = open(more);
-    of.world.queues.push({ name: 'log', type: 'stream', members: ['rabbit@mq1'], leader: 'rabbit@mq1' });
-    return of;
+    const scene = open(more);
+    scene.world.queues.push({ name: 'log', type: 'stream', members: ['rabbit@mq1'], leader: 'rabbit@mq1' });
+    return scene;
   };
 
   it('are added with --with-replicas, even if the node is already a member', async () => {
-    const of = withStream();
-    expect(await of.use('run')).toMatchObject({ code: 0 });
-    expect(queues(of)).toEqual({ q: 3, log: 1 });
-    const { hint, afterwards } = JSON.parse(endedOf(of).replace(/^.*?: /, ''));
+    const scene = withStream();
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
+    expect(queues(scene)).toEqual({ q: 3, log: 1 });
+    const { hint, afterwards } = JSON.parse(endedOf(scene).replace(/^.*?: /, ''));
     expect(hint).toContain('  rabbitctl add-node --with-replicas rabbit@mq4\n');
     expect(hint).toContain('  rabbitctl grow rabbit@mq4 all\n');
     expect(hint).toContain('  rabbitctl add_replica log rabbit@mq4\n');
@@ -37,32 +38,32 @@ describe('replicas', () => {
       ...{ membersBefore: three, membersAfter: [...three, 'rabbit@mq4'], mayFail: 0 },
       noMajorityToSpare: { count: 1, names: ['log'] },
     });
-    expect(await of.useWith('run', { withReplicas: true })).toMatchObject({ code: 0 });
-    expect(queues(of)).toEqual({ q: 4, log: 2 });
-    expect(endedOf(of)).not.toContain('has no replica yet');
-    expect(of.world.story.filter((line) => line.endsWith('rabbit@mq4: reset'))).toHaveLength(1);
-    await of.useWith('run', { withReplicas: true });
-    expect(endedOf(of)).toContain('nothing-to-do');
+    expect(await scene.useWith('run', { withReplicas: true })).toMatchObject({ code: 0 });
+    expect(queues(scene)).toEqual({ q: 4, log: 2 });
+    expect(endedOf(scene)).not.toContain('has no replica yet');
+    expect(scene.world.story.filter((line) => line.endsWith('rabbit@mq4: reset'))).toHaveLength(1);
+    await scene.useWith('run', { withReplicas: true });
+    expect(endedOf(scene)).toContain('nothing-to-do');
   });
 
   it('are not assumed to exist if the queues cannot be listed', async () => {
-    const of = open();
-    expect(await of.use('run')).toMatchObject({ code: 0 });
+    const scene = open();
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
     const cutShort = () => {
       throw new Unavailable('the list of queues was cut short');
     };
-    of.world.queues.unshift(
-      Object.defineProperty({ ...of.world.queues[0] } as SimulatedQueue, 'name', { get: cutShort }),
+    scene.world.queues.unshift(
+      Object.defineProperty({ ...scene.world.queues[0] } as SimulatedQueue, 'name', { get: cutShort }),
     );
-    expect(await of.useWith('run', { withReplicas: true })).toMatchObject({ code: 69 });
-    of.world.queues.shift();
+    expect(await scene.useWith('run', { withReplicas: true })).toMatchObject({ code: 69 });
+    scene.world.queues.shift();
   });
 
   it('are added on resume if the run asked for them', async () => {
-    const of = withStream({ withReplicas: true });
-    await of.use('run', { killedIn: 'grow' });
-    expect(await of.use('resume --take-over', {}, of.other)).toMatchObject({ code: 0 });
-    expect(queues(of)).toEqual({ q: 4, log: 2 });
+    const scene = withStream({ withReplicas: true });
+    await scene.use('run', { killedIn: 'grow' });
+    expect(await scene.use('resume --take-over', {}, scene.other)).toMatchObject({ code: 0 });
+    expect(queues(scene)).toEqual({ q: 4, log: 2 });
   });
 
   it('are offered at a prompt if any are missing', async () => {

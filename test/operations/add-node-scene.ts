@@ -11,7 +11,7 @@ export function open(more: Partial<RunOptions> = {}, old = '4.0.5-1'): Scene {
   });
   scene.world.queues.length = 0;
   scene.world.queues.push({ name: 'q', type: 'quorum', members: three, leader: 'rabbit@mq1' });
-  scene.world.strangers.add('rabbit@mq4');
+  scene.world.nonMembers.add('rabbit@mq4');
   onTestFinished(() => {
     scene.end();
     expect(scene.world.violations).toEqual([]);
@@ -22,8 +22,8 @@ export function open(more: Partial<RunOptions> = {}, old = '4.0.5-1'): Scene {
 export const three = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'];
 export const fourth = ({ world }: Scene): SimulatedNode => world.node('rabbit@mq4');
 
-export function expectJoined(of: Scene): void {
-  expect(of.world.strangers.size).toBe(0);
-  expect(of.world.nodes.every(serves)).toBe(true);
-  expect(of.world.parameters.size).toBe(0);
+export function expectJoined(scene: Scene): void {
+  expect(scene.world.nonMembers.size).toBe(0);
+  expect(scene.world.nodes.every(serves)).toBe(true);
+  expect(scene.world.parameters.size).toBe(0);
 }

@@ -17,133 +17,142 @@ vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
 }));
 
 it('refuses --ram in a cluster with Khepri', async () => {
-  const of = open({ ram: true });
-  of.world.flags.push({ name: 'khepri_db', state: 'enabled', stability: 'stable' });
-  expect(await of.use('run')).toMatchObject({ code: 69 });
-  expect(JSON.stringify(of.told)).toContain('a cluster with Khepri has no RAM nodes');
+  const scene = open({ ram: true });
+  scene.world.flags.push({ name: 'khepri_db', state: 'enabled', stability: 'stable' });
+  expect(await scene.use('run')).toMatchObject({ code: 69 });
+  expect(JSON.stringify(scene.events)).toContain('a cluster with Khepri has no RAM nodes');
 });
 
 it('joins the node and releases the lock', async () => {
-  const of = open();
-  expect(await of.use('run')).toMatchObject({ code: 0 });
-  expectJoined(of);
-  expect(statesOf(of)).toEqual(['export', 'gate', 'reset', 'join', 'start-app', 'await-rejoin', 'verify', 'release']);
-  expect(endedOf(of)).toContain('rabbit@mq4 is a member: all members see the same cluster');
+  const scene = open();
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expectJoined(scene);
+  expect(statesOf(scene)).toEqual([
+    'export',
+    'gate',
+    'reset',
+    'join',
+    'start-app',
+    'await-rejoin',
+    'verify',
+    'release',
+  ]);
+  expect(endedOf(scene)).toContain('rabbit@mq4 is a member: all members see the same cluster');
 });
 
 it.each(['4.0.5-1', '3.8.9-1', '3.10.8-1'])(
   'accepts a short name, and does nothing the second time (%s)',
   async (old) => {
-    const of = open({ nodes: ['mq4'] }, old);
-    expect(await of.use('run')).toMatchObject({ code: 0, error: undefined });
-    const before = of.world.revision;
-    expect(await of.use('run')).toMatchObject({ code: 0 });
-    expect(endedOf(of)).toContain('"outcome":"nothing-to-do","message":"rabbit@mq4 is already a member');
-    expect(of.world.revision).toBe(before);
+    const scene = open({ nodes: ['mq4'] }, old);
+    expect(await scene.use('run')).toMatchObject({ code: 0, error: undefined });
+    const before = scene.world.revision;
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
+    expect(endedOf(scene)).toContain('"outcome":"nothing-to-do","message":"rabbit@mq4 is already a member');
+    expect(scene.world.revision).toBe(before);
   },
 );
 
 describe('is refused without changes', () => {
   it('if it would lose queues', async () => {
-    const of = open();
-    fourth(of).ownQueues = ['orders'];
-    await expectRefused(of);
-    expect(fourth(of).ownQueues).toEqual(['orders']);
+    const scene = open();
+    fourth(scene).ownQueues = ['orders'];
+    await expectRefused(scene);
+    expect(fourth(scene).ownQueues).toEqual(['orders']);
   });
 
   it('if its cookie differs', async () => {
-    const of = open();
-    fourth(of).cookie = 'another';
-    await expectRefused(of);
+    const scene = open();
+    fourth(scene).cookie = 'another';
+    await expectRefused(scene);
   });
 
-  it.each(['unknown mq1', 'closed mq1:25672'])('if its machine cannot reach a member: %s', async (way) => {
-    const of = open();
-    fourth(of).ways.push(way);
-    await expectRefused(of);
+  it.each(['unknown mq1', 'closed mq1:25672'])('if its machine cannot reach a member: %s', async (fault) => {
+    const scene = open();
+    fourth(scene).networkFaults.push(fault);
+    await expectRefused(scene);
   });
 
   it('if a member cannot reach it', async () => {
-    const of = open();
-    of.world.node('rabbit@mq2').ways.push('closed mq4:4369');
-    await expectRefused(of);
+    const scene = open();
+    scene.world.node('rabbit@mq2').networkFaults.push('closed mq4:4369');
+    await expectRefused(scene);
   });
 
   it('and counts the same blocker on two nodes once, as the plan does', async () => {
-    const of = open();
-    for (const name of ['rabbit@mq1', 'rabbit@mq2']) of.world.node(name).ways.push('closed mq4:4369');
-    await expectRefused(of);
-    expect(endedOf(of)).toContain('the checks found 1 blocker"');
+    const scene = open();
+    for (const name of ['rabbit@mq1', 'rabbit@mq2']) scene.world.node(name).networkFaults.push('closed mq4:4369');
+    await expectRefused(scene);
+    expect(endedOf(scene)).toContain('the checks found 1 blocker"');
   });
 
   it('if RabbitMQ does not run there', async () => {
-    const of = open();
-    fourth(of).appStopped = true;
-    await expectRefused(of);
+    const scene = open();
+    fourth(scene).appStopped = true;
+    await expectRefused(scene);
   });
 
   it('if it runs another series', async () => {
-    const of = open();
-    const { broker } = fourth(of);
-    if (broker !== undefined) fourth(of).broker = { ...broker, package: '3.13.7-1' };
-    await expectRefused(of);
+    const scene = open();
+    const { broker } = fourth(scene);
+    if (broker !== undefined) fourth(scene).broker = { ...broker, package: '3.13.7-1' };
+    await expectRefused(scene);
   });
 
   it('if a member is down', async () => {
-    const of = open();
-    of.world.node('rabbit@mq3').appStopped = true;
-    of.world.changed();
-    await expectRefused(of);
+    const scene = open();
+    scene.world.node('rabbit@mq3').appStopped = true;
+    scene.world.changed();
+    await expectRefused(scene);
   });
 });
 
-it('deletes queues of the node when the operator says so', async () => {
-  const of = open({ overrides: ['data-loss'] });
-  fourth(of).ownQueues = ['orders'];
-  expect(await of.use('run')).toMatchObject({ code: 0 });
-  expectJoined(of);
+it('deletes the node’s queues if the operator allows it', async () => {
+  const scene = open({ overrides: ['data-loss'] });
+  fourth(scene).ownQueues = ['orders'];
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expectJoined(scene);
 });
 
 describe('with --sync-cookie', () => {
   const another = (): Scene => {
-    const of = open({ syncCookie: true });
-    fourth(of).cookie = 'another';
-    return of;
+    const scene = open({ syncCookie: true });
+    fourth(scene).cookie = 'another';
+    return scene;
   };
 
   it('copies the cluster cookie without printing it', async () => {
-    const of = another();
-    expect(await of.use('run')).toMatchObject({ code: 0 });
-    expectJoined(of);
-    expect(fourth(of).cookie).toBe('one');
-    expect(of.world.story.join('\n')).not.toContain('secret cookie');
+    const scene = another();
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
+    expectJoined(scene);
+    expect(fourth(scene).cookie).toBe('one');
+    expect(scene.world.story.join('\n')).not.toContain('secret cookie');
   });
 
   it('resumes a run that was killed in sync-cookie', async () => {
-    const of = another();
-    await of.use('run', { killedIn: 'sync-cookie' });
-    expect(await of.use('resume')).toMatchObject({ code: 0 });
-    expectJoined(of);
+    const scene = another();
+    await scene.use('run', { killedIn: 'sync-cookie' });
+    expect(await scene.use('resume')).toMatchObject({ code: 0 });
+    expectJoined(scene);
   });
 
-  it('a broker that is down after an earlier try is started', async () => {
-    const of = another();
-    await of.use('run', { killedOn: '"state":"sync-cookie"' });
-    Object.assign(fourth(of), { cookie: 'one', broker: undefined, service: 'inactive', registered: false });
-    of.world.changed();
-    expect(await of.use('resume')).toMatchObject({ code: 0 });
-    expectJoined(of);
+  it('starts a broker that an earlier attempt left down', async () => {
+    const scene = another();
+    await scene.use('run', { killedOn: '"state":"sync-cookie"' });
+    Object.assign(fourth(scene), { cookie: 'one', broker: undefined, service: 'inactive', registered: false });
+    scene.world.changed();
+    expect(await scene.use('resume')).toMatchObject({ code: 0 });
+    expectJoined(scene);
   });
 });
 
 describe('a run that dies', () => {
   const reached: readonly StateName[] = ['gate', 'reset', 'join', 'start-app', 'await-rejoin', 'verify', 'release'];
   it.each(reached)('in %s can be resumed', async (state) => {
-    const of = open();
-    expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });
-    expect(await of.use('resume')).toMatchObject({ code: 0 });
-    expectJoined(of);
-    expect(of.world.story.filter((line) => line.endsWith('rabbit@mq4: join_cluster'))).toHaveLength(1);
+    const scene = open();
+    expect(await scene.use('run', { killedIn: state })).toMatchObject({ killed: true });
+    expect(await scene.use('resume')).toMatchObject({ code: 0 });
+    expectJoined(scene);
+    expect(scene.world.story.filter((line) => line.endsWith('rabbit@mq4: join_cluster'))).toHaveLength(1);
   });
 
   it('at any step can be resumed, from this or another machine', { timeout: 120_000 }, () => killedAtAnyStep(open, 3));
@@ -151,37 +160,37 @@ describe('a run that dies', () => {
   it.each(['gate', 'reset', 'join', 'start-app'] as const)(
     'in %s can be aborted: the node runs, as a member or standalone',
     async (state) => {
-      const of = open();
-      await of.use('run', { killedIn: state });
-      expect(await of.use('abort')).toMatchObject({ code: 76 });
-      expect(serves(fourth(of))).toBe(true);
-      expect(of.world.parameters.size).toBe(0);
+      const scene = open();
+      await scene.use('run', { killedIn: state });
+      expect(await scene.use('abort')).toMatchObject({ code: 76 });
+      expect(serves(fourth(scene))).toBe(true);
+      expect(scene.world.parameters.size).toBe(0);
     },
   );
 });
 
 it('a failed join pauses with the tool output and the current state, and can be retried', async () => {
-  const of = open();
-  fourth(of).mishaps.add('join-fails');
-  expect(await of.use('run')).toMatchObject({ code: 75 });
-  expect(endedOf(of)).toContain('rabbitmqctl join_cluster failed on rabbit@mq4 with code 69');
-  expect(endedOf(of)).toContain('inconsistent_cluster');
-  expect(endedOf(of)).toContain('Current state: the node is reset and stopped');
-  expect(await of.use('resume')).toMatchObject({ code: 0 });
-  expectJoined(of);
+  const scene = open();
+  fourth(scene).mishaps.add('join-fails');
+  expect(await scene.use('run')).toMatchObject({ code: 75 });
+  expect(endedOf(scene)).toContain('rabbitmqctl join_cluster failed on rabbit@mq4 with code 69');
+  expect(endedOf(scene)).toContain('inconsistent_cluster');
+  expect(endedOf(scene)).toContain('Current state: the node is reset and stopped');
+  expect(await scene.use('resume')).toMatchObject({ code: 0 });
+  expectJoined(scene);
 });
 
 it('detects that a join finished after the connection was lost', async () => {
-  const of = open();
-  fourth(of).mishaps.add('join-is-cut');
-  expect(await of.use('run')).toMatchObject({ code: 0 });
-  expectJoined(of);
+  const scene = open();
+  fourth(scene).mishaps.add('join-is-cut');
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expectJoined(scene);
 });
 
 it('refuses to ask the joining node about the cluster', async () => {
-  const of = open();
-  for (const name of three) of.world.strangers.add(name);
-  of.world.strangers.delete('rabbit@mq4');
-  const { error } = await of.use('run');
+  const scene = open();
+  for (const name of three) scene.world.nonMembers.add(name);
+  scene.world.nonMembers.delete('rabbit@mq4');
+  const { error } = await scene.use('run');
   expect(error?.message).toBe('this cluster has no members other than rabbit@mq4');
 });

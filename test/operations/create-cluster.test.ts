@@ -29,83 +29,83 @@ vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
 }));
 
 const all = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'];
-let scene: Scene | undefined;
+let current: Scene | undefined;
 /** Three standalone nodes. */
 function open(more: Partial<RunOptions> = {}): Scene {
-  scene = openScene({ options: { kind: 'create-cluster', nodes: all, overrides: [], ...more } });
-  scene.world.queues.length = 0;
-  for (const name of all.slice(1)) scene.world.strangers.add(name);
-  return scene;
+  current = openScene({ options: { kind: 'create-cluster', nodes: all, overrides: [], ...more } });
+  current.world.queues.length = 0;
+  for (const name of all.slice(1)) current.world.nonMembers.add(name);
+  return current;
 }
 afterEach(() => {
-  expect(scene?.world.violations).toEqual([]);
-  scene?.end();
+  expect(current?.world.violations).toEqual([]);
+  current?.end();
 });
 
 const joins = ({ world }: Scene) => world.story.flatMap((line) => /(\S+): join_cluster$/.exec(line)?.[1] ?? []);
 
-function expectFormed(of: Scene): void {
-  expect(of.world.strangers.size).toBe(0);
-  expect(of.world.nodes.every(serves)).toBe(true);
-  expect(of.world.parameters.size).toBe(0);
+function expectFormed(scene: Scene): void {
+  expect(scene.world.nonMembers.size).toBe(0);
+  expect(scene.world.nodes.every(serves)).toBe(true);
+  expect(scene.world.parameters.size).toBe(0);
 }
 
 it('joins the nodes to the first one in turn and names the cluster', async () => {
-  const of = open({ clusterName: 'prod' });
-  expect(await of.use('run')).toMatchObject({ code: 0 });
-  expectFormed(of);
-  expect(joins(of)).toEqual(['rabbit@mq2', 'rabbit@mq3']);
-  expect(of.world.clusterName).toBe('prod');
-  expect(endedOf(of)).toContain('rabbit@mq1, rabbit@mq2, rabbit@mq3 form a cluster, as confirmed by each node');
+  const scene = open({ clusterName: 'prod' });
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expectFormed(scene);
+  expect(joins(scene)).toEqual(['rabbit@mq2', 'rabbit@mq3']);
+  expect(scene.world.clusterName).toBe('prod');
+  expect(endedOf(scene)).toContain('rabbit@mq1, rabbit@mq2, rabbit@mq3 form a cluster, as confirmed by each node');
 });
 
 it('does nothing the second time', async () => {
-  const of = open();
-  await of.use('run');
-  const before = of.world.revision;
-  expect(await of.use('run')).toMatchObject({ code: 0 });
-  expect(endedOf(of)).toContain('"outcome":"nothing-to-do"');
-  expect(of.world.revision).toBe(before);
+  const scene = open();
+  await scene.use('run');
+  const before = scene.world.revision;
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expect(endedOf(scene)).toContain('"outcome":"nothing-to-do"');
+  expect(scene.world.revision).toBe(before);
 });
 
 it('skips a node that is already a member', async () => {
-  const of = open();
-  of.world.strangers.delete('rabbit@mq2');
-  expect(await of.use('run')).toMatchObject({ code: 0 });
-  expectFormed(of);
-  expect(joins(of)).toEqual(['rabbit@mq3']);
+  const scene = open();
+  scene.world.nonMembers.delete('rabbit@mq2');
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expectFormed(scene);
+  expect(joins(scene)).toEqual(['rabbit@mq3']);
 });
 
 it('a blocker on one node leaves all nodes unchanged', async () => {
-  const of = open();
-  of.world.node('rabbit@mq3').ownQueues = ['orders'];
-  const before = of.world.revision;
-  expect(await of.use('run')).toMatchObject({ code: 69 });
-  expect([of.world.revision, of.world.parameters.size, of.world.strangers.size]).toEqual([before, 0, 2]);
+  const scene = open();
+  scene.world.node('rabbit@mq3').ownQueues = ['orders'];
+  const before = scene.world.revision;
+  expect(await scene.use('run')).toMatchObject({ code: 69 });
+  expect([scene.world.revision, scene.world.parameters.size, scene.world.nonMembers.size]).toEqual([before, 0, 2]);
 });
 
 it('nodes that join must reach each other, too', async () => {
-  const of = open();
-  of.world.node('rabbit@mq3').ways.push('closed mq2:25672');
-  expect(await of.use('run')).toMatchObject({ code: 69 });
-  expect(of.world.strangers.size).toBe(2);
+  const scene = open();
+  scene.world.node('rabbit@mq3').networkFaults.push('closed mq2:25672');
+  expect(await scene.use('run')).toMatchObject({ code: 69 });
+  expect(scene.world.nonMembers.size).toBe(2);
 });
 
-it('all get the cookie of the first one', async () => {
-  const of = open({ syncCookie: true });
-  for (const name of all.slice(1)) of.world.node(name).cookie = `of ${name}`;
-  expect(await of.use('run')).toMatchObject({ code: 0 });
-  expectFormed(of);
-  expect(of.world.nodes.map(({ cookie }) => cookie)).toEqual(['one', 'one', 'one']);
+it('all nodes get the cookie of the first node', async () => {
+  const scene = open({ syncCookie: true });
+  for (const name of all.slice(1)) scene.world.node(name).cookie = `of ${name}`;
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expectFormed(scene);
+  expect(scene.world.nodes.map(({ cookie }) => cookie)).toEqual(['one', 'one', 'one']);
 });
 
 const states: readonly StateName[] = ['reset', 'join', 'start-app', 'await-rejoin', 'verify'];
 it.each(states)('a run that dies in %s can be resumed', async (state) => {
-  const of = open();
-  expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });
-  expect(await of.use('resume')).toMatchObject({ code: 0 });
-  expectFormed(of);
-  expect(joins(of)).toEqual(['rabbit@mq2', 'rabbit@mq3']);
+  const scene = open();
+  expect(await scene.use('run', { killedIn: state })).toMatchObject({ killed: true });
+  expect(await scene.use('resume')).toMatchObject({ code: 0 });
+  expectFormed(scene);
+  expect(joins(scene)).toEqual(['rabbit@mq2', 'rabbit@mq3']);
 });
 
 it('a run that dies at any step can be resumed, from this or another machine', { timeout: 120_000 }, () =>
@@ -113,13 +113,13 @@ it('a run that dies at any step can be resumed, from this or another machine', {
 );
 
 it('a join that fails leaves the others alone, and can be resumed', async () => {
-  const of = open();
-  of.world.node('rabbit@mq2').mishaps.add('join-fails');
-  expect(await of.use('run')).toMatchObject({ code: 75 });
-  expect(endedOf(of)).toContain('"rabbit@mq2":"half-way","rabbit@mq3":"to-do"');
-  expect(joins(of)).toEqual([]);
-  expect(await of.use('resume')).toMatchObject({ code: 0 });
-  expectFormed(of);
+  const scene = open();
+  scene.world.node('rabbit@mq2').mishaps.add('join-fails');
+  expect(await scene.use('run')).toMatchObject({ code: 75 });
+  expect(endedOf(scene)).toContain('"rabbit@mq2":"half-way","rabbit@mq3":"to-do"');
+  expect(joins(scene)).toEqual([]);
+  expect(await scene.use('resume')).toMatchObject({ code: 0 });
+  expectFormed(scene);
 });
 
 describe('the cluster setup', () => {
@@ -133,69 +133,69 @@ describe('the cluster setup', () => {
     ...{ clusterName: 'prod', admin: 'boss', adminPasswordFile: file('password', 'of the boss\n'), guest: 'delete' },
     definitions: file('definitions.json', '{"vhosts":[{"name":"shop"}]}'),
   });
-  function expectGiven(of: Scene): void {
-    expectFormed(of);
-    expect(of.world.clusterName).toBe('prod');
-    expect([...of.world.users]).toEqual([['boss', { password: 'of the boss', tags: 'administrator' }]]);
-    expect([...of.world.vhosts]).toEqual(['shop']);
-    expect(JSON.stringify([of.world.story, of.told])).not.toContain('of the boss');
+  function expectGiven(scene: Scene): void {
+    expectFormed(scene);
+    expect(scene.world.clusterName).toBe('prod');
+    expect([...scene.world.users]).toEqual([['boss', { password: 'of the boss', tags: 'administrator' }]]);
+    expect([...scene.world.vhosts]).toEqual(['shop']);
+    expect(JSON.stringify([scene.world.story, scene.events])).not.toContain('of the boss');
   }
 
   it.each([
     [{}, 0],
     [{ import: 60 }, 75],
-  ])('gives a slow import the limit of its state: %o', async (timeouts, code) => {
-    const of = open({ ...gifts(), timeouts });
-    of.world.importMs = 120_000;
-    expect(await of.use('run')).toMatchObject({ code });
+  ])('gives a slow import the timeout of its state: %o', async (timeouts, code) => {
+    const scene = open({ ...gifts(), timeouts });
+    scene.world.importMs = 120_000;
+    expect(await scene.use('run')).toMatchObject({ code });
   });
 
   it('is applied only once', async () => {
-    const of = open(gifts());
-    expect(await of.use('run')).toMatchObject({ code: 0, error: undefined });
-    expectGiven(of);
-    const before = of.world.story.length;
-    expect(await of.use('run')).toMatchObject({ code: 0 });
-    expect(endedOf(of)).toContain('"outcome":"nothing-to-do"');
-    expect(of.world.story.slice(before).join()).not.toContain('user boss');
+    const scene = open(gifts());
+    expect(await scene.use('run')).toMatchObject({ code: 0, error: undefined });
+    expectGiven(scene);
+    const before = scene.world.story.length;
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
+    expect(endedOf(scene)).toContain('"outcome":"nothing-to-do"');
+    expect(scene.world.story.slice(before).join()).not.toContain('user boss');
   });
 
   it('is applied to an existing cluster, with a password prompt', async () => {
-    const of = open({ admin: 'boss' });
-    of.world.strangers.clear();
-    expect(await of.use('run')).toMatchObject({ code: 0 });
-    expect(of.world.users.get('boss')).toEqual({ password: 'a secret', tags: 'administrator' });
+    const scene = open({ admin: 'boss' });
+    scene.world.nonMembers.clear();
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
+    expect(scene.world.users.get('boss')).toEqual({ password: 'a secret', tags: 'administrator' });
   });
 
   it('an existing user keeps its password', async () => {
-    const of = open(gifts());
-    of.world.users.set('boss', { password: 'old', tags: 'monitoring' });
-    expect(await of.use('run')).toMatchObject({ code: 0 });
-    expect(of.world.users.get('boss')).toEqual({ password: 'old', tags: 'monitoring,administrator' });
+    const scene = open(gifts());
+    scene.world.users.set('boss', { password: 'old', tags: 'monitoring' });
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
+    expect(scene.world.users.get('boss')).toEqual({ password: 'old', tags: 'monitoring,administrator' });
   });
 
   it('guest gets another password, once', async () => {
-    const of = open({ guest: 'change-password', guestPasswordFile: file('guest', 'another\n') });
-    expect(await of.use('run')).toMatchObject({ code: 0 });
-    expect(of.world.users.get('guest')?.password).toBe('another');
-    await of.use('run');
-    expect(endedOf(of)).toContain('"outcome":"nothing-to-do"');
+    const scene = open({ guest: 'change-password', guestPasswordFile: file('guest', 'another\n') });
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
+    expect(scene.world.users.get('guest')?.password).toBe('another');
+    await scene.use('run');
+    expect(endedOf(scene)).toContain('"outcome":"nothing-to-do"');
   });
 
   it('changes only the lock if the password file is missing', async () => {
-    const of = open({ ...gifts(), adminPasswordFile: join(directory, 'nowhere') });
-    expect(await of.use('run')).toMatchObject({ code: 75 });
-    expect(endedOf(of)).toContain('cannot be read: no such file');
-    expect(of.world.strangers.size).toBe(2);
+    const scene = open({ ...gifts(), adminPasswordFile: join(directory, 'nowhere') });
+    expect(await scene.use('run')).toMatchObject({ code: 75 });
+    expect(endedOf(scene)).toContain('cannot be read: no such file');
+    expect(scene.world.nonMembers.size).toBe(2);
   });
 
   it.each(['name', 'import', 'admin', 'verify', 'release', 'guest'] as const)(
     'a run that dies in %s can be resumed',
     async (state) => {
-      const of = open(gifts());
-      expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });
-      expect(await of.use('resume')).toMatchObject({ code: 0 });
-      expectGiven(of);
+      const scene = open(gifts());
+      expect(await scene.use('run', { killedIn: state })).toMatchObject({ killed: true });
+      expect(await scene.use('resume')).toMatchObject({ code: 0 });
+      expectGiven(scene);
     },
   );
 });

@@ -22,8 +22,8 @@ describe('definitions that a cluster lacks', () => {
 
   it('include missing and different objects', () => {
     const wanted = { vhosts: [{ name: '/' }, { name: 'shop' }], queues: [queue, { ...queue, name: 'new' }] };
-    const there = { vhosts: [{ name: '/', limits: [] }], queues: [{ ...queue, durable: false }] };
-    expect(findMissingDefinitions(wanted, there)).toEqual([
+    const existing = { vhosts: [{ name: '/', limits: [] }], queues: [{ ...queue, durable: false }] };
+    expect(findMissingDefinitions(wanted, existing)).toEqual([
       'vhosts: shop',
       'queues: orders / (durable)',
       'queues: new /',
@@ -44,12 +44,14 @@ describe('definitions that a cluster lacks', () => {
         },
       ],
     };
-    const there = {
+    const existing = {
       queues: [{ ...queue, arguments: { 'x-queue-type': 'classic' } }],
       bindings: [{ ...old.bindings[0], arguments: { b: 2, a: 1 } }],
     };
-    expect(findMissingDefinitions(old, there)).toEqual([]);
-    expect(findMissingDefinitions(there, { ...there, queues: old.queues })).toEqual(['queues: orders / (arguments)']);
+    expect(findMissingDefinitions(old, existing)).toEqual([]);
+    expect(findMissingDefinitions(existing, { ...existing, queues: old.queues })).toEqual([
+      'queues: orders / (arguments)',
+    ]);
   });
 
   it('include a password that would lock rabbitctl out', () => {

@@ -18,9 +18,9 @@ const [mq1, mq2, mq3, mq4] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@
 interface Kind {
   readonly scene: SceneOptions;
   /** Nodes that have not joined the cluster yet. */
-  readonly strangers?: readonly string[];
+  readonly nonMembers?: readonly string[];
   /** Runs first. */
-  readonly first?: (of: Scene) => Promise<unknown>;
+  readonly first?: (scene: Scene) => Promise<unknown>;
 }
 
 /** Every kind of run that takes a lock and can be simulated. */
@@ -29,43 +29,43 @@ const kinds: Readonly<Record<string, Kind>> = {
   restart: { scene: { options: { kind: 'restart' } } },
   'restart-node': { scene: { options: { kind: 'restart-node', nodes: [mq2], overrides: [] } } },
   'drain-node': { scene: { options: { kind: 'drain-node', nodes: [mq2], overrides: [] } } },
-  'add-node': { scene: { size: 4, options: { kind: 'add-node', nodes: [mq4], overrides: [] } }, strangers: [mq4] },
+  'add-node': { scene: { size: 4, options: { kind: 'add-node', nodes: [mq4], overrides: [] } }, nonMembers: [mq4] },
   'remove-node': { scene: { options: { kind: 'remove-node', nodes: [mq3], overrides: [] } } },
   'replace-node': {
     scene: { size: 4, options: { kind: 'replace-node', nodes: [mq3, mq4], overrides: [] } },
-    strangers: [mq4],
+    nonMembers: [mq4],
   },
   'create-cluster': {
     scene: { options: { kind: 'create-cluster', nodes: [mq1, mq2, mq3], overrides: [] } },
-    strangers: [mq2, mq3],
+    nonMembers: [mq2, mq3],
   },
   'stop-cluster': { scene: { options: { kind: 'stop-cluster', overrides: [] } } },
   'start-cluster': {
     scene: { options: { kind: 'start-cluster', overrides: [] } },
-    first: (of) => of.useWith('run', { kind: 'stop-cluster' }),
+    first: (scene) => scene.useWith('run', { kind: 'stop-cluster' }),
   },
 };
 
-let scene: Scene | undefined;
-async function open({ scene: options, strangers = [], first }: Kind): Promise<Scene> {
-  scene?.end();
-  scene = openScene(options);
-  const { world } = scene;
+let current: Scene | undefined;
+async function open({ scene: options, nonMembers = [], first }: Kind): Promise<Scene> {
+  current?.end();
+  current = openScene(options);
+  const { world } = current;
   world.queues.length = 0;
   world.queues.push({
     name: 'orders',
     type: 'quorum',
-    members: [mq1, mq2, mq3].filter((name) => !strangers.includes(name)),
+    members: [mq1, mq2, mq3].filter((name) => !nonMembers.includes(name)),
     leader: mq1,
   });
   world.flags.push({ name: 'maintenance_mode_status', state: 'enabled', stability: 'stable' });
-  for (const name of strangers) world.strangers.add(name);
-  await first?.(scene);
-  return scene;
+  for (const name of nonMembers) world.nonMembers.add(name);
+  await first?.(current);
+  return current;
 }
 afterEach(() => {
-  scene?.end();
-  scene = undefined;
+  current?.end();
+  current = undefined;
 });
 
 /** The commands that `status` offers, in order: resume, then abort. */
@@ -80,25 +80,25 @@ describe.each(Object.entries(kinds))('%s', (_, kind) => {
     const states = [...new Set(statesOf(whole).slice(before))] as NonNullable<Fate['killedIn']>[];
     for (const [index, state] of states.entries()) {
       for (const at of [0, 1]) {
-        const of = await open(kind);
-        await of.use('run', how === 'killed' ? { killedIn: state } : { interruptedIn: state });
+        const scene = await open(kind);
+        await scene.use('run', how === 'killed' ? { killedIn: state } : { interruptedIn: state });
         // Half of them from another machine, after the heartbeat has gone stale.
-        const desk = (index + at) % 2 === 0 ? of.one : of.other;
-        await of.sleep(60);
-        const { printed } = await of.use('status', {}, desk);
+        const desk = (index + at) % 2 === 0 ? scene.one : scene.other;
+        await scene.sleep(60);
+        const { printed } = await scene.use('status', {}, desk);
         const commands = offered(printed);
         const command = commands[at];
         const where = `${state}, at desk ${desk.host}:\n${printed}`;
         if (command === undefined) {
-          expect(of.world.parameters.size, where).toBe(0);
+          expect(scene.world.parameters.size, where).toBe(0);
           continue;
         }
-        const { code, error } = await of.use(command, {}, desk);
+        const { code, error } = await scene.use(command, {}, desk);
         expect({ command, code, error }, where).toEqual({ command, code: at === 0 ? 0 : 76, error: undefined });
-        expect(of.world.parameters.size, where).toBe(0);
-        expect(offered((await of.use('status', {}, desk)).printed), where).toEqual([]);
+        expect(scene.world.parameters.size, where).toBe(0);
+        expect(offered((await scene.use('status', {}, desk)).printed), where).toEqual([]);
       }
     }
-    expect(scene?.world.violations).toEqual([]);
+    expect(current?.world.violations).toEqual([]);
   });
 });

@@ -19,7 +19,7 @@ afterEach(() => {
   scene?.end();
 });
 
-/** From then on no journal can be written. */
+/** Makes every later journal write fail. */
 function fillDisk(): void {
   vi.spyOn(Journal.prototype, 'write').mockImplementation(() => {
     throw fileError(Object.assign(new Error('full'), { code: 'ENOSPC' }), 'journal.jsonl', 'write');
@@ -30,7 +30,7 @@ it('a run with an unwritable journal names the stopped node and can be resumed',
   scene = openScene({ options: { kind: 'restart' } });
   expect(await scene.use('run', { meanwhile: { 'prove-down': fillDisk } })).toMatchObject({ code: 75 });
   expect(scene.world.node('rabbit@mq3').service).toBe('inactive');
-  expect(scene.told.at(-1)).toMatchObject({
+  expect(scene.events.at(-1)).toMatchObject({
     ...{ event: 'ended', outcome: 'paused', node: 'rabbit@mq3', nodes: { 'rabbit@mq3': 'half-way' } },
     ...{ message: expect.stringContaining('no space is left'), hint: expect.stringContaining('the node is stopped') },
   });
@@ -40,9 +40,9 @@ it('a run with an unwritable journal names the stopped node and can be resumed',
 
 it('resume also finishes such a run if only the lock release was left', async () => {
   scene = openScene({ options: { kind: 'restart' } });
-  const soon = () => scene?.world.timeline.after(1, fillDisk);
-  expect(await scene.use('run', { meanwhile: { release: soon } })).toMatchObject({ code: 75 });
-  expect(scene.told.at(-1)).toMatchObject({ event: 'ended', outcome: 'paused', reason: 'release' });
+  const fillDiskSoon = () => scene?.world.timeline.after(1, fillDisk);
+  expect(await scene.use('run', { meanwhile: { release: fillDiskSoon } })).toMatchObject({ code: 75 });
+  expect(scene.events.at(-1)).toMatchObject({ event: 'ended', outcome: 'paused', reason: 'release' });
   vi.restoreAllMocks();
   expect(await scene.use('resume')).toMatchObject({ code: 0 });
 });

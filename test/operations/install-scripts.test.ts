@@ -20,7 +20,7 @@ function shell(script: string, ...args: string[]) {
   return spawnSync('sh', ['-c', local, 'sh', ...args], { cwd, input: 'new', encoding: 'utf8' });
 }
 
-it('a copy from a closed directory is closed to other users', () => {
+it('a copy from a private directory is unreadable for other users', () => {
   shell('umask 022; mkdir -p closed/open; touch closed/open/file; chmod 750 closed');
   expect(shell(`${copyModeFunction}copy_mode closed/open/file`).stdout).toBe('640\n');
 });

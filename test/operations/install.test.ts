@@ -13,7 +13,7 @@ const machine = (number: number, more: Partial<Machine> = {}): Machine => ({
 });
 
 describe('the text of settings', () => {
-  // § is the number of the node, and ¤ that of the first member on all nodes.
+  // § stands for the node's own number. ¤ stands for the first member's number, on every node.
   const lines = [
     'listeners.tcp.1 = 10.0.0.§:5672',
     'management.tcp.ip = 10.0.0.§',

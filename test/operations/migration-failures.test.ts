@@ -22,7 +22,7 @@ it('sends what an entrance cannot route to a mirrored queue that refuses it, and
   expect([...writes.keys()]).toContain(`DELETE queues/shop/${guard}`);
 });
 
-it('does not take a queue for empty while the list with counts omits it', async () => {
+it('does not treat a queue as empty while the list with counts omits it', async () => {
   const { run } = lockedOut({ [temporaryName('orders', 'holding')]: undefined });
   await expect(removeHolding(run)).rejects.toThrow('does not answer');
 });

@@ -7,7 +7,7 @@ import { MigrationRun } from '../../src/operations/migrate-queues/migration-run.
 import { type Migration, migrationParameter, parameterValue } from '../../src/operations/migrate-queues/record.js';
 
 /**
- * A run on 3.10.8 with the clients out. A shovel empties its source at once; a queue without a count is down.
+ * A run on 3.10.8 with clients locked out. A shovel empties its source at once; a queue without a count is down.
  * An entry of `answers` may be a function.
  */
 export function lockedOut(counts: Record<string, number | undefined>, changes: Partial<Migration> = {}, args = {}) {
@@ -59,7 +59,7 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
   return { run: new MigrationRun(engine, record, '3.10.8', 'admin'), writes, answers };
 }
 
-/** The cluster of that run as another machine sees it: with the record, and without a lock. */
+/** The cluster of that run as another machine sees it: it has the migration record but no lock. */
 export function clusterOf({ run, answers }: ReturnType<typeof lockedOut>): Cluster {
   Object.assign(answers, {
     overview: {},

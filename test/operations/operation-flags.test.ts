@@ -39,9 +39,9 @@ it.each<[string, OperationFlags, string]>([
   ['a time for a state that there is not', { ...upgrade, 'state-timeout': { instal: 9 } }, 'unknown state instal'],
   ['own commands for apt', { ...upgrade, 'stop-command': ['s'] }, 'need --packages command'],
   ['half of the commands', { ...upgrade, ...own, 'version-command': undefined }, 'and --version-command'],
-])('refuses %s', (_, asked, said) => {
+])('refuses %s', (_, asked, expected) => {
   expect(() => runOptionsOf('upgrade', asked)).toThrow(UsageError);
-  expect(() => runOptionsOf('upgrade', asked)).toThrow(said);
+  expect(() => runOptionsOf('upgrade', asked)).toThrow(expected);
 });
 
 it('a restart with custom commands needs all three, but no package manager', () => {

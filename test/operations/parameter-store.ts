@@ -10,7 +10,7 @@ export function membersWith(store: Map<string, unknown>, names: readonly string[
 }
 
 interface StoreHooks {
-  /** What this member fails with. */
+  /** Returns the error that this member throws, if any. */
   readonly failing?: (name: string) => CliError | undefined;
   /** Called for every request before it is answered. */
   readonly asked?: (name: string, method: string, path: string) => void;

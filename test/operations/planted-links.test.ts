@@ -12,7 +12,9 @@ import { createDataCopy } from '../../src/operations/steps/data-copy.js';
 import { writeStopRecord } from '../../src/operations/stopping/stopped-machine.js';
 import { BrokerHome, nobody } from './broker-home.js';
 
-/** A user who can write to the broker's directories must gain nothing from root's actions there. These tests need root. */
+/**
+ * A user who can write to the broker's directories must gain nothing from root's actions there. These tests need root.
+ */
 describe.skipIf(process.getuid?.() !== 0)('symlinks that the rabbitmq user planted where rabbitctl writes', () => {
   let [place, home, settings, victim] = ['', '', '', ''];
   let machine: BrokerHome;

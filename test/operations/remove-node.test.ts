@@ -17,14 +17,14 @@ vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 
-let scene: Scene | undefined;
-/** Four members; the fourth has replicas, and is to leave. */
+let current: Scene | undefined;
+/** Four members. The fourth has replicas and is the leaving node. */
 function open(more: Partial<RunOptions> = {}, old = '4.0.5-1'): Scene {
-  scene = openScene({
+  current = openScene({
     ...{ size: 4, shape: { old, new: old, khepri: false } },
     options: { kind: 'remove-node', nodes: ['rabbit@mq4'], overrides: [], ...more },
   });
-  const { queues, flags } = scene.world;
+  const { queues, flags } = current.world;
   flags.push({ name: 'maintenance_mode_status', state: 'enabled', stability: 'stable' });
   queues.length = 0;
   queues.push(
@@ -33,32 +33,32 @@ function open(more: Partial<RunOptions> = {}, old = '4.0.5-1'): Scene {
     { name: 'events', type: 'stream', members: [mq4, mq2, mq3], leader: mq4 },
     { name: 'plain', type: 'classic', members: [mq1], leader: mq1 },
   );
-  return scene;
+  return current;
 }
 afterEach(() => {
-  expect(scene?.world.violations).toEqual([]);
-  scene?.end();
+  expect(current?.world.violations).toEqual([]);
+  current?.end();
 });
 
 const [mq1, mq2, mq3, mq4] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4'] as const;
 const fourth = ({ world }: Scene): SimulatedNode => world.node(mq4);
-const verdicts = (of: Scene, check: string) =>
-  of.told.filter((event) => event.event === 'verdict' && event.check === check);
+const verdicts = (scene: Scene, check: string) =>
+  scene.events.filter((event) => event.event === 'verdict' && event.check === check);
 
-function expectGone(of: Scene): void {
-  expect([...of.world.strangers]).toEqual([mq4]);
-  expect(of.world.queues.filter(({ members }) => members.includes(mq4))).toEqual([]);
-  expect(of.world.queues.map(({ name }) => name)).toContain('orders');
-  expect(of.world.members.every(serves)).toBe(true);
-  expect(of.world.parameters.size).toBe(0);
+function expectGone(scene: Scene): void {
+  expect([...scene.world.nonMembers]).toEqual([mq4]);
+  expect(scene.world.queues.filter(({ members }) => members.includes(mq4))).toEqual([]);
+  expect(scene.world.queues.map(({ name }) => name)).toContain('orders');
+  expect(scene.world.members.every(serves)).toBe(true);
+  expect(scene.world.parameters.size).toBe(0);
 }
 
 it.each(['4.0.5-1', '3.10.8-1', '3.8.9-1'])('removes its replicas, drains it and makes it leave (%s)', async (old) => {
-  const of = open({}, old);
-  expect(await of.use('run')).toMatchObject({ code: 0 });
-  expectGone(of);
-  expect(fourth(of)).toMatchObject({ service: 'inactive' });
-  expect(statesOf(of)).toEqual([
+  const scene = open({}, old);
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expectGone(scene);
+  expect(fourth(scene)).toMatchObject({ service: 'inactive' });
+  expect(statesOf(scene)).toEqual([
     ...[
       'export',
       'gate',
@@ -77,99 +77,101 @@ it.each(['4.0.5-1', '3.10.8-1', '3.8.9-1'])('removes its replicas, drains it and
 });
 
 it('does nothing the second time', async () => {
-  const of = open();
-  await of.use('run');
-  const before = of.world.revision;
-  expect(await of.use('run')).toMatchObject({ code: 0 });
-  expect(endedOf(of)).toContain('"outcome":"nothing-to-do","message":"rabbit@mq4 is not a member of simulated"');
-  expect(of.world.revision).toBe(before);
+  const scene = open();
+  await scene.use('run');
+  const before = scene.world.revision;
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expect(endedOf(scene)).toContain('"outcome":"nothing-to-do","message":"rabbit@mq4 is not a member of simulated"');
+  expect(scene.world.revision).toBe(before);
 });
 
 describe('a dead node', () => {
   it('is forgotten by the others if its machine confirms that it is down', async () => {
-    const of = open();
-    of.world.queues.splice(1, 1);
-    Object.assign(fourth(of), { broker: undefined, service: 'inactive', registered: false });
-    of.world.changed();
-    expect(await of.use('run')).toMatchObject({ code: 0 });
-    expectGone(of);
-    expect(statesOf(of)).not.toContain('drain');
+    const scene = open();
+    scene.world.queues.splice(1, 1);
+    Object.assign(fourth(scene), { broker: undefined, service: 'inactive', registered: false });
+    scene.world.changed();
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
+    expectGone(scene);
+    expect(statesOf(scene)).not.toContain('drain');
   });
 
   it('is removed with a warning if a stream still lists it', async () => {
-    const of = open({}, '3.10.8-1');
-    of.world.streamsKeepTheDead = true;
-    of.world.queues.splice(1, 1);
-    Object.assign(fourth(of), { broker: undefined, service: 'inactive', registered: false });
-    of.world.changed();
-    expect(await of.use('run')).toMatchObject({ code: 0 });
-    expect([...of.world.strangers]).toEqual([mq4]);
-    expect(of.world.queues.filter(({ members }) => members.includes(mq4))).toMatchObject([{ name: 'events' }]);
-    const warnings = of.told.filter(({ event }) => event === 'warning').map((event) => JSON.stringify(event));
+    const scene = open({}, '3.10.8-1');
+    scene.world.streamsKeepRemovedNodes = true;
+    scene.world.queues.splice(1, 1);
+    Object.assign(fourth(scene), { broker: undefined, service: 'inactive', registered: false });
+    scene.world.changed();
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
+    expect([...scene.world.nonMembers]).toEqual([mq4]);
+    expect(scene.world.queues.filter(({ members }) => members.includes(mq4))).toMatchObject([{ name: 'events' }]);
+    const warnings = scene.events.filter(({ event }) => event === 'warning').map((event) => JSON.stringify(event));
     expect(warnings).toContainEqual(expect.stringContaining('until it is forgotten: events'));
     expect(warnings).toContainEqual(expect.stringContaining('as a replica of events until a broker with its name'));
   });
 
   it('needs an override if its machine is unreachable', async () => {
-    const of = open();
-    of.world.queues.splice(1, 1);
-    powerOff(of.world, fourth(of));
-    await expectRefused(of);
-    expect(await of.useWith('run', { overrides: ['unreached-node'] })).toMatchObject({ code: 0 });
-    expectGone(of);
+    const scene = open();
+    scene.world.queues.splice(1, 1);
+    powerOff(scene.world, fourth(scene));
+    await expectRefused(scene);
+    expect(await scene.useWith('run', { overrides: ['unreached-node'] })).toMatchObject({ code: 0 });
+    expectGone(scene);
   });
 });
 
 describe('is refused without changes', () => {
   it('if queues exist only on that node, and names them', async () => {
-    const of = open();
+    const scene = open();
     for (const name of ['one', 'two', 'three', 'four', 'five', 'six']) {
-      of.world.queues.push({ name, type: 'classic', members: [mq4], leader: mq4 });
+      scene.world.queues.push({ name, type: 'classic', members: [mq4], leader: mq4 });
     }
-    of.world.queues.push({ name: 'single', type: 'quorum', members: [mq4], leader: mq4 });
-    await expectRefused(of);
-    const [{ message } = { message: '' }] = verdicts(of, 'only-copy') as unknown as { message: string }[];
+    scene.world.queues.push({ name: 'single', type: 'quorum', members: [mq4], leader: mq4 });
+    await expectRefused(scene);
+    const [{ message } = { message: '' }] = verdicts(scene, 'only-copy') as unknown as { message: string }[];
     for (const name of ['one', 'two', 'three', 'four', 'five', 'six', 'single']) expect(message).toContain(`${name} (`);
   });
 
   it('if the remaining replicas of a queue would have no majority', async () => {
-    const of = open();
-    Object.assign(of.world.node(mq1), { appStopped: true });
-    of.world.changed();
-    await expectRefused(of);
-    expect(verdicts(of, 'majority')).toMatchObject([{ level: 'blocker', message: expect.stringContaining('orders') }]);
+    const scene = open();
+    Object.assign(scene.world.node(mq1), { appStopped: true });
+    scene.world.changed();
+    await expectRefused(scene);
+    expect(verdicts(scene, 'majority')).toMatchObject([
+      { level: 'blocker', message: expect.stringContaining('orders') },
+    ]);
   });
 
   it('if it runs and its machine is unreachable', async () => {
-    const of = open();
-    fourth(of).sshCut = true;
-    await expectRefused(of);
+    const scene = open();
+    fourth(scene).sshCut = true;
+    await expectRefused(scene);
   });
 
-  it('if it runs apart from the others', async () => {
-    const of = open();
-    fourth(of).apart = true;
-    of.world.changed();
-    await expectRefused(of);
+  it('if it is partitioned from the others', async () => {
+    const scene = open();
+    fourth(scene).apart = true;
+    scene.world.changed();
+    await expectRefused(scene);
   });
 });
 
 it('loses only the queues that the operator agreed to lose', async () => {
-  const of = open({ overrides: ['queue-loss'] });
-  of.world.queues.push({ name: 'given-up', type: 'classic', members: [mq4], leader: mq4 });
-  expect(await of.use('run')).toMatchObject({ code: 0 });
-  expectGone(of);
-  expect(of.world.queues.map(({ name }) => name)).toEqual(['orders', 'pair', 'events', 'plain']);
+  const scene = open({ overrides: ['queue-loss'] });
+  scene.world.queues.push({ name: 'given-up', type: 'classic', members: [mq4], leader: mq4 });
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expectGone(scene);
+  expect(scene.world.queues.map(({ name }) => name)).toEqual(['orders', 'pair', 'events', 'plain']);
 });
 
 it('pauses before the node leaves if a queue is declared on it meanwhile', async () => {
-  const of = open();
-  const declare = () => of.world.queues.push({ name: 'late', type: 'classic', members: [mq4], leader: mq4 });
-  expect(await of.use('run', { meanwhile: { 'verify-drain': declare } })).toMatchObject({ code: 75 });
-  expect(endedOf(of)).toContain('these queues are only on rabbit@mq4: late');
-  expect(of.world.strangers.size).toBe(0);
-  expect(await of.use('abort')).toMatchObject({ code: 76 });
-  expect(fourth(of)).toMatchObject({ drained: false, service: 'active' });
+  const scene = open();
+  const declare = () => scene.world.queues.push({ name: 'late', type: 'classic', members: [mq4], leader: mq4 });
+  expect(await scene.use('run', { meanwhile: { 'verify-drain': declare } })).toMatchObject({ code: 75 });
+  expect(endedOf(scene)).toContain('these queues are only on rabbit@mq4: late');
+  expect(scene.world.nonMembers.size).toBe(0);
+  expect(await scene.use('abort')).toMatchObject({ code: 76 });
+  expect(fourth(scene)).toMatchObject({ drained: false, service: 'active' });
 });
 
 describe('a run that dies', () => {
@@ -188,10 +190,10 @@ describe('a run that dies', () => {
     ] as const),
   ];
   it.each(reached)('in %s can be resumed', async (state) => {
-    const of = open();
-    expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });
-    expect(await of.use('resume')).toMatchObject({ code: 0 });
-    expectGone(of);
+    const scene = open();
+    expect(await scene.use('run', { killedIn: state })).toMatchObject({ killed: true });
+    expect(await scene.use('resume')).toMatchObject({ code: 0 });
+    expectGone(scene);
   });
 
   it('at any step can be resumed, from this or another machine', { timeout: 120_000 }, () => killedAtAnyStep(open, 3));
@@ -199,12 +201,12 @@ describe('a run that dies', () => {
   it.each(['gate', 'shrink', 'drain', 'verify-drain', 'stop-app', 'leave'] as const)(
     'in %s can be aborted: the node is in service',
     async (state) => {
-      const of = open();
-      await of.use('run', { killedIn: state });
-      expect(await of.use('abort')).toMatchObject({ code: 76 });
-      expect(serves(fourth(of))).toBe(true);
-      expect(fourth(of).drained).toBe(false);
-      expect(of.world.parameters.size).toBe(0);
+      const scene = open();
+      await scene.use('run', { killedIn: state });
+      expect(await scene.use('abort')).toMatchObject({ code: 76 });
+      expect(serves(fourth(scene))).toBe(true);
+      expect(fourth(scene).drained).toBe(false);
+      expect(scene.world.parameters.size).toBe(0);
     },
   );
 });

@@ -18,14 +18,14 @@ vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
 }));
 
 const [mq1, mq2, mq3, mq4] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4'] as const;
-let scene: Scene | undefined;
+let current: Scene | undefined;
 /** Three members; a standalone fourth node replaces the third. */
 function open(more: Partial<RunOptions> = {}, old = '4.0.5-1'): Scene {
-  scene = openScene({
+  current = openScene({
     ...{ size: 4, shape: { old, new: old, khepri: false } },
     options: { kind: 'replace-node', nodes: [mq3, mq4], overrides: [], ...more },
   });
-  const { queues, flags, strangers } = scene.world;
+  const { queues, flags, nonMembers } = current.world;
   flags.push({ name: 'maintenance_mode_status', state: 'enabled', stability: 'stable' });
   queues.length = 0;
   queues.push(
@@ -35,29 +35,29 @@ function open(more: Partial<RunOptions> = {}, old = '4.0.5-1'): Scene {
     { name: 'plain', type: 'classic', members: [mq1], leader: mq1 },
   );
   if (old !== '3.8.9-1') queues.push({ name: 'events', type: 'stream', members: [mq3, mq2], leader: mq2 });
-  strangers.add(mq4);
-  return scene;
+  nonMembers.add(mq4);
+  return current;
 }
 afterEach(() => {
-  expect(scene?.world.violations).toEqual([]);
-  scene?.end();
+  expect(current?.world.violations).toEqual([]);
+  current?.end();
 });
 
-function expectReplaced(of: Scene): void {
-  expect([...of.world.strangers]).toEqual([mq3]);
-  expect(of.world.queues.filter(({ members }) => members.includes(mq3))).toEqual([]);
-  for (const { name, members } of of.world.queues) {
+function expectReplaced(scene: Scene): void {
+  expect([...scene.world.nonMembers]).toEqual([mq3]);
+  expect(scene.world.queues.filter(({ members }) => members.includes(mq3))).toEqual([]);
+  for (const { name, members } of scene.world.queues) {
     expect({ name, on: members.includes(mq4) }).toEqual({ name, on: !['elsewhere', 'plain'].includes(name) });
   }
-  expect(of.world.members.every(serves)).toBe(true);
-  expect(of.world.parameters.size).toBe(0);
+  expect(scene.world.members.every(serves)).toBe(true);
+  expect(scene.world.parameters.size).toBe(0);
 }
 
 it.each(['4.0.5-1', '3.10.8-1', '3.8.9-1'])('grows, waits, and only then shrinks (%s)', async (old) => {
-  const of = open({}, old);
-  expect(await of.use('run')).toMatchObject({ code: 0, error: undefined });
-  expectReplaced(of);
-  const all = statesOf(of);
+  const scene = open({}, old);
+  expect(await scene.use('run')).toMatchObject({ code: 0, error: undefined });
+  expectReplaced(scene);
+  const all = statesOf(scene);
   expect(all.slice(0, 8)).toEqual([
     'export',
     'gate',
@@ -70,100 +70,106 @@ it.each(['4.0.5-1', '3.10.8-1', '3.8.9-1'])('grows, waits, and only then shrinks
   ]);
   expect(all.indexOf('await-sync')).toBeLessThan(all.indexOf('shrink'));
   // A replica that is still synchronising cannot replace the old one.
-  const { story } = of.world;
+  const { story } = scene.world;
   const at = (text: string) => story.findIndex((line) => line.includes(text));
   expect(at('"state":"await-sync","seconds"')).toBeLessThan(at('has no replica on rabbit@mq3'));
 });
 
 it('does nothing the second time', async () => {
-  const of = open();
-  await of.use('run');
-  const before = of.world.revision;
-  expect(await of.use('run')).toMatchObject({ code: 0 });
-  expect(endedOf(of)).toContain(
+  const scene = open();
+  await scene.use('run');
+  const before = scene.world.revision;
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expect(endedOf(scene)).toContain(
     '"outcome":"nothing-to-do","message":"rabbit@mq4 is already a member, and rabbit@mq3 has already left',
   );
-  expect(of.world.revision).toBe(before);
+  expect(scene.world.revision).toBe(before);
 });
 
 it('also replaces a dead node', async () => {
-  const of = open();
-  of.world.queues.splice(1, 1);
-  of.world.queues.splice(3, 1);
-  powerOff(of.world, of.world.node(mq3));
-  await expectRefused(of);
-  expect(await of.useWith('run', { overrides: ['unreached-node'] })).toMatchObject({ code: 0 });
-  expectReplaced(of);
-  expect(statesOf(of)).not.toContain('drain');
+  const scene = open();
+  scene.world.queues.splice(1, 1);
+  scene.world.queues.splice(3, 1);
+  powerOff(scene.world, scene.world.node(mq3));
+  await expectRefused(scene);
+  expect(await scene.useWith('run', { overrides: ['unreached-node'] })).toMatchObject({ code: 0 });
+  expectReplaced(scene);
+  expect(statesOf(scene)).not.toContain('drain');
 });
 
 describe('is refused without changes', () => {
   it('if classic queues are on the old node alone: each is named', async () => {
-    const of = open();
-    of.world.queues.push({ name: 'lonely', type: 'classic', members: [mq3], leader: mq3 });
-    await expectRefused(of);
-    const [only] = of.told.filter((event) => event.event === 'verdict' && event.check === 'only-copy');
+    const scene = open();
+    scene.world.queues.push({ name: 'lonely', type: 'classic', members: [mq3], leader: mq3 });
+    await expectRefused(scene);
+    const [only] = scene.events.filter((event) => event.event === 'verdict' && event.check === 'only-copy');
     expect(JSON.stringify(only)).toContain('lonely (classic');
     expect(JSON.stringify(only)).not.toContain('single');
   });
 
   it('if the only replica of a queue is on a node that is dead', async () => {
-    const of = open({ overrides: ['unreached-node'] });
-    powerOff(of.world, of.world.node(mq3));
-    await expectRefused(of);
+    const scene = open({ overrides: ['unreached-node'] });
+    powerOff(scene.world, scene.world.node(mq3));
+    await expectRefused(scene);
   });
 
   it('if the new node would lose queues', async () => {
-    const of = open();
-    of.world.node(mq4).ownQueues = ['of-its-own'];
-    await expectRefused(of);
+    const scene = open();
+    scene.world.node(mq4).ownQueues = ['of-its-own'];
+    await expectRefused(scene);
   });
 
   it('if a queue has no majority', async () => {
-    const of = open();
-    Object.assign(of.world.node(mq1), { appStopped: true });
-    of.world.changed();
-    await expectRefused(of);
+    const scene = open();
+    Object.assign(scene.world.node(mq1), { appStopped: true });
+    scene.world.changed();
+    await expectRefused(scene);
   });
 });
 
 describe('by a node that is already a member', () => {
-  const refusal = (of: Scene) =>
-    of.told.flatMap((event) => (event.event === 'verdict' && event.check === 'replacement' ? [event.message] : []))[0];
+  const refusal = (scene: Scene) =>
+    scene.events.flatMap((event) =>
+      event.event === 'verdict' && event.check === 'replacement' ? [event.message] : [],
+    )[0];
 
-  it('is refused: it would only take a node away', async () => {
-    const of = open({ nodes: [mq3, mq2] });
-    await expectRefused(of);
-    expect(refusal(of)).toContain(
+  it('is refused, because it would only remove a node', async () => {
+    const scene = open({ nodes: [mq3, mq2] });
+    await expectRefused(scene);
+    expect(refusal(scene)).toContain(
       'rabbit@mq2 is already a member: it cannot replace rabbit@mq3, and the cluster would have 2 nodes',
     );
   });
 
   it('continues if an earlier replace-node run added that node', async () => {
-    const of = open();
-    await of.use('run', { killedIn: 'await-sync' });
-    expect(await of.use('abort')).toMatchObject({ code: 76 });
-    expect(of.world.strangers.size).toBe(0);
-    expect(await of.use('run')).toMatchObject({ code: 0 });
-    expectReplaced(of);
+    const scene = open();
+    await scene.use('run', { killedIn: 'await-sync' });
+    expect(await scene.use('abort')).toMatchObject({ code: 76 });
+    expect(scene.world.nonMembers.size).toBe(0);
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
+    expectReplaced(scene);
   });
 
   it('continues if the lock was removed but the stored plan shows such a run', async () => {
-    const of = open();
-    await of.use('run', { killedIn: 'await-sync' });
-    of.world.parameters.delete('rabbitctl_lock');
-    expect(await of.use('run', {}, of.other)).toMatchObject({ code: 0 });
-    expectReplaced(of);
+    const scene = open();
+    await scene.use('run', { killedIn: 'await-sync' });
+    scene.world.parameters.delete('rabbitctl_lock');
+    expect(await scene.use('run', {}, scene.other)).toMatchObject({ code: 0 });
+    expectReplaced(scene);
   });
 
   it('is refused again once that run has finished', async () => {
-    const of = open();
-    expect(await of.use('run')).toMatchObject({ code: 0 });
-    of.world.strangers.delete(mq3);
-    Object.assign(of.world.node(mq3), { appStopped: false, service: 'active', broker: of.world.node(mq1).broker });
-    of.world.changed();
-    await expectRefused(of);
-    expect(refusal(of)).toContain('rabbit@mq4 is already a member');
+    const scene = open();
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
+    scene.world.nonMembers.delete(mq3);
+    Object.assign(scene.world.node(mq3), {
+      appStopped: false,
+      service: 'active',
+      broker: scene.world.node(mq1).broker,
+    });
+    scene.world.changed();
+    await expectRefused(scene);
+    expect(refusal(scene)).toContain('rabbit@mq4 is already a member');
   });
 });
 
@@ -171,18 +177,18 @@ it('rejects the same node twice, and an old node that is not a member', async ()
   expect((await open({ nodes: [mq3, mq3] }).use('run')).error?.message).toBe(
     'the old node and the new one are the same',
   );
-  scene?.end();
-  const of = open();
-  of.world.strangers.add(mq3);
-  of.world.queues.length = 0;
-  expect((await of.use('run')).error?.message).toBe('rabbit@mq3 is not a member of simulated');
+  current?.end();
+  const scene = open();
+  scene.world.nonMembers.add(mq3);
+  scene.world.queues.length = 0;
+  expect((await scene.use('run')).error?.message).toBe('rabbit@mq3 is not a member of simulated');
 });
 
 it('also replicates a queue that is declared on the old node meanwhile', async () => {
-  const of = open();
-  const declare = () => of.world.queues.push({ name: 'late', type: 'quorum', members: [mq3, mq1], leader: mq3 });
-  expect(await of.use('run', { meanwhile: { 'await-sync': declare } })).toMatchObject({ code: 0 });
-  expectReplaced(of);
+  const scene = open();
+  const declare = () => scene.world.queues.push({ name: 'late', type: 'quorum', members: [mq3, mq1], leader: mq3 });
+  expect(await scene.use('run', { meanwhile: { 'await-sync': declare } })).toMatchObject({ code: 0 });
+  expectReplaced(scene);
 });
 
 describe('a run that dies', () => {
@@ -198,10 +204,10 @@ describe('a run that dies', () => {
     'verify',
   ];
   it.each(reached)('in %s can be resumed', async (state) => {
-    const of = open();
-    expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });
-    expect(await of.use('resume')).toMatchObject({ code: 0 });
-    expectReplaced(of);
+    const scene = open();
+    expect(await scene.use('run', { killedIn: state })).toMatchObject({ killed: true });
+    expect(await scene.use('resume')).toMatchObject({ code: 0 });
+    expectReplaced(scene);
   });
 
   it('at any step can be resumed, from this or another machine', { timeout: 120_000 }, () => killedAtAnyStep(open, 9));
@@ -209,11 +215,11 @@ describe('a run that dies', () => {
   it.each(['grow', 'await-sync', 'drain'] as const)(
     'in %s can be aborted: both are members in service',
     async (state) => {
-      const of = open();
-      await of.use('run', { killedIn: state });
-      expect(await of.use('abort')).toMatchObject({ code: 76 });
-      expect(of.world.nodes.every((node) => serves(node) && !node.drained)).toBe(true);
-      expect(of.world.parameters.size).toBe(0);
+      const scene = open();
+      await scene.use('run', { killedIn: state });
+      expect(await scene.use('abort')).toMatchObject({ code: 76 });
+      expect(scene.world.nodes.every((node) => serves(node) && !node.drained)).toBe(true);
+      expect(scene.world.parameters.size).toBe(0);
     },
   );
 });

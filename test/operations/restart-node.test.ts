@@ -12,48 +12,48 @@ vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 
-let scene: Scene | undefined;
+let current: Scene | undefined;
 const open = (): Scene => {
-  scene = openScene({ options: { kind: 'restart-node', nodes: ['mq2'], overrides: [] } });
-  return scene;
+  current = openScene({ options: { kind: 'restart-node', nodes: ['mq2'], overrides: [] } });
+  return current;
 };
 afterEach(() => {
-  expect(scene?.world.violations).toEqual([]);
-  scene?.end();
+  expect(current?.world.violations).toEqual([]);
+  current?.end();
 });
 
 const restarted = ({ world }: Scene) =>
   world.nodes.filter(({ broker }) => broker?.run !== undefined).map(({ name }) => name);
 
 it('restarts that node, and no other', async () => {
-  const of = open();
-  expect(await of.use('run')).toMatchObject({ code: 0 });
-  expect(restarted(of)).toEqual(['rabbit@mq2']);
-  expect(of.world.nodes.map(({ drained }) => drained)).toEqual([false, false, false]);
-  expect(endedOf(of)).toContain('rabbit@mq2 was restarted, and its replicas have caught up');
-  expect(of.world.parameters.size).toBe(0);
+  const scene = open();
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expect(restarted(scene)).toEqual(['rabbit@mq2']);
+  expect(scene.world.nodes.map(({ drained }) => drained)).toEqual([false, false, false]);
+  expect(endedOf(scene)).toContain('rabbit@mq2 was restarted, and its replicas have caught up');
+  expect(scene.world.parameters.size).toBe(0);
 });
 
 const states: readonly StateName[] = ['drain', 'stop', 'prove-down', 'start', 'await-catchup', 'verify'];
 it.each(states)('a run that dies in %s can be resumed, and restarts nothing twice', async (state) => {
-  const of = open();
-  expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });
-  expect(await of.use('resume')).toMatchObject({ code: 0 });
-  expect(restarted(of)).toEqual(['rabbit@mq2']);
+  const scene = open();
+  expect(await scene.use('run', { killedIn: state })).toMatchObject({ killed: true });
+  expect(await scene.use('resume')).toMatchObject({ code: 0 });
+  expect(restarted(scene)).toEqual(['rabbit@mq2']);
 });
 
 it('another operation refuses to resume the run and names the right command', async () => {
-  const of = open();
-  await of.use('run', { killedIn: 'await-boot' });
+  const scene = open();
+  await scene.use('run', { killedIn: 'await-boot' });
   const other = { kind: 'drain-node', nodes: ['mq3'] } as const;
-  const { error } = await of.useWith('run', other);
+  const { error } = await scene.useWith('run', other);
   expect(error?.message).toContain('restart-node');
   expect(error?.hint).toContain('rabbitctl restart-node --take-over resume');
 });
 
 it('waits for another node that is down, and says how to start it', async () => {
-  const of = open();
-  const gate = () => crash(of.world, of.world.node('rabbit@mq1'), false);
-  expect(await of.use('run', { meanwhile: { gate } })).toMatchObject({ code: 75 });
-  expect(endedOf(of)).toContain('rabbit@mq1 is down. First start it: rabbitctl start-node rabbit@mq1');
+  const scene = open();
+  const gate = () => crash(scene.world, scene.world.node('rabbit@mq1'), false);
+  expect(await scene.use('run', { meanwhile: { gate } })).toMatchObject({ code: 75 });
+  expect(endedOf(scene)).toContain('rabbit@mq1 is down. First start it: rabbitctl start-node rabbit@mq1');
 });

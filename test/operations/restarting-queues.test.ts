@@ -31,7 +31,7 @@ it('status names a holding queue that restarts', async () => {
   expect(details?.join()).toContain(`an unknown number in ${name}`);
 });
 
-it('the survey of a migration has a queue that restarts as down', async () => {
+it('the survey of a migration reports a restarting queue as down', async () => {
   const scene = lockedOut({ orders: undefined, mail: 0 });
   const { vhosts } = await takeMigrationSurvey(clusterOf(scene), 'shop');
   expect(vhosts[0]?.queues.map(({ name, state }) => [name, state])).toEqual([
@@ -43,7 +43,7 @@ it('the survey of a migration has a queue that restarts as down', async () => {
 it.each([
   [false, 'is no longer known to be empty'],
   [true, 'does not answer'],
-])('a shard that restarts is not taken for deleted (with messages: %s)', async (withMessages, problem) => {
+])('a restarting shard is not treated as deleted (with messages: %s)', async (withMessages, problem) => {
   const shard = { name: 'q.shard-1', type: 'classic' };
   const engine = {
     cluster: { api: fakeApi({ 'GET queues/shop': restarting(shard) }) },

@@ -16,8 +16,8 @@ import { random } from './simulation/random.js';
 
 describe('texts of a machine', () => {
   it('give back any value', () => {
-    const dice = random(23);
-    const text = () => Array.from({ length: dice.whole(0, 12) }, () => dice.pick([...'an ="\'\\$#\nö'])).join('');
+    const rng = random(23);
+    const text = () => Array.from({ length: rng.whole(0, 12) }, () => rng.pick([...'an ="\'\\$#\nö'])).join('');
     for (let round = 0; round < 500; round++) {
       const variables = { A: text(), B: text() };
       const escaped = Object.entries(variables).map(([name, value]) => [name, value.replace(/["\\$]/g, '\\$&')]);

@@ -52,7 +52,7 @@ it.each(['pauses by itself', 'crashes'])('when the other one %s, start-cluster a
     expect((await scene.use(action)).error?.hint).toContain('rabbitctl start-cluster');
   }
   world.mayStop = true;
-  // Where the one that was stopped does not start, the other one need not wait for it.
+  // The stopped node fails to boot. The other node does not have to wait for it.
   first.mishaps.add('boot-fails');
   await scene.useWith('run', { kind: 'start-cluster' });
   if (how !== 'crashes') expect(endedOf(scene)).toContain(`rabbitctl -n ${second.name} start_app`);

@@ -77,13 +77,13 @@ it('a failed backup removes its own files and no others', async () => {
   writeFileSync(join(made, 'definitions.json.unfinished'), '');
   await expect(removeFailedBackup(made, true, failure)).rejects.toBe(failure);
   expect(existsSync(made)).toBe(false);
-  const there = join(place, 'there');
-  mkdirSync(there);
-  expect(await makeBackupDirectory(there)).toBe(false);
-  mkdirSync(join(there, 'nodes/rabbit@mq1'), { recursive: true });
-  for (const name of ['definitions.json', 'manifest.json.part', 'other.json']) writeFileSync(join(there, name), '');
-  await expect(removeFailedBackup(there, false, failure)).rejects.toBe(failure);
-  expect(readdirSync(there)).toEqual(['other.json']);
+  const existing = join(place, 'there');
+  mkdirSync(existing);
+  expect(await makeBackupDirectory(existing)).toBe(false);
+  mkdirSync(join(existing, 'nodes/rabbit@mq1'), { recursive: true });
+  for (const name of ['definitions.json', 'manifest.json.part', 'other.json']) writeFileSync(join(existing, name), '');
+  await expect(removeFailedBackup(existing, false, failure)).rejects.toBe(failure);
+  expect(readdirSync(existing)).toEqual(['other.json']);
 });
 
 it.each([

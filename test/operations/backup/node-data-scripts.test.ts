@@ -125,12 +125,12 @@ it('uploads the archive again after a checksum mismatch', () => {
 });
 
 it('does not touch the data of another running node on the machine', () => {
-  const of = (name: string) => {
+  const forNode = (name: string) => {
     mkdirSync(join(home, `mnesia/${name}`));
     writeFileSync(join(home, `mnesia/${name}/data`), 'today');
   };
-  of(node);
-  of('rabbit_2@here');
+  forNode(node);
+  forNode('rabbit_2@here');
   writeFileSync(join(place, `then/var/lib/rabbitmq/mnesia/${node}/data`), 'then');
   archive = execFileSync('tar', ['-C', join(place, 'then'), '-czf', '-', 'var']);
   sum = createHash('sha256').update(archive).digest('hex');

@@ -22,7 +22,7 @@ const damaged = () => join(place, 'damaged.tar.gz');
 const node = 'var/lib/rabbitmq/mnesia/rabbit@mq1';
 const long = `etc/rabbitmq/${'a'.repeat(90)}/${'ü'.repeat(60)}.conf`;
 
-/** As tar on a node writes it. */
+/** Packs an archive as tar does on a node. */
 function pack(file: string, files: Readonly<Record<string, string | Uint8Array>>, ...options: readonly string[]) {
   const root = mkdtempSync(join(place, 'root-'));
   for (const [path, text] of Object.entries(files)) {
@@ -63,7 +63,7 @@ it('Ctrl-C stops the check without blaming the archive', async () => {
   await expect(readData(archive(), AbortSignal.abort(reason))).rejects.toBe(reason);
 });
 
-it(`an archive that is cut short or has a wrong byte anywhere is found out (seed ${seed})`, async () => {
+it(`detects a truncated archive or a wrong byte anywhere (seed ${seed})`, async () => {
   const whole = readFileSync(archive());
   const random = drawn(seed);
   for (let round = 0; round < 150; round++) {

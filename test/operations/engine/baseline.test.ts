@@ -49,7 +49,7 @@ test('reports a node that no longer leads a queue', () => {
   );
 });
 
-test('what is missing, or has lost its leader, is a blocker; two versions are a warning', () => {
+test('a missing or leaderless queue is a blocker; mixed versions are a warning', () => {
   const mixed = { 'rabbit@mq1': '4.0.9', 'rabbit@mq2': '4.0.5' };
   const after = { ...before, queues: ['/\0a'], leaderless: ['/\0a'], members: ['rabbit@mq1'], versions: mixed };
   expect(verdictLines(compareBaseline(before, after)).slice(0, -1)).toEqual([

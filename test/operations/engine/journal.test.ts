@@ -19,8 +19,8 @@ const event = (happening: object): RunEvent =>
   ({ version: 1, time: '2026-11-25T12:00:00Z', run: 'r', ...happening }) as RunEvent;
 const note = (message: string) => event({ event: 'note', message });
 
-function record(run: string, of: Plan, ...events: readonly RunEvent[]): Journal {
-  const journal = new Journal(state, run, of);
+function record(run: string, runPlan: Plan, ...events: readonly RunEvent[]): Journal {
+  const journal = new Journal(state, run, runPlan);
   for (const one of events) journal.write(one);
   journal.close();
   return journal;

@@ -12,37 +12,40 @@ const options: RunOptions = {
   ...{ coldBackup: false, overrides: [], featureFlags: 'leave', khepri: false },
 };
 
-let scene: Scene;
-afterEach(() => scene.end());
+let current: Scene;
+afterEach(() => current.end());
 
 /** Five nodes, the first two of which lead queues. */
 function five(): Scene {
-  scene = openScene({ size: 5 });
-  const { queues } = scene.world;
+  current = openScene({ size: 5 });
+  const { queues } = current.world;
   queues.length = 0;
-  const members = scene.world.nodes.map(({ name }) => name);
+  const members = current.world.nodes.map(({ name }) => name);
   for (const leader of ['rabbit@mq1', 'rabbit@mq1', 'rabbit@mq2']) {
     queues.push({ name: `q${queues.length}`, type: 'quorum', members, leader });
   }
-  return scene;
+  return current;
 }
 
-function plan(of: Scene, more: Partial<RunOptions> = {}) {
-  const { timeline } = of.world;
-  const cluster = simulatedCluster(of.world, new Life(timeline, random(1), { user: 'ops', host: 'one', pid: 1 }, {}));
+function plan(scene: Scene, more: Partial<RunOptions> = {}) {
+  const { timeline } = scene.world;
+  const cluster = simulatedCluster(
+    scene.world,
+    new Life(timeline, random(1), { user: 'ops', host: 'one', pid: 1 }, {}),
+  );
   const made = openSimulatedMembers(cluster).then((members) => makePlan(cluster, members, { ...options, ...more }));
   return timeline.until(made);
 }
 
-it('nodes that are done come first, then those that are half-way, and those that lead most come last', async () => {
-  const of = five();
+it('orders finished nodes first, then half-upgraded nodes, and the nodes with the most leaders last', async () => {
+  const scene = five();
   const fresh = { version: '4.0.9-1' };
-  const done = of.world.node('rabbit@mq5');
+  const done = scene.world.node('rabbit@mq5');
   Object.assign(done.disk, fresh);
   if (done.broker !== undefined) done.broker = { ...done.broker, package: '4.0.9-1' };
   // Installed long after its broker was started.
-  Object.assign(of.world.node('rabbit@mq4').disk, fresh, { installedAt: of.world.timeline.now() / 1000 });
-  const { plan: made, verdicts } = await plan(of);
+  Object.assign(scene.world.node('rabbit@mq4').disk, fresh, { installedAt: scene.world.timeline.now() / 1000 });
+  const { plan: made, verdicts } = await plan(scene);
   expect(verdicts.filter(({ level }) => level === 'blocker')).toEqual([]);
   expect(made.nodes.map(({ name, standing, leaders }) => `${name} ${standing} ${leaders}`)).toEqual([
     'rabbit@mq5 done 0',
@@ -54,9 +57,9 @@ it('nodes that are done come first, then those that are half-way, and those that
 });
 
 it('records the current, target and rollback packages of each node', async () => {
-  const of = five();
-  of.world.node('rabbit@mq3').disk.held = true;
-  const { nodes, members } = (await plan(of)).plan;
+  const scene = five();
+  scene.world.node('rabbit@mq3').disk.held = true;
+  const { nodes, members } = (await plan(scene)).plan;
   expect(members).toHaveLength(5);
   expect(nodes[0]).toEqual({
     ...{ name: 'rabbit@mq3', standing: 'to-do', from: '4.0.5', installed: '4.0.5-1', candidate: '4.0.9-1' },
@@ -86,9 +89,12 @@ it('rejects an unknown node and suggests the closest name', async () => {
 
 it('in a restart every node has its turn', async () => {
   const { target: _, ...restart } = options;
-  const of = five();
-  const { timeline } = of.world;
-  const cluster = simulatedCluster(of.world, new Life(timeline, random(1), { user: 'ops', host: 'one', pid: 1 }, {}));
+  const scene = five();
+  const { timeline } = scene.world;
+  const cluster = simulatedCluster(
+    scene.world,
+    new Life(timeline, random(1), { user: 'ops', host: 'one', pid: 1 }, {}),
+  );
   const members = await timeline.until(openSimulatedMembers(cluster));
   const { plan: made } = await timeline.until(makePlan(cluster, members, { ...restart, kind: 'restart' }));
   expect(made.nodes.map(({ standing }) => standing)).toEqual(Array(5).fill('to-do'));

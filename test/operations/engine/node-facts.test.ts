@@ -49,11 +49,11 @@ interface Shown {
 }
 
 function lookAtNode({ probe, installed = old, jobs = {}, drained = false }: Shown) {
-  const of = (name: string, request: () => unknown): Member =>
+  const fakeMember = (name: string, request: () => unknown): Member =>
     ({ name, node: withTool({ name, api: { request: async () => request() }, host: {} }) }) as unknown as Member;
-  const peer = of('rabbit@mq2', () => [{ name: 'rabbit@mq1', running: true, being_drained: drained }]);
+  const peer = fakeMember('rabbit@mq2', () => [{ name: 'rabbit@mq1', running: true, being_drained: drained }]);
   const member: Member = {
-    ...of('rabbit@mq1', () => []),
+    ...fakeMember('rabbit@mq1', () => []),
     service: { probe: async () => probe, stopArgv: [], startArgv: [] },
     launcher: { state: async (name: string) => jobs[name.split('-').at(-1) ?? ''] ?? { state: 'absent' } },
     packages: { installed: async () => installed },
@@ -72,11 +72,11 @@ it.each<[string, Shown, string]>([
   ['runs as before', { probe: runs }, 'untouched'],
   ['is drained', { probe: runs, drained: true }, 'drained'],
   ['crashed and is started again by systemd', { probe: { ...down, service: 'activating' } }, 'untouched'],
-  ['is told to stop', { probe: runs, jobs: { stop: running } }, 'stopping'],
+  ['has a running stop job', { probe: runs, jobs: { stop: running } }, 'stopping'],
   ['stops', { probe: { ...runs, service: 'deactivating' } }, 'stopping'],
   ['is stopped', { probe: down }, 'down'],
   ['failed', { probe: { ...down, service: 'failed' } }, 'down'],
-  ['is told to start', { probe: down, installed: fresh, jobs: { start: running } }, 'starting'],
+  ['has a running start job', { probe: down, installed: fresh, jobs: { start: running } }, 'starting'],
   ['boots the new version', { probe: { ...restarted, service: 'activating' }, installed: fresh }, 'starting'],
   [
     'fails to boot again and again',

@@ -11,7 +11,8 @@ const plan = {
 } as unknown as Plan;
 const recorded = (...events: readonly object[]) => ({ events }) as unknown as RecordedRun;
 const held = (up: readonly string[]) => ({ up }) as unknown as LockRecord;
-const told = (of: Plan) => of.nodes.map(({ name, standing, wasUp }) => `${name} ${standing}${wasUp ? ', was up' : ''}`);
+const progressLines = (runPlan: Plan) =>
+  runPlan.nodes.map(({ name, standing, wasUp }) => `${name} ${standing}${wasUp ? ', was up' : ''}`);
 
 it('the journal shows which nodes are done, may be out of service, or have been up', () => {
   const events = [
@@ -25,13 +26,13 @@ it('the journal shows which nodes are done, may be out of service, or have been 
       { event: 'state', node: 'd', state: 'gate' },
     ],
   ];
-  expect(told(withProgress(plan, recorded(...events), undefined))).toEqual([
+  expect(progressLines(withProgress(plan, recorded(...events), undefined))).toEqual([
     ...['a done, was up', 'b half-way, was up', 'c half-way', 'd to-do'],
   ]);
 });
 
 it('without a journal, the lock shows which nodes have been up', () => {
-  expect(told(withProgress(plan, undefined, held(['b'])))).toEqual([
+  expect(progressLines(withProgress(plan, undefined, held(['b'])))).toEqual([
     'a to-do',
     'b to-do, was up',
     'c to-do',
@@ -45,5 +46,5 @@ it("the end of an operator's own start command is no proof of a boot", () => {
     { event: 'state-done', node: 'a', state: 'start' },
     { event: 'state-done', node: 'b', state: 'await-boot' },
   );
-  expect(told(withProgress(own, events, undefined)).slice(0, 2)).toEqual(['a to-do', 'b to-do, was up']);
+  expect(progressLines(withProgress(own, events, undefined)).slice(0, 2)).toEqual(['a to-do', 'b to-do, was up']);
 });

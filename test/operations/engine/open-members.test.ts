@@ -9,7 +9,7 @@ const withStatistics = {
   applications: [{ name: 'rabbit', version: '4.0.5' }],
 };
 
-/** Gives these answers one after another, and the last one for ever. */
+/** Returns the answers in order and repeats the last one. */
 function answering(...answers: readonly (object | Error)[]): ManagementApi {
   let asked = 0;
   return {

@@ -77,14 +77,14 @@ it('handles the out-of-service node first, regardless of the order', async () =>
   const { use, world, other, one } = open();
   await use('run', { killedIn: 'await-catchup' });
   await use('resume', { killedIn: 'prove-down' });
-  // The other desk has no journal: to it, both nodes are not done.
+  // The other desk has no journal, so it treats both nodes as unfinished.
   expect(await use('resume --take-over', {}, other)).toMatchObject({ code: 0 });
   const taken = world.story.findIndex((line) => line.includes('other: resume'));
   expect(world.story.slice(taken).find((line) => line.includes('"event":"state","node"'))).toContain('rabbit@mq1');
   expect(one.host).toBe('one');
 });
 
-it("from another machine needs --take-over, and waits until the owner's heart has stopped", async () => {
+it("from another machine needs --take-over, and waits until the owner's heartbeat has stopped", async () => {
   const { use, other, world } = open();
   await use('run', { killedIn: 'await-boot' });
   const refused = await use('resume', {}, other);
@@ -95,7 +95,7 @@ it("from another machine needs --take-over, and waits until the owner's heart ha
   expect(world.timeline.now() - begun).toBeGreaterThan(25_000);
 });
 
-it('is refused while the owner lives', async () => {
+it('is refused while the owner is alive', async () => {
   const { world, one, other, use, sleep } = open({ options: { soak: 120 } });
   const options = { kind: 'upgrade', target: world.shape.new } as Parameters<typeof useTool>[3];
   const scene = { ...options, soak: 120, parallelStage: 5, timeouts: {}, packages: 'apt', hold: false } as const;

@@ -131,9 +131,9 @@ it.each([
   ['upgrade', undefined, false],
   ['stop-cluster', 'rabbit@mq1', false],
   ['restore', 'rabbit@mq1', false],
-  // In the end a run needs every node.
+  // The final steps of a run need every node.
   ['upgrade', undefined, true, 'verify'],
   ['remove-node', undefined, false, 'verify'],
-] as const)('during %s of %s start-node may start rabbit@mq2: %s', (kind, node, may, state = undefined) => {
-  expect(mayStartDuringRun({ kind, node, state }, 'rabbit@mq2')).toBe(may);
+] as const)('during %s of %s start-node may start rabbit@mq2: %s', (kind, node, allowed, state = undefined) => {
+  expect(mayStartDuringRun({ kind, node, state }, 'rabbit@mq2')).toBe(allowed);
 });

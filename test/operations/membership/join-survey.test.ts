@@ -44,7 +44,7 @@ test('lists unresolvable hosts and unreachable ports', async () => {
   expect(view.closed).not.toContain(`localhost:${port}`);
 });
 
-test('without a broker there is no cookie, no plugin, and the port is the usual one', async () => {
+test('without a broker, reports no cookie, no plugins and the default port', async () => {
   const view = await inspectMachine(member, []);
   expect(view).toMatchObject({ port: 25672, unknown: [], closed: [] });
   expect(view.cookie === undefined || /^[0-9a-f]{64}$/.test(view.cookie)).toBe(true);

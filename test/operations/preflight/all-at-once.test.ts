@@ -5,9 +5,9 @@ import { defaultOperationFlags, runOptionsOf } from '../../../src/operations/ope
 import { readStoppedMachine } from '../../../src/operations/stopping/stopped-machine.js';
 import { type Facts, member, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
-async function blockers(check: string, of: Survey, to: string, allAtOnce: boolean) {
+async function blockers(check: string, surveyed: Survey, to: string, allAtOnce: boolean) {
   const options = upgradeTo(to, allAtOnce ? { kind: 'upgrade-all-at-once' } : {});
-  const verdicts = await (allAtOnce ? allAtOnceChecks : rollingUpgradeChecks)[check]?.(of, options);
+  const verdicts = await (allAtOnce ? allAtOnceChecks : rollingUpgradeChecks)[check]?.(surveyed, options);
   return verdictLines(verdicts ?? [])
     .filter((line) => line.startsWith('blocker'))
     .join('\n');
@@ -28,19 +28,19 @@ it.each([
   ['partition-handling', two({ files }), '4.0.9'],
   ['versions', two({ version: '4.0.4' }, {}), '4.0.9'],
   ['path', three({ version: '3.7.28' }), '3.9.29'],
-])('%s blocks only a rolling upgrade, and advises --all-at-once', async (check, of, to) => {
-  expect(await blockers(check, of, to, false)).toContain(`rolling-upgrade --to ${to} --all-at-once plan`);
-  expect(await blockers(check, of, to, true)).toBe('');
+])('%s blocks only a rolling upgrade, and advises --all-at-once', async (check, surveyed, to) => {
+  expect(await blockers(check, surveyed, to, false)).toContain(`rolling-upgrade --to ${to} --all-at-once plan`);
+  expect(await blockers(check, surveyed, to, true)).toBe('');
 });
 
 it.each([
   ['shared-packages', two(beside('stranger@mq1')), '4.0.9'],
   ['path', three({ version: '3.10.8' }), '4.0.9'],
   ['path', three(), '4.0.1'],
-])('%s blocks both kinds, without that advice', async (check, of, to) => {
-  const rolling = await blockers(check, of, to, false);
+])('%s blocks both kinds, without that advice', async (check, surveyed, to) => {
+  const rolling = await blockers(check, surveyed, to, false);
   expect(rolling).toMatch(/^blocker/);
-  expect(await blockers(check, of, to, true)).toBe(rolling);
+  expect(await blockers(check, surveyed, to, true)).toBe(rolling);
 });
 
 it.each([
@@ -83,7 +83,7 @@ it.each([
   [{ messages: 0 }, false],
   [{ type: 'stream' }, false],
 ])('--drain-queues lacks statistics for a queue with %j: %s', async (facts, lacks) => {
-  const of = three({ answers: { queues: [{ name: 'orders', vhost: '/', ...facts }] } });
-  const verdicts = await allAtOnceChecks['drain-queues']?.(of, upgradeTo('4.0.9', { drainQueues: true }));
+  const surveyed = three({ answers: { queues: [{ name: 'orders', vhost: '/', ...facts }] } });
+  const verdicts = await allAtOnceChecks['drain-queues']?.(surveyed, upgradeTo('4.0.9', { drainQueues: true }));
   expect(verdictLines(verdicts ?? []).some((line) => /^blocker.*lack statistics.*option$/.test(line))).toBe(lacks);
 });

@@ -24,7 +24,7 @@ test.each([
   expect(verdictLines(await capacity(using(...used), restart()))[0]).toMatch(words);
 });
 
-test('a single node has no others, and statistics may not be in yet', async () => {
+test('skips a single node, and tolerates missing statistics', async () => {
   expect(await capacity(using(90), restart())).toEqual([]);
   expect(verdictLines(await capacity(three(), restart()))[0]).toMatch(/^ok/);
 });

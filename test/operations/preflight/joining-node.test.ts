@@ -25,9 +25,9 @@ const newcomer = (more: Partial<JoiningNode> = {}): JoiningNode => ({
 });
 const survey = { members: [{ overview: { rabbitmq_version: '4.0.5' } }] } as unknown as Survey;
 
-const check = async (name: string, of: JoiningNode, options: RunOptions = restart()) =>
-  (await newcomerChecks([of])[name]?.(survey, options)) ?? [];
-const levels = async (...of: Parameters<typeof check>) => (await check(...of)).map(({ level }) => level);
+const check = async (name: string, joiningNode: JoiningNode, options: RunOptions = restart()) =>
+  (await newcomerChecks([joiningNode])[name]?.(survey, options)) ?? [];
+const levels = async (...args: Parameters<typeof check>) => (await check(...args)).map(({ level }) => level);
 
 test('an empty standalone node may join', async () => {
   for (const name of Object.keys(newcomerChecks([]))) expect(await levels(name, newcomer()), name).toEqual(['ok']);
@@ -108,25 +108,25 @@ test.each([
 });
 
 test('reports closed ports only while the broker runs', async () => {
-  const around = [machine('rabbit@mq1', { closed: ['mq4:25672'] }), machine('rabbit@mq2', { unknown: ['mq4'] })];
+  const peers = [machine('rabbit@mq1', { closed: ['mq4:25672'] }), machine('rabbit@mq2', { unknown: ['mq4'] })];
   const nodes = async (more: Partial<JoiningNode>) =>
-    (await check('network', newcomer({ around, ...more }))).map(({ node }) => node);
+    (await check('network', newcomer({ around: peers, ...more }))).map(({ node }) => node);
   const stopped = { runs: false, probe: { ...probe, service: 'inactive', processes: 0 } } as const;
   expect(await nodes(stopped)).toEqual(['rabbit@mq2']);
   expect(await nodes({ runs: false })).toEqual(['rabbit@mq1', 'rabbit@mq2']);
   // No ok verdict, because they were not tested.
-  expect(await nodes({ ...stopped, around: around.slice(0, 1) })).toEqual([]);
+  expect(await nodes({ ...stopped, around: peers.slice(0, 1) })).toEqual([]);
 });
 
 test('picks no cluster cookie if the members disagree', async () => {
-  const around = [machine('rabbit@mq1'), machine('rabbit@mq2', { cookie: 'c2' })];
-  const [found] = await check('cookie', newcomer({ around }), restart({ syncCookie: true }));
+  const peers = [machine('rabbit@mq1'), machine('rabbit@mq2', { cookie: 'c2' })];
+  const [found] = await check('cookie', newcomer({ around: peers }), restart({ syncCookie: true }));
   expect(found).toMatchObject({ level: 'blocker', message: expect.stringContaining('rabbit@mq2') });
 });
 
 test('names each machine and the address that it cannot reach', async () => {
-  const around = [machine('rabbit@mq1', { closed: ['mq4:4369'] }), machine('rabbit@mq2', { unknown: ['mq4'] })];
-  expect(await check('network', newcomer({ around }))).toMatchObject([
+  const peers = [machine('rabbit@mq1', { closed: ['mq4:4369'] }), machine('rabbit@mq2', { unknown: ['mq4'] })];
+  expect(await check('network', newcomer({ around: peers }))).toMatchObject([
     { level: 'blocker', node: 'rabbit@mq1', message: expect.stringContaining('mq4:4369') },
     { level: 'blocker', node: 'rabbit@mq2', message: expect.stringContaining('cannot resolve mq4') },
   ]);
@@ -134,7 +134,7 @@ test('names each machine and the address that it cannot reach', async () => {
 
 test('reports missing plugins that all members have', async () => {
   const plugins = ['rabbitmq_management', 'rabbitmq_mqtt'];
-  const around = [machine('rabbit@mq1', { plugins }), machine('rabbit@mq2', { plugins })];
-  const [found] = await check('plugins', newcomer({ around }));
+  const peers = [machine('rabbit@mq1', { plugins }), machine('rabbit@mq2', { plugins })];
+  const [found] = await check('plugins', newcomer({ around: peers }));
   expect(found).toMatchObject({ level: 'warning', message: expect.stringContaining('enable rabbitmq_mqtt') });
 });

@@ -22,8 +22,8 @@ const leaver = (more: Partial<LeavingNode> = {}): LeavingNode => ({
 const survey = (conf = '') =>
   ({ members: [{ name: 'rabbit@mq1', files: { 'rabbitmq.conf': conf } }] }) as unknown as Survey;
 
-const check = async (name: string, of: LeavingNode, conf?: string) =>
-  (await leaverChecks(of)[name]?.(survey(conf), restart())) ?? [];
+const check = async (name: string, leavingNode: LeavingNode, conf?: string) =>
+  (await leaverChecks(leavingNode)[name]?.(survey(conf), restart())) ?? [];
 
 test('an empty node may leave', async () => {
   for (const name of Object.keys(leaverChecks(leaver()))) {

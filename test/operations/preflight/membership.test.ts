@@ -30,10 +30,10 @@ test('reports a down node once, although two nodes see it', async () => {
 
 test('treats a responding node that a peer cannot see as partitioned, not down', async () => {
   const here = [seen(names[0]), seen(names[1]), { name: names[2], running: false }];
-  const there = [{ name: names[0], running: false }, { name: names[1], running: false }, seen(names[2])];
-  expect((await found({ view: here }, { view: here }, { view: there })).map((line) => line.split(':')[0])).toEqual([
-    ...['blocker rabbit@mq1', 'blocker rabbit@mq2', 'blocker rabbit@mq3', 'blocker rabbit@mq3'],
-  ]);
+  const isolatedView = [{ name: names[0], running: false }, { name: names[1], running: false }, seen(names[2])];
+  expect(
+    (await found({ view: here }, { view: here }, { view: isolatedView })).map((line) => line.split(':')[0]),
+  ).toEqual([...['blocker rabbit@mq1', 'blocker rabbit@mq2', 'blocker rabbit@mq3', 'blocker rabbit@mq3']]);
 });
 
 test('blocks on a partition that any node reports', async () => {

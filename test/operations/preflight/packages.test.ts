@@ -39,7 +39,7 @@ test('different packages on different hosts', async () => {
   ]);
 });
 
-test('only nodes that have their turn are judged', async () => {
+test('checks only the nodes that have a turn', async () => {
   const stuck = problem('candidate', new DataError('no'));
   const done = { version: '4.0.9-1', rabbitmq: '4.0.9', installedAt: 50, held: false, packages: [] };
   const members = [

@@ -3,8 +3,8 @@ import { Unavailable } from '../../../src/errors.js';
 import { applyOverrides, preflight } from '../../../src/operations/preflight/preflight.js';
 import { failedCheck, member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
-const checksOf = async (...of: Parameters<typeof preflight>) => [
-  ...new Set((await preflight(...of)).map(({ check }) => check)),
+const checksOf = async (...args: Parameters<typeof preflight>) => [
+  ...new Set((await preflight(...args)).map(({ check }) => check)),
 ];
 
 const always = ['reach', 'membership', 'shape', 'versions', 'flags', 'alarms', 'vhosts', 'leaders', 'quorum'];
@@ -17,7 +17,7 @@ test('every check that applies is shown, in one order', async () => {
   ]);
 });
 
-test('a restart has no path, no Erlang, no packages', async () => {
+test('a restart skips the upgrade path, Erlang and package checks', async () => {
   expect(await checksOf(three({ version: '3.10.8' }), restart())).toEqual([
     ...always,
     ...['mirrors', 'mirror-sync', 'ram-nodes', 'capacity', 'disk', 'node-cleanup'],
@@ -28,9 +28,9 @@ test('an override turns only its own blocker into a marked warning', async () =>
   const answers = { 'health/checks/alarms': failedCheck({ alarms: [{ node: 'rabbit@mq1', resource: 'disk' }] }) };
   const options = upgradeTo('4.3.5', { overrides: ['unsupported-path'] });
   const verdicts = await preflight(three({ candidate: '4.3.5-1', answers }), options);
-  const of = (check: string) => verdictLines(verdicts.filter((verdict) => verdict.check === check));
-  expect(of('path')[0]).toMatch(/^warning: .*\(overridden by --allow-unsupported-path\)/);
-  expect(of('alarms')[0]).toMatch(/^blocker/);
+  const linesOf = (check: string) => verdictLines(verdicts.filter((verdict) => verdict.check === check));
+  expect(linesOf('path')[0]).toMatch(/^warning: .*\(overridden by --allow-unsupported-path\)/);
+  expect(linesOf('alarms')[0]).toMatch(/^blocker/);
 });
 
 test('an override does not change other verdicts', () => {
@@ -57,12 +57,12 @@ test('packages are not replaced under another broker of the machine', async () =
     member('rabbit@mq1', { candidate: '4.0.9-1', probe: { ...probe, others: ['second@mq1'] } }),
     member('rabbit@mq2', { candidate: '4.0.9-1' }),
   ]);
-  const of = async (options: Parameters<typeof preflight>[1]) =>
+  const resultWith = async (options: Parameters<typeof preflight>[1]) =>
     verdictLines(await preflight(all, options)).filter((line) => line.includes('second@mq1'));
-  expect(await of(upgradeTo('4.0.9'))).toEqual([
+  expect(await resultWith(upgradeTo('4.0.9'))).toEqual([
     expect.stringMatching(/^blocker rabbit@mq1: second@mq1 runs on the same machine, with the same packages/),
   ]);
-  expect(await of(upgradeTo('4.0.9', { nodes: ['rabbit@mq2'] }))).toEqual([]);
-  expect(await of(upgradeTo('4.0.9', { packages: 'command' }))).toEqual([]);
-  expect(await of(restart())).toEqual([]);
+  expect(await resultWith(upgradeTo('4.0.9', { nodes: ['rabbit@mq2'] }))).toEqual([]);
+  expect(await resultWith(upgradeTo('4.0.9', { packages: 'command' }))).toEqual([]);
+  expect(await resultWith(restart())).toEqual([]);
 });

@@ -101,7 +101,7 @@ test.each([
   expect(await found(survey([member('rabbit@mq1', { probe })]), options)).toEqual([expect.stringMatching(words)]);
 });
 
-test("root is the operator's own affair where commands of theirs do it all", async () => {
+test('does not require root if the operator’s own commands do all the work', async () => {
   const noRoot = problem('sudo', new NotPermitted('no sudo'));
   const own = upgradeTo('4.0.9', { packages: 'command' });
   expect(await found(survey([member('rabbit@mq1', noRoot)]), own)).toEqual([

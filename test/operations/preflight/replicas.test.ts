@@ -32,12 +32,12 @@ test('distinguishes too few replicas from offline replicas', async () => {
   expect(verdictLines(found)[1]).toContain('behind');
 });
 
-test('the commands that give more replicas: one for each node, for quorum queues, a stream, or both', async () => {
+test('suggests commands that add replicas: one per node, for quorum queues, a stream, or both', async () => {
   const [, mq2, mq3] = members(3);
   const advice = async (...types: readonly string[]) => {
     const names = types.map((type, at) => ({ name: `${type}${at}`, vhost: '/', type }));
     const answers = { [critical]: failedCheck({ queues: names.map(({ name, type }) => queue(name, '/', type)) }) };
-    const queues = names.map((of) => ({ ...of, members: members(1) }));
+    const queues = names.map((entry) => ({ ...entry, members: members(1) }));
     const facts = [member('rabbit@mq1', { answers }), ...[mq2, mq3].map((name = '') => member(name))];
     const [found] = await quorum(survey(facts, { queues }), restart());
     return found?.message.split('\n').slice(2);
@@ -70,7 +70,7 @@ test.each([
   [['rabbit@mq1'], 'structural'],
   [['rabbit@mq1', 'rabbit@mq2'], 'structural'],
   [['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'], 'transient'],
-  // Two of three would be lost with one: the third is on a node that is gone.
+  // Stopping one node leaves one of three replicas, because the third is on a removed node.
   [['rabbit@mq1', 'rabbit@mq2', 'rabbit@gone'], 'structural'],
   [['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@gone', 'rabbit@gone2'], 'structural'],
 ] as const)('replicas on %j', async (replicas, lasting) => {
@@ -80,7 +80,7 @@ test.each([
   expect(verdict).toMatchObject({ lasting });
 });
 
-test("RabbitMQ's own Raft parts, which have no vhost, are structural in a cluster of two only", async () => {
+test("RabbitMQ's internal Raft groups, which have no vhost, are a structural problem only with two nodes", async () => {
   const answers = { [critical]: failedCheck({ queues: [queue('rabbit_stream_coordinator', '(not applicable)', '')] }) };
   const [two] = await quorum(survey([member('rabbit@mq1', { answers }), member('rabbit@mq2')]), restart());
   expect(two).toMatchObject({ lasting: 'structural' });
@@ -91,8 +91,8 @@ test("RabbitMQ's own Raft parts, which have no vhost, are structural in a cluste
 
 test('before 3.8.10, reads critical queues from the stderr of the node tool', async () => {
   const answers = { [critical]: undefined };
-  const said = { result: 'error', message: 'Node reported local queues', queues: [queue('lonely')] };
-  const tools = { check_if_node_is_quorum_critical: { code: 69, stderr: JSON.stringify(said) } };
+  const toolError = { result: 'error', message: 'Node reported local queues', queues: [queue('lonely')] };
+  const tools = { check_if_node_is_quorum_critical: { code: 69, stderr: JSON.stringify(toolError) } };
   const queues = [{ name: 'lonely', vhost: '/', type: 'quorum', members: members(1) }];
   const old = survey([member('rabbit@mq1', { version: '3.8.9', answers, tools })], { queues });
   expect(verdictLines(await quorum(old, restart()))[0]).toMatch(

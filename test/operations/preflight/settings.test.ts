@@ -8,7 +8,7 @@ const files = (conf: string, terms = '', plugins = '[rabbitmq_management].') => 
 });
 const unread = { ...problem('sudo', new NotPermitted('no')), files: undefined };
 
-test('a setting that stops the target, on the node that has it, without its value', async () => {
+test('reports a setting that stops the target version, with its node but without its value', async () => {
   const conf = 'cluster_formation.randomized_startup_delay_range.min = 7';
   const one = survey([
     member('rabbit@mq1', { version: '3.13.7' }),

@@ -91,11 +91,14 @@ export function member(
   };
 }
 
-/** Members that all see each other, unless they say otherwise. */
+/** A survey in which all members see each other, unless a member has its own view. */
 export function survey(members: readonly MemberSurvey[], more: Partial<Survey> = {}): Survey {
   const view = members.map(({ name }) => ({ name, type: 'disc', running: true, being_drained: false, partitions: [] }));
   return {
-    members: members.map((of) => ({ ...of, view: of.view ?? (of.overview === undefined ? undefined : view) })),
+    members: members.map((entry) => ({
+      ...entry,
+      view: entry.view ?? (entry.overview === undefined ? undefined : view),
+    })),
     ...{ flags: [], queues: [], user: { name: 'ops', tags: ['administrator'] }, problems: [] },
     ...more,
   };
@@ -112,6 +115,6 @@ export const problem = (what: MemberTopic, error: CliError) => ({ problems: [{ w
 /** `blocker rabbit@mq1: words` or `warning: words`; with the override where there is one. */
 export const verdictLines = (verdicts: readonly Verdict[]): readonly string[] =>
   verdicts.map(({ level, node, message, override }) => {
-    const way = override === undefined ? '' : ` [${override}]`;
-    return `${level}${node === undefined ? '' : ` ${node}`}: ${message}${way}`;
+    const suffix = override === undefined ? '' : ` [${override}]`;
+    return `${level}${node === undefined ? '' : ` ${node}`}: ${message}${suffix}`;
   });

@@ -25,7 +25,7 @@ test('allows a restart with mixed versions, and reports them', async () => {
   ]);
 });
 
-test('a restart that would start another version than the one that runs', async () => {
+test('reports a restart that would start a different version than the running one', async () => {
   const onDisk = (rabbitmq: string) => ({
     installed: { version: `${rabbitmq}-1`, rabbitmq, installedAt: 1, held: false, packages: [] },
   });
@@ -70,6 +70,6 @@ test('a lower revision of the same RabbitMQ', async () => {
   expect(await judge('4.0.5-6', '4.0.5-6+deb13u2')).toMatch(/^ok/);
 });
 
-test('a restart has no path', async () => {
+test('a restart has no upgrade path', async () => {
   expect(await path(three(), restart())).toEqual([]);
 });

@@ -2,11 +2,11 @@ import { expect, it } from 'vitest';
 import { endedText, type RunEndedEvent } from '../../../src/operations/progress/ended-text.js';
 import { commands } from './look.js';
 
-type Told = Pick<RunEndedEvent, 'outcome'> & { readonly [Key in 'reason' | 'node' | 'message']?: string };
+type EndedFields = Pick<RunEndedEvent, 'outcome'> & { readonly [Key in 'reason' | 'node' | 'message']?: string };
 
-function text(told: Told, nodes: RunEndedEvent['nodes'] = {}): string {
+function text(ending: EndedFields, nodes: RunEndedEvent['nodes'] = {}): string {
   const stamp = { version: 1, time: '2026-11-25T12:00:00.000Z', run: 'r', event: 'ended' } as const;
-  const ended = { ...stamp, message: 'because', nodes, seconds: 0, waited: 0, ...told };
+  const ended = { ...stamp, message: 'because', nodes, seconds: 0, waited: 0, ...ending };
   return endedText(ended, { commands, states: new Map() });
 }
 
@@ -23,8 +23,8 @@ it.each([
     { outcome: 'paused', reason: 'interrupted', node: 'rabbit@b', message: 'interrupted in drain of rabbit@b' },
     'Interrupted in drain of rabbit@b',
   ],
-] as const)('%o', (told, headline) => {
-  expect(text(told).split('\n')[0]).toBe(headline);
+] as const)('%o', (ending, headline) => {
+  expect(text(ending).split('\n')[0]).toBe(headline);
 });
 
 it('shows commands only for a resumable run', () => {

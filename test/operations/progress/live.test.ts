@@ -126,7 +126,7 @@ it.each([[3], [4], [7], [24], [51], [52], [53]])('fifty nodes on %s rows never s
 it.each([
   ['as tmux does', true],
   ['as xterm does', false],
-])('a window that is resized in mid-run, %s, does not smear', (_, reflow) => {
+])('a window that is resized during the run, %s, shows no leftover text', (_, reflow) => {
   const terminal = new Terminal(100, 24, reflow);
   const renderer = open(terminal);
   const sizes = [
@@ -166,7 +166,7 @@ it('shows a prompt below the view and holds messages back until it is answered',
   expect(terminal.text).toMatch(/nodes\? y\n12:00:34 rabbit@mq2 {2}said meanwhile\n\nrolling-upgrade of prod/);
 });
 
-it('after the end the last view stays, with the final words below it, and nothing is drawn any more', () => {
+it('keeps the last view at the end, prints the summary below it, and stops drawing', () => {
   const terminal = new Terminal(100, 24);
   const renderer = open(terminal);
   play(renderer, pausedRun());
@@ -194,7 +194,7 @@ it('after the end the last view stays, with the final words below it, and nothin
   expect(vi.getTimerCount()).toBe(0);
 });
 
-it('after the end of fifty nodes each has its line, however small the window', () => {
+it('shows a line for each of fifty nodes at the end, however small the window', () => {
   const terminal = new Terminal(80, 10);
   const script = new Script().started(fifty);
   for (const name of fifty) script.node(name);

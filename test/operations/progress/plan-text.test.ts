@@ -88,10 +88,10 @@ it('lists blockers first, with their overrides, and merges identical ones', () =
 `);
 });
 
-it('a restart says nothing of packages', () => {
+it('a restart does not mention packages', () => {
   const { target: _, ...rest } = options;
   const some = { ...plan, options: { ...rest, kind: 'restart' as const, canary: 1, soak: 60 } };
-  const nodes = [{ ...node('rabbit@mq1'), changes: [] }].map(({ candidate: _, ...of }) => of);
+  const nodes = [{ ...node('rabbit@mq1'), changes: [] }].map(({ candidate: _, ...rest }) => rest);
   expect(
     planText({ ...some, nodes }, []),
   ).toBe(`rolling-restart of prod: 1 node, one at a time; 2 other members not affected

@@ -39,7 +39,7 @@ export class Script {
     return this.add({ event: 'state-done', node, state, seconds, waited: seconds * 0.98 }, rest);
   }
 
-  /** A node's whole upgrade, up to (and without) a state. */
+  /** Adds the events of a node's upgrade, stopping before the state `upTo`. */
   node(node: string, upTo?: NodeState): this {
     for (const state of nodeStates) {
       if (state === upTo) return this;
@@ -105,8 +105,11 @@ export const three = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
 export function wholeRun(): readonly RunEvent[] {
   const script = new Script().verdicts().started(three).cluster('stage', 21).cluster('export');
   for (const name of three) script.node(name);
-  const told = '12 durable queues (12 before), 340 messages (338)';
-  script.cluster('flags').cluster('rebalance').add({ event: 'verdict', check: 'verify', level: 'ok', message: told });
+  const summary = '12 durable queues (12 before), 340 messages (338)';
+  script
+    .cluster('flags')
+    .cluster('rebalance')
+    .add({ event: 'verdict', check: 'verify', level: 'ok', message: summary });
   return script.cluster('verify').cluster('release').done(three).events;
 }
 

@@ -7,8 +7,9 @@ interface Row {
 }
 
 /**
- * Emulates the features that the live view uses: text, CR, LF, cursor up, erase to the right and below, autowrap, colours
- * (which it drops). Anything else is an error. `reflow` as tmux, VTE and kitty do when they are resized; without it xterm.
+ * Emulates the features that the live view uses: text, CR, LF, cursor up, erase to the right and below, autowrap and
+ * colours (which it drops). Anything else is an error. With `reflow`, a resize rewraps lines as tmux, VTE and kitty do.
+ * Without it, the terminal behaves like xterm.
  */
 export class Terminal {
   #lines: Row[] = [{ cells: [], wrapped: false }];
@@ -89,7 +90,7 @@ export class Terminal {
     if (this.#row - this.#top >= this.rows) this.#top++;
   }
 
-  /** From the top left corner tmux keeps what was there (its option scroll-on-clear). */
+  /** When erasing from the top left corner, tmux scrolls the old content away (its option scroll-on-clear). */
   #eraseBelow(): void {
     if (this.#row === this.#top && this.#column === 0 && this.#line.cells.length + this.#lines.length - this.#row > 1) {
       this.#row = this.#top = this.#lines.push({ cells: [], wrapped: false }) - 1;

@@ -32,7 +32,7 @@ it('times are local', () => {
 
 const erlang = (version: string) => ['erlang-base', 'erlang-mnesia'].map((name) => ({ name, version }));
 
-it("Erlang's many packages are told as one", () => {
+it('shows the Erlang packages as one entry', () => {
   const before = [
     ...erlang('1:25.2.3'),
     { name: 'rabbitmq-server', version: '3.10.8-1' },
@@ -50,7 +50,7 @@ it("Erlang's many packages are told as one", () => {
   expect(changesText(packageChanges(before, before))).toBe('nothing changes');
 });
 
-it('JSON leaves out what is undefined', () => {
+it('JSON omits undefined fields', () => {
   expect(plainJson({ a: undefined, b: [1, undefined], c: { d: null, e: 'x' } })).toEqual({
     b: [1, null],
     c: { d: null, e: 'x' },

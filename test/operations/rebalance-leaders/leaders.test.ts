@@ -8,24 +8,24 @@ const nodes = ['a', 'b', 'c'];
 const queue = (name: string, leader: string | undefined, replicas = nodes, messages = 0): QueueWithLeader => ({
   ...{ vhost: '/', name, type: 'quorum', leader, replicas, messages },
 });
-const told = (queues: readonly QueueWithLeader[], running = nodes) =>
+const moveLines = (queues: readonly QueueWithLeader[], running = nodes) =>
   predictMoves(queues, running).moves.map(({ queue: { name }, from, to }) => `${name} ${from}→${to}`);
 
 describe('predicted moves', () => {
   it('the shortest queues move first, to the node with the fewest leaders', () => {
     const queues = [queue('long', 'a', nodes, 9), queue('q1', 'a'), queue('q2', 'a'), queue('q3', 'a', nodes, 1)];
     expect(predictMoves(queues, nodes).most).toBe(2);
-    expect(told(queues)).toEqual(['q1 a→b', 'q2 a→c']);
+    expect(moveLines(queues)).toEqual(['q1 a→b', 'q2 a→c']);
   });
 
   it('nothing moves if no node leads more than its share', () => {
-    expect(told([queue('q1', 'a'), queue('q2', 'b'), queue('q3', 'c'), queue('q4', 'c')])).toEqual([]);
-    expect(told([])).toEqual([]);
+    expect(moveLines([queue('q1', 'a'), queue('q2', 'b'), queue('q3', 'c'), queue('q4', 'c')])).toEqual([]);
+    expect(moveLines([])).toEqual([]);
   });
 
-  it('nodes that are down or drained are given nothing; without another replica a queue is stuck', () => {
+  it('down or drained nodes get no leaders, and a queue without another replica cannot move', () => {
     const queues = [queue('only', 'a', ['a']), queue('q1', 'a'), queue('q2', 'a')];
-    expect(told(queues, ['a', 'b'])).toEqual(['q1 a→b']);
+    expect(moveLines(queues, ['a', 'b'])).toEqual(['q1 a→b']);
     expect(predictMoves(queues, ['a', 'b']).stuck.map(({ name }) => name)).toEqual(['only']);
   });
 });

@@ -8,14 +8,14 @@ import { newMemberVerdicts } from '../../../src/operations/restore/data-survey.j
 import { restoreProgressText } from '../../../src/operations/restore/restore-data.js';
 
 it('reports which nodes are restored, and that none may be started', () => {
-  const said = restoreProgressText(
+  const text = restoreProgressText(
     new Map([
       ['rabbit@mq1', 'done'],
       ['rabbit@mq2', 'half-way'],
       ['rabbit@mq3', 'to-do'],
     ]),
   );
-  expect(said).toBe(
+  expect(text).toBe(
     'Restored: rabbit@mq1.\nPossibly restored: rabbit@mq2.\nNot restored yet: rabbit@mq3.\nDo not start any node. Repeat the command to continue.',
   );
 });

@@ -7,10 +7,10 @@ import { importPreviewLines, lockoutVerdicts } from '../../../src/operations/res
 const boss = { name: 'boss', password_hash: 'one', tags: ['administrator'] };
 const other = { name: 'other', password_hash: 'one', tags: ['administrator'] };
 
-/** Logged in as boss, into a cluster that has both. */
-async function saidOf(users: readonly object[]): Promise<readonly string[]> {
+/** The verdicts for restoring these users. The cluster has `boss` and `other`, and `boss` is logged in. */
+async function verdictsFor(users: readonly object[]): Promise<readonly string[]> {
   const api = { request: async () => ({ name: 'boss', tags: ['administrator'] }) };
-  const objects = (of: readonly object[]) => parseDefinitions(JSON.stringify({ users: of }), 'definitions').objects;
+  const objects = (list: readonly object[]) => parseDefinitions(JSON.stringify({ users: list }), 'definitions').objects;
   const outlook = previewImport(objects([boss, other]), objects(users));
   const verdicts = await lockoutVerdicts({ api } as unknown as Cluster, outlook);
   return verdicts.map(({ level, message }) => `${level}: ${message}`);
@@ -18,20 +18,22 @@ async function saidOf(users: readonly object[]): Promise<readonly string[]> {
 
 it('refuses a backup that changes the password or removes the tag of the logged-in user', async () => {
   const refusal = 'blocker: the backup gives the logged-in user boss';
-  expect(await saidOf([{ ...boss, password_hash: 'two' }])).toEqual([
+  expect(await verdictsFor([{ ...boss, password_hash: 'two' }])).toEqual([
     expect.stringContaining(`${refusal} a different password`),
   ]);
-  expect(await saidOf([{ ...boss, tags: ['monitoring'] }])).toEqual([
+  expect(await verdictsFor([{ ...boss, tags: ['monitoring'] }])).toEqual([
     expect.stringContaining(`${refusal} no administrator tag`),
   ]);
-  expect(await saidOf([{ ...boss, tags: '' }])).toEqual([expect.stringContaining(`${refusal} no administrator tag`)]);
+  expect(await verdictsFor([{ ...boss, tags: '' }])).toEqual([
+    expect.stringContaining(`${refusal} no administrator tag`),
+  ]);
 });
 
 it('accepts a backup that leaves the logged-in user unchanged', async () => {
-  expect(await saidOf([boss, other])).toEqual([]);
-  expect(await saidOf([{ ...other, password_hash: 'two', tags: [] }])).toEqual([]);
-  expect(await saidOf([{ ...boss, tags: ['administrator', 'management'] }])).toEqual([]);
-  expect(await saidOf([{ name: 'new', password_hash: 'two', tags: [] }])).toEqual([]);
+  expect(await verdictsFor([boss, other])).toEqual([]);
+  expect(await verdictsFor([{ ...other, password_hash: 'two', tags: [] }])).toEqual([]);
+  expect(await verdictsFor([{ ...boss, tags: ['administrator', 'management'] }])).toEqual([]);
+  expect(await verdictsFor([{ name: 'new', password_hash: 'two', tags: [] }])).toEqual([]);
 });
 
 it('names what a restore leaves in the cluster', () => {

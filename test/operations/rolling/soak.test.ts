@@ -11,46 +11,46 @@ vi.mock('../../../src/cluster/lock/lock-record.js', async (original) => ({
   thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
 }));
 
-let scene: Scene | undefined;
+let current: Scene | undefined;
 afterEach(() => {
-  expect(scene?.world.violations).toEqual([]);
-  scene?.end();
+  expect(current?.world.violations).toEqual([]);
+  current?.end();
 });
 
 /** An hour's soak after each node; the fault occurs ten minutes into the first soak. */
 async function soaked(
-  trouble: (of: Scene) => void,
-): Promise<{ readonly of: Scene; readonly code: number | undefined }> {
-  const of = openScene({ options: { kind: 'restart', soak: 3600, nodes: ['rabbit@mq3'] } });
-  scene = of;
-  const { code } = await of.use('run', {
-    meanwhile: { soak: () => of.world.timeline.after(600_000, () => trouble(of)) },
+  trouble: (scene: Scene) => void,
+): Promise<{ readonly scene: Scene; readonly code: number | undefined }> {
+  const scene = openScene({ options: { kind: 'restart', soak: 3600, nodes: ['rabbit@mq3'] } });
+  current = scene;
+  const { code } = await scene.use('run', {
+    meanwhile: { soak: () => scene.world.timeline.after(600_000, () => trouble(scene)) },
   });
-  return { of, code };
+  return { scene, code };
 }
 
-const fails = (seconds: number) => (of: Scene) => {
-  const node = of.world.node('rabbit@mq1');
+const fails = (seconds: number) => (scene: Scene) => {
+  const node = scene.world.node('rabbit@mq1');
   node.api = 'fails';
-  of.world.timeline.after(seconds * 1000, () => {
+  scene.world.timeline.after(seconds * 1000, () => {
     node.api = 'well';
   });
 };
 
 it('reports a brief outage of a node and continues', async () => {
-  const { of, code } = await soaked(fails(6));
+  const { scene, code } = await soaked(fails(6));
   expect(code).toBe(0);
-  expect(of.world.story.join()).toContain('temporary problem');
+  expect(scene.world.story.join()).toContain('temporary problem');
 });
 
 it('pauses if a node stays unresponsive', async () => {
-  const { of, code } = await soaked(fails(600));
+  const { scene, code } = await soaked(fails(600));
   expect(code).toBe(75);
-  expect(endedOf(of)).toContain('the cluster was healthy at first, but a problem has lasted 60 s');
+  expect(endedOf(scene)).toContain('the cluster was healthy at first, but a problem has lasted 60 s');
 });
 
 it.each(['rabbit@mq3', 'rabbit@mq1'])('%s crashes, and is back within a minute: the run pauses', async (name) => {
-  const { of, code } = await soaked(({ world }) => crash(world, world.node(name), true));
+  const { scene, code } = await soaked(({ world }) => crash(world, world.node(name), true));
   expect(code).toBe(75);
-  expect(endedOf(of)).toContain(`${name} has restarted since`);
+  expect(endedOf(scene)).toContain(`${name} has restarted since`);
 });

@@ -4,7 +4,7 @@ import { healthCheck } from './health-checks.js';
 import { fillMirrors } from './queues.js';
 import { majorityOf, type SimulatedNode, serves, versionOf, type World } from './world.js';
 
-/** What a broker answers over HTTP. */
+/** A broker's HTTP response. */
 export interface Answer {
   readonly status: number;
   readonly body?: unknown;
@@ -30,7 +30,7 @@ export function answerOf(world: World, node: SimulatedNode, method: string, path
       return ok(nodesSeenBy(world, node));
     case 'queues':
       if (method === 'POST') return queueAction(world, rest, asRecord(body));
-      return ok(world.strangers.has(node.name) ? [] : queues(world));
+      return ok(world.nonMembers.has(node.name) ? [] : queues(world));
     case 'policies':
     case 'operator-policies':
       return ok([]);
@@ -86,23 +86,23 @@ interface Views {
 
 const views = new WeakMap<World, Views>();
 
-/** The majority view is computed once and shared. */
+/** The node list that this node reports. Nodes on the majority side share one cached list. */
 function nodesSeenBy(world: World, node: SimulatedNode): readonly SeenNode[] {
   let known = views.get(world);
   if (known === undefined || known.revision !== world.revision) {
     known = { revision: world.revision, lists: new Map() };
     views.set(world, known);
   }
-  const tellsDrained = compareVersions(versionOf(node), '3.13.0') >= 0;
-  const alone = world.strangers.has(node.name) || node.isEmpty;
-  const side = `${node.apart || alone ? node.name : ''} ${tellsDrained}`;
-  const around = alone ? [node] : world.members;
-  const list = known.lists.get(side) ?? around.map((other) => seen(world, node, other, tellsDrained));
+  const reportsDrained = compareVersions(versionOf(node), '3.13.0') >= 0;
+  const alone = world.nonMembers.has(node.name) || node.isEmpty;
+  const side = `${node.apart || alone ? node.name : ''} ${reportsDrained}`;
+  const visible = alone ? [node] : world.members;
+  const list = known.lists.get(side) ?? visible.map((other) => seen(world, node, other, reportsDrained));
   known.lists.set(side, list);
   return list;
 }
 
-function seen(world: World, by: SimulatedNode, node: SimulatedNode, tellsDrained: boolean): SeenNode {
+function seen(world: World, by: SimulatedNode, node: SimulatedNode, reportsDrained: boolean): SeenNode {
   const sees = (one: SimulatedNode, other: SimulatedNode) => one === other || !(one.apart || other.apart);
   if (!serves(node) || !sees(by, node) || (node.isEmpty && by !== node))
     return { name: node.name, type: 'disc', running: false };
@@ -111,7 +111,7 @@ function seen(world: World, by: SimulatedNode, node: SimulatedNode, tellsDrained
     get uptime() {
       return world.timeline.now() - (node.broker?.startedAt ?? 0) * 1000;
     },
-    ...(tellsDrained && { being_drained: node.drained || node.markStays }),
+    ...(reportsDrained && { being_drained: node.drained || node.staleDrainMark }),
     partitions: world.members.filter((other) => serves(other) && !sees(node, other)).map(({ name }) => name),
     ...{ mem_used: 1, mem_limit: 100, fd_used: 1, fd_total: 100 },
     mem_alarm: world.alarms.has(`memory ${node.name}`),
@@ -134,7 +134,7 @@ function queues(world: World) {
       ...{ name, vhost: '/', type, durable: true, auto_delete: false, exclusive: false, arguments: asked },
       state: down ? 'down' : 'running',
       ...(synchronised !== undefined && {
-        slave_nodes: world.members.filter(serves).flatMap((of) => (of.name === leader ? [] : [of.name])),
+        slave_nodes: world.members.filter(serves).flatMap((member) => (member.name === leader ? [] : [member.name])),
         ...{ synchronised_slave_nodes: synchronised, messages: 5000 },
         ...(isBeingFilled === true && { sync_messages: 100 }),
       }),
@@ -147,7 +147,7 @@ function queues(world: World) {
   });
 }
 
-/** Two clients per node, which a drained node soon loses, and a shovel's internal connection, which stays. */
+/** Each node has two clients, which disconnect soon after a drain, and a shovel's internal connection, which stays. */
 function connections(world: World): readonly { readonly node: string; readonly type: string }[] {
   const now = world.timeline.now();
   return world.nodes.flatMap((node) => {
@@ -159,7 +159,7 @@ function connections(world: World): readonly { readonly node: string; readonly t
   });
 }
 
-/** Flags of the new version appear when it runs everywhere. */
+/** The flags of the new version appear once every running node has that version. */
 function flagsKnownTo(world: World, since: (version: string) => boolean) {
   const everywhere = world.nodes.every((node) => !serves(node) || node.broker?.package === world.shape.new);
   const flags = world.flags.filter(({ name }) => name !== 'new_in_target' || everywhere);
@@ -172,18 +172,18 @@ function enableFlag(world: World, name: string): Answer {
   if (!world.nodes.every(serves))
     return { status: 400, body: { error: 'bad_request', reason: 'missing_clustered_nodes' } };
   flag.state = 'enabled';
-  world.tell(`flag ${name} is enabled`);
+  world.log(`flag ${name} is enabled`);
   return { status: 204 };
 }
 
 function parameter(world: World, node: SimulatedNode, method: string, name: string, body: unknown): Answer {
-  if (world.strangers.has(node.name)) return method === 'GET' ? notFound : { status: 500 };
+  if (world.nonMembers.has(node.name)) return method === 'GET' ? notFound : { status: 500 };
   if (method === 'GET') {
     const value = world.parameters.get(name);
     return value === undefined ? notFound : ok({ name, value });
   }
-  const there = world.members.filter((other) => serves(other) && !other.apart).length;
-  if (node.apart || (world.shape.khepri && there < majorityOf(world.members.length))) {
+  const reachable = world.members.filter((other) => serves(other) && !other.apart).length;
+  if (node.apart || (world.shape.khepri && reachable < majorityOf(world.members.length))) {
     return { status: 500, body: { error: 'internal_server_error', reason: 'timeout' } };
   }
   if (method === 'DELETE') return world.parameters.delete(name) ? { status: 204 } : notFound;
@@ -208,7 +208,7 @@ function user(
   const known = world.users.get(name);
   if (method === 'PUT') {
     world.users.set(name, { password: String(body.password ?? known?.password), tags: String(body.tags) });
-    world.tell(`user ${name} is ${String(body.tags)}`);
+    world.log(`user ${name} is ${String(body.tags)}`);
     return { status: 201 };
   }
   if (known === undefined) return notFound;

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { lockParameter, lockRecordOf } from '../../../src/cluster/lock/lock-record.js';
 import { recordedRuns } from '../../../src/operations/engine/journal.js';
 import type { RunOptions } from '../../../src/operations/engine/run-options.js';
-import { keepWatch, scheduleFaults } from './faults.js';
-import { checkAborted, checkDone, checkTruth, type Held } from './final-checks.js';
+import { restartCrashedBrokers, scheduleFaults } from './faults.js';
+import { checkAborted, checkDone, checkJournal, type Held } from './final-checks.js';
 import type { Fate } from './life.js';
 import { type Action, type Desk, type Ending, leaveDeadLocks, useTool } from './operator.js';
 import { type Random, random } from './random.js';
@@ -16,7 +16,7 @@ import type { World } from './world.js';
 export interface Outcome {
   readonly violations: readonly string[];
   readonly story: readonly string[];
-  /** How often the tool was used until the run had ended. */
+  /** The number of rabbitctl invocations until the run ended. */
   readonly uses: number;
   readonly endings: readonly string[];
 }
@@ -35,8 +35,8 @@ interface Campaign {
 const enough = { uses: (size: number) => 12 + size, ms: 20 * 60_000 };
 
 /**
- * One schedule, drawn from a seed: a cluster, what goes wrong with it, and people who run, resume, abort and take over
- * until the run has ended, while their processes are killed, interrupted and cut off. `directory` is this schedule's own.
+ * Runs one schedule, drawn from a seed: a cluster, its faults, and operators who run, resume, abort and take over until
+ * the run ends. Their processes are killed, interrupted and disconnected. No other schedule may use `directory`.
  */
 export async function campaign(seed: number, size: number, directory: string): Promise<Outcome> {
   const draw = random(seed);
@@ -48,23 +48,23 @@ export async function campaign(seed: number, size: number, directory: string): P
   const options = makeOptions(world, draw, backups);
   world.restartOnly = options.kind === 'restart';
   const held = new Map(world.nodes.map(({ name, disk }) => [name, disk.held]));
-  const of: Campaign = { world, draw, desks: [desk('one'), desk('other')], options, held, endings: [] };
+  const state: Campaign = { world, draw, desks: [desk('one'), desk('other')], options, held, endings: [] };
   let over = false;
   const horizon = size * draw.whole(30, 200) * 1000;
   const count = draw.chance(0.1) ? 0 : draw.whole(1, Math.min(40, size * 4));
   scheduleFaults(world, draw.fork('faults'), count, horizon);
-  keepWatch(world, () => over);
+  restartCrashedBrokers(world, () => over);
   try {
-    const uses = await untilDone(of, timeline.now() + horizon);
-    return { violations: world.violations, story: world.story, uses, endings: of.endings };
+    const uses = await untilDone(state, timeline.now() + horizon);
+    return { violations: world.violations, story: world.story, uses, endings: state.endings };
   } finally {
     over = true;
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-async function untilDone(of: Campaign, calmFrom: number): Promise<number> {
-  const { world, draw } = of;
+async function untilDone(state: Campaign, calmFrom: number): Promise<number> {
+  const { world, draw } = state;
   let calmUses = 0;
   for (let uses = 1; ; uses += 1) {
     const calm = world.timeline.now() > calmFrom;
@@ -73,14 +73,16 @@ async function untilDone(of: Campaign, calmFrom: number): Promise<number> {
       world.violated(`not done after ${calmUses} uses without a fault`);
       return uses;
     }
-    const desk = draw.chance(0.8) ? of.desks[0] : of.desks[1];
-    const ending = await use(of, desk, calm);
-    of.endings.push(`${ending.action} ${ending.killed ? 'killed' : (ending.code ?? ending.error?.constructor.name)}`);
-    checkTruth(world, ending);
-    if (ending.code === 76) checkAborted(world, of.options, of.held);
+    const desk = draw.chance(0.8) ? state.desks[0] : state.desks[1];
+    const ending = await use(state, desk, calm);
+    state.endings.push(
+      `${ending.action} ${ending.killed ? 'killed' : (ending.code ?? ending.error?.constructor.name)}`,
+    );
+    checkJournal(world, ending);
+    if (ending.code === 76) checkAborted(world, state.options, state.held);
     if (world.violations.length > 0) return uses;
     if (ending.code === 0) {
-      checkDone(world, of.options, of.held, calm);
+      checkDone(world, state.options, state.held, calm);
       return uses;
     }
     await world.timeline.until(world.timeline.sleep(draw.whole(0, draw.pick([2, 30, 240])) * 1000));
@@ -88,28 +90,28 @@ async function untilDone(of: Campaign, calmFrom: number): Promise<number> {
 }
 
 /** One invocation, or two at once: while the first has no network, another user takes the run over. */
-async function use(of: Campaign, desk: Desk, calm: boolean): Promise<Ending> {
-  const { world, draw, options } = of;
+async function use(state: Campaign, desk: Desk, calm: boolean): Promise<Ending> {
+  const { world, draw, options } = state;
   const fate = calm ? {} : fateOf(draw, world.nodes.length);
-  const action = actionOf(of, desk, calm);
+  const action = actionOf(state, desk, calm);
   const first = useTool(world, desk, action, options, fate);
-  const ending = endingOf(of, desk, first.ending);
+  const ending = endingOf(state, desk, first.ending);
   if (fate.cutAt === undefined) return world.timeline.until(ending);
   await world.timeline.until(Promise.race([first.life.cut, ending]));
   await world.timeline.until(world.timeline.sleep(draw.whole(0, 20) * 1000));
   if (!first.life.atWork) return world.timeline.until(ending);
-  const other = of.desks[0] === desk ? of.desks[1] : of.desks[0];
+  const other = state.desks[0] === desk ? state.desks[1] : state.desks[0];
   const second = useTool(world, other, 'resume --take-over', options, {});
-  const [, took] = await world.timeline.until(Promise.all([ending, endingOf(of, other, second.ending)]));
+  const [, took] = await world.timeline.until(Promise.all([ending, endingOf(state, other, second.ending)]));
   const answer = await ending;
   return answer.code === 0 ? answer : took;
 }
 
-async function endingOf(of: Campaign, desk: Desk, ending: Promise<Ending>): Promise<Ending> {
+async function endingOf(state: Campaign, desk: Desk, ending: Promise<Ending>): Promise<Ending> {
   const ended = await ending;
   if (ended.killed) leaveDeadLocks(desk);
   // A lock without a plan: rabbitctl reports that nothing was changed, and how to remove the lock.
-  if (ended.error?.message.includes('before it changed anything')) of.world.parameters.delete(lockParameter);
+  if (ended.error?.message.includes('before it changed anything')) state.world.parameters.delete(lockParameter);
   return ended;
 }
 

@@ -22,7 +22,7 @@ afterEach(() => {
 });
 
 const first = Number(process.env.RABBITCTL_SEED ?? Date.now());
-/** RABBITCTL_SCHEDULES=8 takes every single one. */
+/** RABBITCTL_SCHEDULES=8 tests every step. */
 const stride = Math.max(1, Math.round(8 / Number(process.env.RABBITCTL_SCHEDULES ?? 1)));
 
 /** Calls `act` for the steps at which rabbitctl makes an external call, until a run ends before that step. */
@@ -48,7 +48,9 @@ describe.each([
   ['a patch', { shape: patch }],
   ['a new series', { shape: series }],
 ])('%s', (_, options) => {
-  it('killed at any step, resumed: done, nothing twice', { timeout: 300_000 }, async () => {
+  it('a run that is killed at any step and resumed finishes without repeating a step', {
+    timeout: 300_000,
+  }, async () => {
     const steps = await atEveryStep(options, async (scene, step) => {
       const { killed, code: whole } = await scene.use('run', { killedAt: step });
       if (whole === 0) return 'ended before';
@@ -68,7 +70,9 @@ describe.each([
     console.log(`killed at ${steps} steps`);
   });
 
-  it('killed or interrupted at any step, aborted: in service', { timeout: 300_000 }, async () => {
+  it('a run that is killed or interrupted at any step and aborted leaves the nodes in service', {
+    timeout: 300_000,
+  }, async () => {
     const steps = await atEveryStep(options, async (scene, step) => {
       const ending = await scene.use('run', step % 2 === 0 ? { killedAt: step } : { interruptedAt: step });
       if (ending.code === 0) return 'ended before';

@@ -4,8 +4,8 @@ import { endedOf, type Scene } from './scene.js';
 /** Expects a blocked run: all nodes are unchanged and no lock is held. */
 export async function expectRefused(scene: Scene): Promise<void> {
   const { world } = scene;
-  const before = [world.revision, 0, world.strangers.size];
+  const before = [world.revision, 0, world.nonMembers.size];
   expect(await scene.use('run')).toMatchObject({ code: 69 });
   expect(endedOf(scene)).toContain('"outcome":"blocked"');
-  expect([world.revision, world.parameters.size, world.strangers.size]).toEqual(before);
+  expect([world.revision, world.parameters.size, world.nonMembers.size]).toEqual(before);
 }

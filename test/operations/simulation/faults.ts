@@ -85,10 +85,10 @@ export function scheduleFaults(world: World, random: Random, count: number, hori
     const lasts = random.pick([2, 5, 20, 60, 180, 400]) * 1000 + random.whole(0, 2000);
     const own = random.fork(`${index}`);
     world.timeline.after(at, () => {
-      world.tell(`fault: ${kind} of ${node.name}, for ${lasts / 1000} s`);
+      world.log(`fault: ${kind} of ${node.name}, for ${lasts / 1000} s`);
       const end = faults[kind]?.(world, node, own) ?? (() => {});
       world.timeline.after(Math.min(lasts, start + horizon - world.timeline.now()), () => {
-        world.tell(`fault ends: ${kind} of ${node.name}`);
+        world.log(`fault ends: ${kind} of ${node.name}`);
         end();
       });
     });
@@ -96,12 +96,12 @@ export function scheduleFaults(world: World, random: Random, count: number, hori
 }
 
 /** Simulates an administrator who starts crashed brokers that rabbitctl is not working on. */
-export function keepWatch(world: World, until: () => boolean): void {
+export function restartCrashedBrokers(world: World, until: () => boolean): void {
   const look = () => {
     if (until()) return;
     for (const node of world.nodes) {
-      if (!node.needsPerson || node.broker !== undefined || !node.on || isWorkedOn(world, node)) continue;
-      world.tell(`a person starts ${node.name}`);
+      if (!node.needsManualStart || node.broker !== undefined || !node.on || isWorkedOn(world, node)) continue;
+      world.log(`a person starts ${node.name}`);
       startBroker(world, node, undefined);
     }
     world.timeline.after(45_000, look);

@@ -5,7 +5,7 @@ import type { RunOptions } from '../../../src/operations/engine/run-options.js';
 import type { Ending } from './operator.js';
 import { type SimulatedNode, serves, type World } from './world.js';
 
-/** Whether packages were held before, by node. */
+/** For each node, whether its packages were held before the run. */
 export type Held = ReadonlyMap<string, boolean>;
 
 /** All nodes are at the target and in service, and nothing of the run is left behind. */
@@ -25,7 +25,7 @@ export function checkDone(world: World, options: RunOptions, held: Held, calm: b
   checkLeftBehind(world, options, held);
 }
 
-/** Every node that no fault keeps away is in service. */
+/** Every node that rabbitctl took out is back in service, and nothing of the run is left behind. */
 export function checkAborted(world: World, options: RunOptions, held: Held): void {
   for (const node of world.nodes) {
     if (node.takenOut && !(serves(node) && !node.drained))
@@ -47,7 +47,7 @@ const chosen = ({ nodes }: World, options: RunOptions): readonly SimulatedNode[]
   nodes.filter(({ name }) => options.nodes === undefined || options.nodes.includes(name));
 
 /** The final journal entry matches the actual state of every node. */
-export function checkTruth(world: World, { desk, code, error, action }: Ending): void {
+export function checkJournal(world: World, { desk, code, error, action }: Ending): void {
   const run = recordedRuns(desk.stateDirectory).at(-1);
   const last = run?.events.at(-1);
   if (run === undefined || last?.event !== 'ended') {

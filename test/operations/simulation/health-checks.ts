@@ -2,7 +2,7 @@ import { type Answer, notFound, ok } from './answers.js';
 import { entryOf, mirrorCriticalOn, quorumCriticalOn } from './queues.js';
 import type { SimulatedNode, World } from './world.js';
 
-/** What a node says to one of its health checks; `since` tells whether it runs that version or a later one. */
+/** A node's answer to a health check. `since` returns true if the node runs the given version or a later one. */
 export function healthCheck(
   world: World,
   node: SimulatedNode,
@@ -17,8 +17,8 @@ export function healthCheck(
   switch (name) {
     case 'alarms': {
       const alarms = [...world.alarms].map((alarm) => {
-        const [resource, of] = alarm.split(' ');
-        return { resource, node: of };
+        const [resource, nodeName] = alarm.split(' ');
+        return { resource, node: nodeName };
       });
       return alarms.length === 0 ? fine : failed('There are alarms in effect in the cluster', { alarms });
     }

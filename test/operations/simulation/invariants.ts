@@ -1,18 +1,20 @@
 import { majorityOf, type SimulatedNode, type SimulatedQueue, serves, type World } from './world.js';
 
 /**
- * ms: rabbitctl cannot have seen a change this shortly before its action. Responses take less than half of this in
- * the simulation.
+ * rabbitctl cannot notice a change that happens within this many ms before its action. Simulated responses take less
+ * than half of this time.
  */
-const unseen = 1000;
+const detectionDelay = 1000;
 
-/** When rabbitctl drains or stops a node, all others must be in service, and a drain must not cost a queue its majority. */
+/**
+ * When rabbitctl drains or stops a node, all others must be in service, and a drain must not cost a queue its majority.
+ */
 export function toolTakesOut(world: World, node: SimulatedNode, how: 'drain' | 'stop'): void {
   const now = world.timeline.now();
   if (world.mayStop) return;
-  if (!serves(node) || now - node.upSince <= unseen || world.strangers.has(node.name)) return;
+  if (!serves(node) || now - node.upSince <= detectionDelay || world.nonMembers.has(node.name)) return;
   for (const other of world.members) {
-    if (other === node || other.outSince === undefined || now - other.outSince <= unseen) continue;
+    if (other === node || other.outSince === undefined || now - other.outSince <= detectionDelay) continue;
     const since = ((now - other.outSince) / 1000).toFixed(1);
     world.violated(`two nodes out: ${how} of ${node.name} while ${other.name} was out for ${since} s`);
   }
@@ -32,11 +34,14 @@ export function toolStops(world: World, node: SimulatedNode, run: string | undef
   if (again && serves(node)) world.violated(`${node.name} is restarted twice by ${run}`);
 }
 
-/** No files change under a running broker, nothing is installed twice, and no old version gets data of a new one. */
+/**
+ * Invariants: no files change under a running broker, no version is installed twice, and an old version never gets the
+ * data of a new one.
+ */
 export function toolInstalls(world: World, node: SimulatedNode, version: string, back: boolean): void {
   // The script checks this too, but rabbitctl must not even try, unless it cannot know.
   const since = node.broker && world.timeline.now() - node.broker.startedAt * 1000;
-  if (since !== undefined && since > 2 * unseen)
+  if (since !== undefined && since > 2 * detectionDelay)
     world.violated(`${version} is installed on ${node.name} while its broker runs`);
   if (!back && node.disk.whole && node.disk.version === version)
     world.violated(`${version} is installed twice on ${node.name}`);
@@ -45,13 +50,13 @@ export function toolInstalls(world: World, node: SimulatedNode, version: string,
   }
 }
 
-/** Queues with one or two replicas cannot be helped. */
+/** Ignores queues with one or two replicas: they lose their majority whenever a member stops. */
 function losesMajority(world: World, queue: SimulatedQueue, node: SimulatedNode): boolean {
   if (queue.type !== 'quorum' || queue.members.length < 3 || !queue.members.includes(node.name)) return false;
   const now = world.timeline.now();
   const left = queue.members.filter((name) => {
     const member = world.node(name);
-    const seenOut = member.outSince !== undefined && now - member.outSince > unseen;
+    const seenOut = member.outSince !== undefined && now - member.outSince > detectionDelay;
     return member !== node && !seenOut && member.caughtUpAt <= now;
   });
   return left.length < majorityOf(queue.members.length);

@@ -12,7 +12,7 @@ export function beginJob(world: World, node: SimulatedNode, unit: string, argv: 
   const job: SimulatedJob = { state: 'running', code: 0, output: '' };
   node.jobs.set(unit, job);
   const run = /^rabbitctl-(.+)-(?:stop|install|start|way-back)\.service$/.exec(unit)?.[1];
-  world.tell(`${node.name} job ${unit}`);
+  world.log(`${node.name} job ${unit}`);
   const end = (code: number, output = '') =>
     Object.assign(job, { state: code === 0 ? 'exited' : 'failed', code, output });
   if (argv[0] === installer) install(world, node, argv, end);
@@ -57,7 +57,7 @@ function install(world: World, node: SimulatedNode, [, verb, version = '']: read
   later(world, node, seconds * 300, () => Object.assign(disk, { version, whole: false }));
   later(world, node, seconds * 1000, () => {
     if (!half) Object.assign(disk, { whole: true, installedAt: Math.floor(world.timeline.now() / 1000) });
-    world.tell(`${node.name} ${half ? 'has half of' : 'has'} ${version}`);
+    world.log(`${node.name} ${half ? 'has half of' : 'has'} ${version}`);
     end(half ? 100 : 0, half ? 'dpkg: error processing package rabbitmq-server (--configure)' : '');
   });
 }

@@ -7,16 +7,16 @@ import type { Scene } from './scene.js';
  */
 export async function killedAtAnyStep(open: () => Scene, stride: number): Promise<void> {
   for (let step = 1 + (Date.now() % stride), elsewhere = false; ; step += stride, elsewhere = !elsewhere) {
-    const of = open();
-    const { code } = await of.use('run', { killedAt: step });
+    const scene = open();
+    const { code } = await scene.use('run', { killedAt: step });
     if (code === 0) break;
-    const locked = of.world.parameters.size === 2;
+    const locked = scene.world.parameters.size === 2;
     const { code: then, error } = locked
-      ? await of.use('resume --take-over', {}, elsewhere ? of.other : of.one)
-      : await of.use('run');
+      ? await scene.use('resume --take-over', {}, elsewhere ? scene.other : scene.one)
+      : await scene.use('run');
     // A kill that leaves only one of the lock and the plan needs manual repair.
-    if (of.world.parameters.size !== 1) expect({ step, code: then, error }).toEqual({ step, code: 0 });
-    expect(of.world.violations, `step ${step}`).toEqual([]);
-    of.end();
+    if (scene.world.parameters.size !== 1) expect({ step, code: then, error }).toEqual({ step, code: 0 });
+    expect(scene.world.violations, `step ${step}`).toEqual([]);
+    scene.end();
   }
 }

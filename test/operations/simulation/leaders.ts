@@ -12,11 +12,11 @@ export function electLeader(world: World, queue: SimulatedQueue): void {
   queue.leader = able.length >= majorityOf(queue.members.length) ? (able[0] ?? '') : '';
 }
 
-/** As with `ha-promote-on-shutdown: when-synced`: where no mirror has all of it, the queue is down with its leader. */
+/** Models `ha-promote-on-shutdown: when-synced`: without a synchronised mirror, the queue goes down with its leader. */
 function promoteMirror(world: World, queue: SimulatedQueue, synchronised: readonly string[]): void {
   const alive = synchronised.filter((name) => serves(world.node(name)));
   const [next, ...others] = serves(world.node(queue.leader)) ? [queue.leader, ...alive] : alive;
-  if (next === undefined) world.tell(`${queue.name} is down with ${queue.leader}`);
+  if (next === undefined) world.log(`${queue.name} is down with ${queue.leader}`);
   queue.leader = next ?? queue.leader;
   queue.synchronised = others;
 }

@@ -18,9 +18,9 @@ export interface Fate {
   readonly killedIn?: StateName;
   /** Killed when any event contains this text. */
   readonly killedOn?: string;
-  /** What happens in the world as it announces a state. */
+  /** Actions that run when the process enters a state. */
   readonly meanwhile?: Readonly<Partial<Record<StateName, () => void>>>;
-  /** Ctrl-C as soon as it announces that state. */
+  /** Ctrl-C when the process enters this state. */
   readonly interruptedIn?: StateName;
   /** Ctrl-C at this step. */
   readonly interruptedAt?: number;
@@ -29,7 +29,7 @@ export interface Fate {
   readonly cutFor?: number;
   /** Options that are given to `resume` or `abort`. */
   readonly changed?: ChangedOptions;
-  /** A person answers all questions; else `--yes` does. */
+  /** Simulates a user who answers the prompts. Without it, the process runs with `--yes`. */
   readonly answers?: (question: string) => boolean;
 }
 
@@ -42,7 +42,7 @@ export class Life {
   /** The number of external calls so far. */
   steps = 0;
   dead = false;
-  /** From its start to its end. */
+  /** True until the process exits. */
   atWork = true;
   readonly #timeline: Timeline;
   readonly #random: Random;
@@ -50,10 +50,10 @@ export class Life {
   readonly #waiting = new Set<(reason: Error) => void>();
   readonly #beats = new Set<() => void>();
   #cutUntil = 0;
-  #tellCut: () => void = () => {};
-  /** Its network has gone. */
+  #resolveCut: () => void = () => {};
+  /** Resolves when the process loses its network. */
   readonly cut = new Promise<void>((resolve) => {
-    this.#tellCut = resolve;
+    this.#resolveCut = resolve;
   });
 
   constructor(timeline: Timeline, random: Random, owner: LockRecord['owner'], fate: Fate) {
@@ -106,7 +106,7 @@ export class Life {
   }
 
   /** Receives the events that the process reports. */
-  heard(event: string): void {
+  onEvent(event: string): void {
     const { killedIn, killedOn, meanwhile } = this.#fate;
     const state = /"event":"state",.*"state":"([^"]+)"/.exec(event)?.[1] as StateName | undefined;
     if (state !== undefined) meanwhile?.[state]?.();
@@ -115,7 +115,7 @@ export class Life {
     if (announced || (killedOn !== undefined && event.includes(killedOn))) this.die();
   }
 
-  /** Waits like everything that this process waits for. */
+  /** Waits in simulated time. Rejects if the process is killed or the signal aborts. */
   wait(ms: number, signal?: AbortSignal): Promise<void> {
     return this.#wait(ms, signal);
   }
@@ -127,7 +127,7 @@ export class Life {
     this.#waiting.clear();
   }
 
-  /** True when this very step is the last one, and ends after its effect. */
+  /** Counts a step. Returns true if the process must die after the effect of this step. */
   #step(): boolean {
     if (this.dead) throw new Killed();
     this.steps += 1;
@@ -135,7 +135,7 @@ export class Life {
     if (this.steps === interruptedAt) this.interrupt.abort(new Error('interrupted'));
     if (this.steps === cutAt) {
       this.#cutUntil = this.#timeline.now() + cutFor;
-      this.#tellCut();
+      this.#resolveCut();
     }
     if (this.steps !== killedAt) return false;
     if (this.#random.chance(0.5)) return true;

@@ -8,7 +8,7 @@ export const machineFacts = (conf: string) =>
     '\u0001rabbitctl\u0001\n',
   );
 
-/** What a node's own data say of its cluster. */
+/** The cluster membership that is stored in a node's own data directory. */
 export function dataOf(world: World, node: SimulatedNode): string {
   const all = world.members.map(({ name }) => name).join();
   const ran =
@@ -27,7 +27,7 @@ export function dataOf(world: World, node: SimulatedNode): string {
   ].join('\n');
 }
 
-/** As systemd shows a transient unit that remains after its exit. */
+/** The output of `systemctl show` for a transient unit that remains after its exit. */
 export function shown(node: SimulatedNode, unit: string): string {
   const job = node.jobs.get(unit);
   if (job === undefined)

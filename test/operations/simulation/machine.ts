@@ -23,7 +23,7 @@ export function startBroker(
     return;
   }
   if (node.masked || !node.disk.whole) {
-    world.tell(`${node.name} cannot be started: ${node.masked ? 'masked' : 'half installed'}`);
+    world.log(`${node.name} cannot be started: ${node.masked ? 'masked' : 'half installed'}`);
     node.service = 'failed';
     world.changed();
     ended(1);
@@ -37,7 +37,7 @@ export function startBroker(
   node.drained = false;
   node.appStopped = false;
   if (run === undefined) node.takenOut = false;
-  world.tell(`${node.name} starts with ${node.disk.version}${run === undefined ? '' : ' (tool)'}`);
+  world.log(`${node.name} starts with ${node.disk.version}${run === undefined ? '' : ' (tool)'}`);
   world.changed();
   const seconds = world.random.chance(0.05) ? world.random.whole(40, 300) : world.random.whole(4, 12);
   later(world, node, seconds * 1000, () => booted(world, node, instance, ended));
@@ -52,19 +52,19 @@ function booted(world: World, node: SimulatedNode, instance: string, ended: (cod
   if (unreadable) world.violated(`${node.name} starts with ${node.broker.package} on data of ${node.data}`);
   node.data = node.broker.package;
   if (node.mishaps.has('boot-fails') || unreadable) {
-    world.tell(`${node.name} does not boot`);
+    world.log(`${node.name} does not boot`);
     lose(world, node, 'activating');
     tryAgain(world, node);
     ended(1);
     return;
   }
-  // With Khepri a node is up when most of the members are.
-  const there = world.nodes.filter(({ broker, apart }) => broker !== undefined && !apart).length;
-  if (world.shape.khepri && there < majorityOf(world.nodes.length)) {
+  // With Khepri, a node finishes booting only when a majority of the members is running.
+  const reachable = world.nodes.filter(({ broker, apart }) => broker !== undefined && !apart).length;
+  if (world.shape.khepri && reachable < majorityOf(world.nodes.length)) {
     later(world, node, 5000, () => booted(world, node, instance, ended));
     return;
   }
-  // With Mnesia it waits for a node that stopped later.
+  // With Mnesia, a node waits for a node that stopped after it.
   const others = node.ranWith.filter((name) => name !== node.name);
   const waits =
     !world.shape.khepri && others.length > 0 && !others.some((name) => world.node(name).broker !== undefined);
@@ -73,11 +73,11 @@ function booted(world: World, node: SimulatedNode, instance: string, ended: (cod
     return;
   }
   node.service = 'active';
-  node.needsPerson = false;
+  node.needsManualStart = false;
   node.upSince = world.timeline.now();
   if (node.broker.package === world.shape.new) node.hasBootedNew = true;
   node.caughtUpAt = world.timeline.now() + world.random.whole(0, 20) * 1000;
-  world.tell(`${node.name} is up`);
+  world.log(`${node.name} is up`);
   world.changed();
   ended(0);
 }
@@ -96,23 +96,23 @@ export function stopBroker(world: World, node: SimulatedNode, ended: () => void 
   later(world, node, seconds * 1000, () => {
     if (node.broker?.instance === instance) {
       lose(world, node, 'inactive');
-      world.tell(`${node.name} is stopped`);
+      world.log(`${node.name} is stopped`);
     }
     ended();
   });
 }
 
-/** The process ends at once; systemd starts it again after a while, or it stays as it is. */
+/** Kills the broker. If `restarts` is true, systemd starts it again after a delay. */
 export function crash(world: World, node: SimulatedNode, restarts: boolean): void {
   if (node.broker === undefined) return;
-  world.tell(`${node.name} crashes`);
+  world.log(`${node.name} crashes`);
   if (node.service !== 'deactivating') node.takenOut = false;
   lose(world, node, restarts ? 'activating' : 'failed');
-  node.needsPerson = !restarts;
+  node.needsManualStart = !restarts;
   if (restarts) tryAgain(world, node);
 }
 
-/** As systemd does, until somebody stops it. */
+/** Like systemd, retries the start until the service is stopped. */
 function tryAgain(world: World, node: SimulatedNode): void {
   later(world, node, 10_000, () => {
     if (node.broker === undefined && node.service === 'activating') startBroker(world, node, undefined);
@@ -136,7 +136,7 @@ function lose(world: World, node: SimulatedNode, service: SimulatedNode['service
   world.changed();
 }
 
-/** Recorded in the node's own data. */
+/** Records the running members in the node's own data. */
 function rememberOthers(world: World, node: SimulatedNode): void {
   const running = world.members.filter((other) => other.broker !== undefined && (other === node || !other.apart));
   if (node.broker !== undefined) node.ranWith = running.map(({ name }) => name);
@@ -145,7 +145,7 @@ function rememberOthers(world: World, node: SimulatedNode): void {
 /** A sudden power loss: transient units, runtime masks and half of an installation are lost. */
 export function powerOff(world: World, node: SimulatedNode): void {
   if (!node.on) return;
-  world.tell(`${node.name} loses power`);
+  world.log(`${node.name} loses power`);
   // A broker that was up restarts automatically.
   if (node.broker !== undefined && node.service !== 'deactivating') node.takenOut = false;
   rememberOthers(world, node);
@@ -163,7 +163,7 @@ export function powerOn(world: World, node: SimulatedNode): void {
   if (node.on) return;
   node.on = true;
   node.life += 1;
-  world.tell(`${node.name} has power again`);
+  world.log(`${node.name} has power again`);
   world.changed();
   later(world, node, world.random.whole(5, 40) * 1000, () => {
     if (node.service === 'inactive') startBroker(world, node, undefined);

@@ -12,7 +12,7 @@ export const membershipCommands: ReadonlySet<string> = new Set([
 export function changeMembership(world: World, node: SimulatedNode, words: readonly string[]): Begun | Partial<Output> {
   const command = words.find((word) => membershipCommands.has(word)) ?? '';
   if (node.broker === undefined || node.service !== 'active') return { code: 69, stderr: 'Error: unable to connect' };
-  const isMember = !world.strangers.has(node.name);
+  const isMember = !world.nonMembers.has(node.name);
   const after = (ms: number, effect: () => Partial<Output>): Begun => ({ ms, output: effect });
   switch (command) {
     case 'stop_app':
@@ -20,13 +20,13 @@ export function changeMembership(world: World, node: SimulatedNode, words: reado
         world.violated(`${node.name} is a member, and is stopped`);
       }
       node.appStopped = true;
-      world.tell(`${node.name}: stop_app`);
+      world.log(`${node.name}: stop_app`);
       world.changed();
       return after(2000, () => ({}));
     case 'start_app':
       return after(3000, () => {
         node.appStopped = false;
-        world.tell(`${node.name}: start_app`);
+        world.log(`${node.name}: start_app`);
         world.changed();
         return {};
       });
@@ -44,7 +44,7 @@ export function changeMembership(world: World, node: SimulatedNode, words: reado
       const at = words.indexOf(command);
       const kind = command === 'delete_member' ? 'quorum' : 'stream';
       const from = words[at + 2] ?? '';
-      // As 3.10.8 does.
+      // RabbitMQ 3.10.8 cannot delete a stream replica on a stopped node.
       if (kind === 'stream' && !serves(world.node(from))) return { code: 69, stderr: 'Error:\nnode_not_running' };
       return after(500, () => shrink(world, kind, from, words[at + 1]));
     }
@@ -58,8 +58,8 @@ function reset(world: World, node: SimulatedNode, isMember: boolean): Partial<Ou
   if (isMember && !world.mayLeave.has(node.name)) world.violated(`${node.name} is a member, and is reset`);
   node.ownQueues = [];
   if (isMember) leaves(world, node);
-  world.strangers.add(node.name);
-  world.tell(`${node.name}: reset`);
+  world.nonMembers.add(node.name);
+  world.log(`${node.name}: reset`);
   world.changed();
   return {};
 }
@@ -74,8 +74,8 @@ function join(
   if (node.ownQueues.length > 0) world.violated(`${node.name} joins with data`);
   if (isMember) return { code: 69, stderr: 'Error: already_member' };
   if (node.mishaps.delete('join-fails')) return { code: 69, stderr: 'Error: inconsistent_cluster' };
-  world.strangers.delete(node.name);
-  world.tell(`${node.name}: join_cluster`);
+  world.nonMembers.delete(node.name);
+  world.log(`${node.name}: join_cluster`);
   world.changed();
   // The connection is lost, but the command continues.
   if (node.mishaps.delete('join-is-cut')) return { code: 69, stderr: 'Error: timeout' };
@@ -94,20 +94,20 @@ function leaves(world: World, node: SimulatedNode): void {
 
 function forget(world: World, node: SimulatedNode): Partial<Output> {
   if (serves(node)) return { code: 70, stderr: 'Error: the node is running' };
-  if (world.strangers.has(node.name)) return { code: 70, stderr: 'Error: not a member' };
+  if (world.nonMembers.has(node.name)) return { code: 70, stderr: 'Error: not a member' };
   leaves(world, node);
-  world.strangers.add(node.name);
+  world.nonMembers.add(node.name);
   // The server handles streams automatically.
   for (const queue of world.queues) {
-    if (queue.type === 'stream' && !world.streamsKeepTheDead)
+    if (queue.type === 'stream' && !world.streamsKeepRemovedNodes)
       queue.members = queue.members.filter((member) => member !== node.name);
   }
-  world.tell(`${node.name}: forgotten`);
+  world.log(`${node.name}: forgotten`);
   world.changed();
   return {};
 }
 
-/** Only for queues that have a majority. */
+/** Removes the node's replicas, but only from queues that have a majority. */
 function shrink(world: World, kind: 'quorum' | 'stream', from: string, name?: string): Partial<Output> {
   for (const queue of world.queues) {
     const { type, members } = queue;
@@ -117,22 +117,22 @@ function shrink(world: World, kind: 'quorum' | 'stream', from: string, name?: st
     if (up < majorityOf(members.length)) continue;
     queue.members = members.filter((member) => member !== from);
     if (queue.leader === from) queue.leader = queue.members[0] ?? '';
-    world.tell(`${queue.name} has no replica on ${from} any more`);
+    world.log(`${queue.name} has no replica on ${from} any more`);
   }
   world.changed();
   return {};
 }
 
-/** Needs a majority of the current replicas. */
+/** Adds a replica. This needs a majority of the current replicas. */
 function grow(world: World, on: string, name: string | undefined): Partial<Output> {
   const queue = world.queues.find((one) => one.name === name);
-  if (queue === undefined || !serves(world.node(on)) || world.strangers.has(on))
+  if (queue === undefined || !serves(world.node(on)) || world.nonMembers.has(on))
     return { code: 69, stderr: 'Error: no' };
   const up = queue.members.filter((member) => world.node(member).outSince === undefined).length;
   if (up < majorityOf(queue.members.length)) return { code: 69, stderr: 'Error: timeout' };
   if (!queue.members.includes(on)) queue.members = [...queue.members, on];
   world.node(on).caughtUpAt = world.timeline.now() + 7000;
-  world.tell(`${name} has a replica on ${on}`);
+  world.log(`${name} has a replica on ${on}`);
   world.changed();
   return {};
 }

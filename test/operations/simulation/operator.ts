@@ -10,7 +10,7 @@ import type { RunOptions } from '../../../src/operations/engine/run-options.js';
 import { startRun } from '../../../src/operations/engine/start-run.js';
 import { showStatus } from '../../../src/operations/engine/status.js';
 import { type Fate, Killed, Life } from './life.js';
-import { beOwner } from './owner.js';
+import { setOwner } from './owner.js';
 import { simulatedCluster } from './simulated-cluster.js';
 import type { World } from './world.js';
 
@@ -29,7 +29,7 @@ export interface Ending {
   readonly code: number | undefined;
   readonly error: CliError | undefined;
   readonly killed: boolean;
-  /** On stdout. */
+  /** The text on stdout. */
   readonly printed: string;
 }
 
@@ -45,8 +45,8 @@ export function useTool(world: World, desk: Desk, action: Action, options: RunOp
   processes += 1;
   const owner = { user: 'ops', host: desk.host, pid: processes };
   const life = new Life(world.timeline, world.random.fork(`${action} ${world.revision}`), owner, fate);
-  beOwner(owner);
-  world.tell(`${desk.host}: ${action} ${JSON.stringify(fate)}`);
+  setOwner(owner);
+  world.log(`${desk.host}: ${action} ${JSON.stringify(fate)}`);
   const printed: string[] = [];
   const console = { ...consoleAt(world, desk, life), print: (text: string) => void printed.push(text) };
   const ending = ended(world, desk, action, act(console, action, options, fate.changed), life);
@@ -72,15 +72,15 @@ async function ended(
   const { host } = desk;
   try {
     const code = await done;
-    world.tell(`${host}: ${action} ends with ${code}`);
+    world.log(`${host}: ${action} ends with ${code}`);
     return { desk, action, code, error: undefined, killed: life.dead };
   } catch (error) {
     if (error instanceof Killed || life.dead) {
-      world.tell(`${host}: ${action} is killed`);
+      world.log(`${host}: ${action} is killed`);
       return { desk, action, code: undefined, error: undefined, killed: true };
     }
     if (!(error instanceof CliError)) throw error;
-    world.tell(`${host}: ${action} fails: ${error.message}`);
+    world.log(`${host}: ${action} fails: ${error.message}`);
     return { desk, action, code: undefined, error, killed: false };
   } finally {
     life.atWork = false;
@@ -92,8 +92,8 @@ async function ended(
 function consoleAt(world: World, desk: Desk, life: Life): RunConsole {
   const commands = { resume: 'resume', abort: 'abort', status: 'status' };
   const write = (text: string) => {
-    tellEvent(world, desk, text);
-    life.heard(text);
+    logEvent(world, desk, text);
+    life.onEvent(text);
   };
   const look = { colour: false, visible: (text: string) => text, shorten: (text: string) => text, commands };
   return {
@@ -108,11 +108,11 @@ function consoleAt(world: World, desk: Desk, life: Life): RunConsole {
   };
 }
 
-function tellEvent(world: World, { host }: Desk, text: string): void {
-  world.told.push(JSON.parse(text) as RunEvent);
+function logEvent(world: World, { host }: Desk, text: string): void {
+  world.events.push(JSON.parse(text) as RunEvent);
   if (text.includes('"event":"waiting"') || text.includes('"event":"verdict"')) return;
   const { version: _, time: __, run: ___, ...event } = JSON.parse(text) as Record<string, unknown>;
-  world.tell(`${host}: ${JSON.stringify(event)}`);
+  world.log(`${host}: ${JSON.stringify(event)}`);
 }
 
 /** A killed process leaves its local lock behind, with a dead pid. */

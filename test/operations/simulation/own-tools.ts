@@ -38,7 +38,7 @@ export function runOwnTool(
       return json({ result: 'ok' }, node.caughtUpAt > world.timeline.now() ? 69 : 0);
     case 'metadata_store_status':
       return json(
-        world.members.filter(serves).map((of, index) => ({ 'Node Name': of.name, 'Raft State': raft(index) })),
+        world.members.filter(serves).map((peer, index) => ({ 'Node Name': peer.name, 'Raft State': raft(index) })),
       );
     case 'list_users':
       return { stdout: [...world.users].map(([name, { tags }]) => `${name}\t[${tags}]\n`).join('') };
@@ -69,7 +69,7 @@ export function runOwnTool(
   }
 }
 
-/** A replica that has not caught up is half-way. */
+/** The status rows of a queue's replicas. A replica that has not caught up has half of the log. */
 function placesOf(world: World, name: string | undefined) {
   const queue = world.queues.find((one) => one.name === name);
   return (queue?.members ?? []).map((member) => ({
@@ -89,19 +89,21 @@ const commands = new Set([
 ]);
 
 function clusterStatus(world: World, node: SimulatedNode) {
-  const around = world.strangers.has(node.name) || node.isEmpty ? [node] : world.members;
+  const visible = world.nonMembers.has(node.name) || node.isEmpty ? [node] : world.members;
   return {
-    disk_nodes: around.map(({ name }) => name),
+    disk_nodes: visible.map(({ name }) => name),
     ram_nodes: [],
     versions: Object.fromEntries(
-      around.filter(serves).map((of) => [of.name, { rabbitmq_version: versionOf(of), erlang_version: '26.2.5' }]),
+      visible
+        .filter(serves)
+        .map((peer) => [peer.name, { rabbitmq_version: versionOf(peer), erlang_version: '26.2.5' }]),
     ),
     partitions: {},
-    maintenance_status: Object.fromEntries(around.map((of) => [of.name, maintenance(of)])),
+    maintenance_status: Object.fromEntries(visible.map((peer) => [peer.name, maintenance(peer)])),
   };
 }
 
-/** Up to 3.12 there are colours in it. */
+/** Up to 3.12, this text contains colour codes. */
 const maintenance = ({ drained }: SimulatedNode): string =>
   drained ? '\u001b[31mmarked for maintenance\u001b[0m' : 'not under maintenance';
 
@@ -117,7 +119,7 @@ function drain(world: World, node: SimulatedNode): Begun {
   if (node.mishaps.delete('drain-fails')) return { ms, output: () => ({ code: 69, stderr: 'Error: timeout' }) };
   toolTakesOut(world, node, 'drain');
   node.drained = true;
-  world.tell(`${node.name} is drained (tool)`);
+  world.log(`${node.name} is drained (tool)`);
   world.changed();
   const says69 = node.mishaps.delete('drain-says-69');
   return { ms, output: () => (says69 ? { code: 69, stderr: 'Error: operation timed out' } : {}) };
@@ -127,8 +129,8 @@ function revive(world: World, node: SimulatedNode): Begun {
   const ms = 500;
   if (node.mishaps.delete('revive-fails')) return { ms, output: () => ({ code: 69, stderr: 'Error: timeout' }) };
   node.drained = false;
-  node.markStays = false;
-  world.tell(`${node.name} is revived (tool)`);
+  node.staleDrainMark = false;
+  world.log(`${node.name} is revived (tool)`);
   world.changed();
   return { ms, output: () => ({}) };
 }

@@ -3,7 +3,7 @@ import type { LockRecord } from '../../../src/cluster/lock/lock-record.js';
 let present: LockRecord['owner'] = { user: 'nobody', host: 'nowhere', pid: 0 };
 
 /** The lock owner of the next simulated process. The real machine would give all processes the same identity. */
-export function beOwner(owner: LockRecord['owner']): void {
+export function setOwner(owner: LockRecord['owner']): void {
   present = owner;
 }
 

@@ -97,7 +97,7 @@ const scripts: readonly (readonly [string, Program])[] = [
         `cookie ${createHash('sha256').update(cookieOf(node)).digest('hex')}`,
         'plugins [rabbitmq_management].',
         'port 25672',
-        ...node.ways,
+        ...node.networkFaults,
         '',
       ].join('\n'),
     }),

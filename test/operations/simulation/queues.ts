@@ -1,7 +1,7 @@
 import type { Random } from './random.js';
 import { majorityOf, replicasOf, type SimulatedNode, type SimulatedQueue, serves, type World } from './world.js';
 
-/** A few of each kind, spread over the nodes. */
+/** Creates a few queues of each type, spread over the nodes. */
 export function makeQueues(world: World, random: Random): void {
   const names = world.nodes.map(({ name }) => name);
   const from = (start: number, count: number) =>
@@ -25,7 +25,10 @@ interface CriticalEntry {
   readonly type: string;
 }
 
-/** Quorum queues and streams that have no replica to spare: "quorum + 1" is not there (rabbit_quorum_queue:filter_quorum_critical/3). */
+/**
+ * Quorum queues and streams with fewer than "quorum + 1" online replicas
+ * (rabbit_quorum_queue:filter_quorum_critical/3).
+ */
 export function quorumCriticalOn(world: World, node: SimulatedNode): readonly CriticalEntry[] {
   return world.queues
     .filter(({ type, members }) => type !== 'classic' && members.includes(node.name))
@@ -33,7 +36,7 @@ export function quorumCriticalOn(world: World, node: SimulatedNode): readonly Cr
     .map(entryOf);
 }
 
-/** A classic queue stands for one with a mirror on every node: it is synchronised when the others have caught up. */
+/** A simulated classic queue has a mirror on every node. It is synchronised when another node has caught up. */
 export function mirrorCriticalOn(world: World, node: SimulatedNode): readonly CriticalEntry[] {
   const now = world.timeline.now();
   const spare = world.nodes.some((other) => other !== node && other.outSince === undefined && other.caughtUpAt <= now);
@@ -47,14 +50,14 @@ export function mirrorCriticalOn(world: World, node: SimulatedNode): readonly Cr
 export function fillMirrors(world: World, queue: SimulatedQueue): void {
   if (queue.isBeingFilled) world.violated(`${queue.name} is synchronised twice at a time`);
   queue.isBeingFilled = true;
-  world.tell(`the mirrors of ${queue.name} are being filled`);
+  world.log(`the mirrors of ${queue.name} are being filled`);
   world.timeline.after(40_000, () => {
     queue.isBeingFilled = false;
     queue.synchronised = world.members.filter(serves).flatMap(({ name }) => (name === queue.leader ? [] : [name]));
   });
 }
 
-/** As health checks name a queue. */
+/** A queue in the format that health checks use. */
 export const entryOf = ({ name, type }: SimulatedQueue): CriticalEntry => ({
   ...{ name, virtual_host: '/', type },
   readable_name: `queue '${name}' in vhost '/'`,

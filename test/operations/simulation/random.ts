@@ -10,7 +10,7 @@ export interface Random {
   fork(name: string): Random;
 }
 
-/** mulberry32: small, and good enough to shake a schedule. */
+/** mulberry32: small, and random enough for test schedules. */
 export function random(seed: number): Random {
   let state = seed >>> 0;
   const next = () => {

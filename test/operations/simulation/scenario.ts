@@ -34,7 +34,7 @@ export function makeWorld(timeline: Timeline, random: Random, size: number): Wor
     if (!random.chance(0.1)) continue;
     const installedAt = node.disk.installedAt + (random.chance(0.5) ? 50 : 5000);
     Object.assign(node.disk, { version: world.shape.new, installedAt });
-    // Installed after its broker was started: half-way.
+    // A package that was installed after the broker started leaves the node half upgraded.
     if (node.broker === undefined || installedAt > node.broker.startedAt) continue;
     node.broker = { ...node.broker, package: world.shape.new };
     Object.assign(node, { hasBootedNew: true, data: world.shape.new });
@@ -43,7 +43,7 @@ export function makeWorld(timeline: Timeline, random: Random, size: number): Wor
   return world;
 }
 
-/** What the operator asks for. */
+/** Draws random options for a run. */
 export function makeOptions(world: World, random: Random, directory: string): RunOptions {
   const upgrade = random.chance(0.75);
   const cold = random.chance(0.2);

@@ -15,7 +15,7 @@ import { World, type WorldShape } from './world.js';
 export interface Scene {
   readonly world: World;
   /** All events so far. */
-  readonly told: readonly RunEvent[];
+  readonly events: readonly RunEvent[];
   readonly one: Desk;
   readonly other: Desk;
   /** Invokes rabbitctl and advances time until it exits. */
@@ -69,7 +69,7 @@ export function openScene({ size = 3, shape = patch, options = {} }: SceneOption
     return ending;
   };
   return {
-    ...{ world, told: world.told, one, other: desk('other') },
+    ...{ world, events: world.events, one, other: desk('other') },
     use: (action, fate = {}, at = one) => use(action, asked, fate, at),
     useWith: (action, more, fate = {}) => use(action, { ...asked, ...more }, fate, one),
     sleep: (seconds) => timeline.until(timeline.sleep(seconds * 1000)),
@@ -81,6 +81,6 @@ export function openScene({ size = 3, shape = patch, options = {} }: SceneOption
 export const statesOf = ({ world }: Scene): readonly string[] =>
   world.story.flatMap((line) => /"event":"state",.*"state":"([^"]+)"/.exec(line)?.[1] ?? []);
 
-/** The last run's end, as its journal has it; empty where it has none. */
+/** The last `ended` event in the log, or an empty string. */
 export const endedOf = ({ world }: Scene): string =>
   world.story.findLast((line) => line.includes('"event":"ended"')) ?? '';

@@ -8,7 +8,7 @@ import type { Life } from './life.js';
 import { type SimulatedNode, serves, type World } from './world.js';
 
 /** The default request timeout in ms, as the rolling commands set it for the real client. */
-const patience = 30_000;
+const defaultTimeout = 30_000;
 
 /** One node's listener, as one rabbitctl process reaches it. */
 export function simulatedApi(world: World, node: SimulatedNode, life: Life): ManagementApi {
@@ -18,7 +18,7 @@ export function simulatedApi(world: World, node: SimulatedNode, life: Life): Man
   const request: ManagementApi['request'] = async (method, path, options = {}) => {
     if (hangs(world, node)) return hang(life, where, options);
     if (method === 'POST' && path === 'definitions' && world.importMs > 0) {
-      if (world.importMs > (options.deadline ?? patience)) return hang(life, where, options);
+      if (world.importMs > (options.deadline ?? defaultTimeout)) return hang(life, where, options);
       await life.wait(world.importMs);
     }
     const sent = options.chunks === undefined ? options.body : await readAll(options.chunks());
@@ -57,8 +57,8 @@ const hangs = (world: World, node: SimulatedNode): boolean =>
   node.api === 'hangs' || (!node.on && world.random.chance(0.2));
 
 async function hang(life: Life, where: string, { deadline, failoverTimeout: share }: RequestOptions): Promise<never> {
-  // In whole seconds: what FailoverApi leaves of a deadline depends on the real clock.
-  const ms = Math.round(Math.min(deadline ?? patience, share ?? patience, patience) / 1000) * 1000;
+  // Rounded to whole seconds, because the time that FailoverApi leaves of a deadline depends on the real clock.
+  const ms = Math.round(Math.min(deadline ?? defaultTimeout, share ?? defaultTimeout, defaultTimeout) / 1000) * 1000;
   await life.ask(() => undefined);
   await life.wait(ms);
   if (share !== undefined) throw new ApiUnavailable('timeout', `no answer from ${where}`, { reached: false });

@@ -19,7 +19,7 @@ export function simulatedCluster(world: World, life: Life): Cluster {
   if (first === undefined) throw new Error('a cluster has nodes');
   const api = new FailoverApi({
     name: 'simulated',
-    candidates: all.filter(({ name }) => !world.strangers.has(name)).map(({ name, api }) => ({ name, api })),
+    candidates: all.filter(({ name }) => !world.nonMembers.has(name)).map(({ name, api }) => ({ name, api })),
     discover: async () => [],
     warn: () => {},
   });

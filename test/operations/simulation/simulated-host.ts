@@ -4,7 +4,7 @@ import type { Life } from './life.js';
 import { run } from './programs.js';
 import type { SimulatedNode, World } from './world.js';
 
-/** What a program does: its effects have begun, `ms` later it ends with that output. */
+/** A started program: its effects have begun, and it exits with `output` after `ms`. */
 export interface Begun {
   readonly ms: number;
   readonly output: () => Partial<Output>;

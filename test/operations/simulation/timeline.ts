@@ -32,7 +32,7 @@ export class Timeline {
     };
   }
 
-  /** Lets time pass until the promise is settled. Throws when it waits for something that will never come. */
+  /** Advances time until the promise settles. Throws if it is still pending when nothing more is scheduled. */
   async until<T>(promise: Promise<T>): Promise<T> {
     let settled = false;
     const done = () => {

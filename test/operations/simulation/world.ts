@@ -10,7 +10,7 @@ export interface Broker {
   readonly instance: string;
   /** Seconds since 1970. */
   readonly startedAt: number;
-  /** The package that it runs, whatever is on the disk by now. */
+  /** The package version that the process runs. The version on disk may differ. */
   readonly package: string;
   /** The run whose job started it; undefined when a reboot, systemd or a person did. */
   readonly run: string | undefined;
@@ -35,11 +35,11 @@ export interface SimulatedNode {
   broker: Broker | undefined;
   registered: boolean;
   drained: boolean;
-  /** All count it as drained, though it serves: a mark that its start did not reset. */
-  markStays: boolean;
+  /** The node serves, but all nodes report it as drained because its start did not reset the mark. */
+  staleDrainMark: boolean;
   /** Cut off from all other nodes, but not from operators. */
   apart: boolean;
-  /** Its data are gone: it runs as a cluster of its own, and the others count it as down. */
+  /** The node has lost its data: it runs as a cluster of its own, and the other nodes report it as down. */
   isEmpty: boolean;
   /** ms since 1970 when its replicas are in sync. */
   caughtUpAt: number;
@@ -49,35 +49,36 @@ export interface SimulatedNode {
   /** The unit is masked: nothing starts it. */
   masked: boolean;
   readonly jobs: Map<string, SimulatedJob>;
-  /** No SSH to it. */
+  /** SSH connections to the machine fail. */
   sshCut: boolean;
   /** How its API fails. */
   api: 'well' | 'fails' | 'hangs' | 'refuses';
-  /** It failed independently of rabbitctl. */
-  needsPerson: boolean;
+  /** The broker crashed independently of rabbitctl, and systemd will not restart it. */
+  needsManualStart: boolean;
   /** The next actions that fail, once each. */
   readonly mishaps: Set<Mishap>;
-  /** ms since 1970 when it left running-and-not-drained; undefined while it is there. */
+  /** When the node went out of service, in ms since 1970; undefined while it is in service. */
   outSince: number | undefined;
   /** ms since 1970 when it came up. */
   upSince: number;
   /** rabbitctl took the node out, and it has not been in service since. */
   takenOut: boolean;
-  /** The new version has been up on its data. */
+  /** The new version has booted on this node's data. */
   hasBootedNew: boolean;
-  /** The package version that last wrote its data, and rabbitctl's copies of the data by run. */
+  /** The package version that last wrote the node's data. */
   data: string;
   /** The timestamp of its data directory, in seconds since 1970. */
   dataTime: number;
+  /** rabbitctl's copies of the data, by run. */
   readonly dataCopies: Map<string, DataCopy>;
   /** The data that was moved aside when a copy was restored. */
   readonly dataAside: string[];
-  /** stop_app: the runtime is there, RabbitMQ is not. */
+  /** After stop_app: the Erlang runtime runs, but RabbitMQ does not. */
   appStopped: boolean;
-  /** Of its Erlang cookie. */
+  /** Identifies the node's Erlang cookie. */
   cookie: string;
   /** Hosts and ports that its machine cannot resolve or reach: `unknown mq1`, `closed mq1:4369`. */
-  readonly ways: string[];
+  readonly networkFaults: string[];
   /** Names of queues that it had before it joined. */
   ownQueues: readonly string[];
   /** The nodes that were running when it last stopped, including itself. */
@@ -89,7 +90,7 @@ export interface SimulatedNode {
   endedOutages?: string;
   /** Its data was restored from a backup. */
   restored: boolean;
-  /** After that was left there. */
+  /** The broker has run since the stop record was written. */
   startedSince: boolean;
 }
 
@@ -117,7 +118,7 @@ export interface SimulatedQueue {
   readonly name: string;
   readonly type: 'classic' | 'quorum' | 'stream';
   members: readonly string[];
-  /** Empty: none. */
+  /** Empty if the queue has no leader. */
   leader: string;
   readonly arguments?: Readonly<Record<string, unknown>>;
   /** For a classic queue with manually synchronised mirrors: the members that are in sync. */
@@ -133,7 +134,9 @@ export interface WorldShape {
   readonly khepri: boolean;
 }
 
-/** The actual state of a cluster. Only `machine.ts`, `jobs.ts` and the faults change it, and they then call `changed`. */
+/**
+ * The actual state of a cluster. Only `machine.ts`, `jobs.ts` and the faults change it, and they then call `changed`.
+ */
 export class World {
   readonly timeline: Timeline;
   readonly random: Random;
@@ -149,23 +152,23 @@ export class World {
   /** Virtual hosts that were imported. */
   readonly vhosts = new Set<string>();
   /** Nodes outside the cluster. */
-  readonly strangers = new Set<string>();
-  /** A stream counts a node that is gone among its replicas for good, as 3.10.8 does. */
-  streamsKeepTheDead = false;
+  readonly nonMembers = new Set<string>();
+  /** As in 3.10.8, a stream keeps listing a removed node among its replicas. */
+  streamsKeepRemovedNodes = false;
   /** Nodes that may be removed. */
   readonly mayLeave = new Set<string>();
   readonly flags: { name: string; state: string; stability: string }[] = [];
   /** A log for debugging a failed schedule. */
   readonly story: string[] = [];
   /** The events that rabbitctl reported. */
-  readonly told: RunEvent[] = [];
+  readonly events: RunEvent[] = [];
   /** The violated invariants. */
   readonly violations: string[] = [];
-  /** All nodes may be out at a time, and wait for each other as they start. */
+  /** All nodes may be out of service at once. They then wait for each other at startup. */
   mayStop = false;
   /** cluster_partition_handling = pause_minority, with Mnesia. */
   pausesMinority = false;
-  /** The run is a restart: no new package comes. */
+  /** The run is a restart and installs no package. */
   restartOnly = false;
   /** Counts the changes, to invalidate cached values. */
   revision = 0;
@@ -188,27 +191,27 @@ export class World {
     return found;
   }
 
-  /** The cluster's. */
+  /** The nodes that belong to the cluster. */
   get members(): readonly SimulatedNode[] {
-    return this.nodes.filter(({ name }) => !this.strangers.has(name));
+    return this.nodes.filter(({ name }) => !this.nonMembers.has(name));
   }
 
-  tell(what: string): void {
+  log(what: string): void {
     this.story.push(`${new Date(this.timeline.now()).toISOString().slice(5, 23)} ${what}`);
   }
 
   violated(rule: string): void {
     this.violations.push(rule);
-    this.tell(`!!! ${rule}`);
+    this.log(`!!! ${rule}`);
   }
 
   /** Call after every change: recomputes the out-of-service nodes and the leaders. */
   changed(): void {
     this.revision += 1;
     const now = this.timeline.now();
-    const there = this.members.filter(({ broker }) => broker !== undefined).length;
+    const running = this.members.filter(({ broker }) => broker !== undefined).length;
     for (const node of this.nodes) {
-      if (this.pausesMinority) node.appStopped = there * 2 <= this.members.length;
+      if (this.pausesMinority) node.appStopped = running * 2 <= this.members.length;
       const out = !serves(node) || node.drained || node.apart;
       node.outSince = out ? (node.outSince ?? now) : undefined;
       if (serves(node) && !node.drained) node.takenOut = false;
@@ -217,7 +220,7 @@ export class World {
   }
 }
 
-/** Its broker answers clients, if it is not drained. */
+/** True if the broker is up. It may still be drained. */
 export const serves = (node: SimulatedNode): boolean =>
   node.on && node.broker !== undefined && node.service === 'active' && !node.appStopped;
 
@@ -233,5 +236,5 @@ export function replicasOf(world: World, queue: SimulatedQueue): readonly string
   });
 }
 
-/** More than half of so many. */
+/** The smallest majority of `count` members. */
 export const majorityOf = (count: number): number => Math.floor(count / 2) + 1;

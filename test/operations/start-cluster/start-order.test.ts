@@ -59,7 +59,7 @@ describe('with Mnesia', () => {
   });
 });
 
-it('with Khepri they are started in parallel, whatever older data say', () => {
+it('with Khepri the nodes start in parallel, regardless of older data', () => {
   const nodes = [node(mq1, [mq1, mq2, mq3]), node(mq2, [mq2], { khepri: true }), node(mq3, [mq3, mq2])];
   expect(startOrder(nodes)).toMatchObject({ khepri: true, together: true, last: [] });
 });

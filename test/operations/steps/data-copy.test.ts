@@ -12,90 +12,93 @@ vi.mock('../../../src/cluster/lock/lock-record.js', async (original) => ({
   thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
 }));
 
-let scene: Scene | undefined;
+let current: Scene | undefined;
 afterEach(() => {
-  expect(scene?.world.violations).toEqual([]);
-  scene?.end();
+  expect(current?.world.violations).toEqual([]);
+  current?.end();
 });
 
-/** The node that has its turn first. Its data were copied, its machine rebooted, and the old version has served for hours since. */
-async function servedOn(): Promise<{ readonly of: Scene; readonly first: SimulatedNode }> {
-  const of = openScene({ shape: series });
-  scene = of;
-  const first = of.world.node('rabbit@mq3');
+/**
+ * Sets up the first node of the run: its data was copied, its machine rebooted, and the old version has served for
+ * hours since.
+ */
+async function servedOn(): Promise<{ readonly scene: Scene; readonly first: SimulatedNode }> {
+  const scene = openScene({ shape: series });
+  current = scene;
+  const first = scene.world.node('rabbit@mq3');
   let rebooted = false;
   const reboot = () => {
-    if (!rebooted) powerOff(of.world, first);
+    if (!rebooted) powerOff(scene.world, first);
     rebooted = true;
-    of.world.timeline.after(20_000, () => powerOn(of.world, first));
+    scene.world.timeline.after(20_000, () => powerOn(scene.world, first));
   };
-  expect(await of.use('run', { meanwhile: { install: reboot } })).toMatchObject({ code: 75 });
-  await of.sleep(8 * 3600);
+  expect(await scene.use('run', { meanwhile: { install: reboot } })).toMatchObject({ code: 75 });
+  await scene.sleep(8 * 3600);
   expect(first).toMatchObject({ service: 'active', broker: { package: series.old } });
   expect(first.dataCopies.size).toBe(1);
-  return { of, first };
+  return { scene, first };
 }
 
 const today = `${series.old} of today`;
 
 it('abort does not overwrite newer data of the old version with an older copy', async () => {
-  const { of, first } = await servedOn();
-  crash(of.world, first, false);
+  const { scene, first } = await servedOn();
+  crash(scene.world, first, false);
   first.data = today;
   let found = '';
   const look = () => {
     found = first.data;
   };
-  expect(await of.use('abort', { meanwhile: { start: look } })).toMatchObject({ code: 76 });
+  expect(await scene.use('abort', { meanwhile: { start: look } })).toMatchObject({ code: 76 });
   expect(found).toBe(today);
   expect(first.dataAside).toEqual([]);
 });
 
 it('abort removes a copy that is no longer needed', async () => {
-  const { of, first } = await servedOn();
-  expect(await of.use('abort')).toMatchObject({ code: 76 });
+  const { scene, first } = await servedOn();
+  expect(await scene.use('abort')).toMatchObject({ code: 76 });
   expect(first.dataCopies.size).toBe(0);
 });
 
 it.each(['runs', 'is down'])('resume copies the data again while the node %s', async (how) => {
-  const { of, first } = await servedOn();
-  if (how === 'is down') crash(of.world, first, false);
+  const { scene, first } = await servedOn();
+  if (how === 'is down') crash(scene.world, first, false);
   first.data = today;
   first.mishaps.add('boot-fails');
-  expect(await of.use('resume')).toMatchObject({ code: 75 });
+  expect(await scene.use('resume')).toMatchObject({ code: 75 });
   expect([...first.dataCopies.values()]).toMatchObject([{ data: today }]);
   first.mishaps.clear();
-  await of.sleep(10);
-  expect(await of.use('abort')).toMatchObject({ code: 76 });
+  await scene.sleep(10);
+  expect(await scene.use('abort')).toMatchObject({ code: 76 });
   expect(first.broker?.package).toBe(series.old);
 });
 
 it('discards the copy after the old package was reinstalled and started manually', async () => {
-  const of = openScene({ shape: series });
-  scene = of;
-  const first = of.world.node('rabbit@mq3');
+  const scene = openScene({ shape: series });
+  current = scene;
+  const first = scene.world.node('rabbit@mq3');
   first.mishaps.add('install-fails-half');
-  expect(await of.use('run')).toMatchObject({ code: 75 });
-  Object.assign(first.disk, { version: series.old, whole: true, installedAt: of.world.timeline.now() / 1000 });
+  expect(await scene.use('run')).toMatchObject({ code: 75 });
+  Object.assign(first.disk, { version: series.old, whole: true, installedAt: scene.world.timeline.now() / 1000 });
   first.masked = false;
-  startBroker(of.world, first, undefined);
-  await of.sleep(8 * 3600);
+  startBroker(scene.world, first, undefined);
+  await scene.sleep(8 * 3600);
   first.data = today;
   first.mishaps.add('boot-fails');
-  expect(await of.use('resume')).toMatchObject({ code: 75 });
+  expect(await scene.use('resume')).toMatchObject({ code: 75 });
   expect([...first.dataCopies.values()]).toMatchObject([{ data: today }]);
 });
 
 it('keeps and reports the data that a copy replaces', async () => {
-  const of = openScene({ shape: series });
-  scene = of;
-  const first = of.world.node('rabbit@mq3');
+  const scene = openScene({ shape: series });
+  current = scene;
+  const first = scene.world.node('rabbit@mq3');
   first.mishaps.add('boot-fails');
-  await of.use('run');
+  await scene.use('run');
   first.mishaps.clear();
-  expect(await of.use('abort')).toMatchObject({ code: 76 });
+  expect(await scene.use('abort')).toMatchObject({ code: 76 });
   expect(first.dataAside).toEqual([series.new]);
-  expect(of.told).toContainEqual(
+  expect(scene.events).toContainEqual(
     expect.objectContaining({ event: 'note', node: first.name, message: expect.stringContaining('.before-1') }),
   );
 });
