@@ -27,15 +27,15 @@ const words = [
   '=',
 ];
 
-function randomData(dice: Random, depth: number): Data {
-  if (depth === 0 || dice.chance(0.5)) return dice.pick<Data>([...words, null, true, 104, -1.5]);
-  return dice.chance(0.5)
-    ? randomObject(dice, depth - 1)
-    : Array.from({ length: dice.whole(0, 3) }, () => randomData(dice, depth - 1));
+function randomData(rng: Random, depth: number): Data {
+  if (depth === 0 || rng.chance(0.5)) return rng.pick<Data>([...words, null, true, 104, -1.5]);
+  return rng.chance(0.5)
+    ? randomObject(rng, depth - 1)
+    : Array.from({ length: rng.whole(0, 3) }, () => randomData(rng, depth - 1));
 }
 
-const randomObject = (dice: Random, depth: number): DataObject =>
-  Object.fromEntries(Array.from({ length: dice.whole(0, 4) }, () => [dice.pick(words), randomData(dice, depth)]));
+const randomObject = (rng: Random, depth: number): DataObject =>
+  Object.fromEntries(Array.from({ length: rng.whole(0, 4) }, () => [rng.pick(words), randomData(rng, depth)]));
 
 const samples = Array.from({ length: 150 }, (_, seed) => ({ seed, ...randomObject(random(seed), 3) }));
 
@@ -44,7 +44,7 @@ async function written(format: OutputFormat, items: readonly Data[], asList = tr
   return items.map((item) => writer.add([item])).join('') + writer.end();
 }
 
-it('arguments survive the way through a node tool that also logs', () => {
+it('reads arguments unchanged from a node tool that also logs', () => {
   for (const sample of samples) {
     const notes: string[] = [];
     const stdout = `[warning] slow\n${printErlang(new AmqpTable(sample), { otp: 27 })}\n`;

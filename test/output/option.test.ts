@@ -48,7 +48,7 @@ it.each([
   expect([lines, stderr]).toEqual([events.map(({ event }) => event), '']);
 });
 
-it('a run that throws still reports how far it came', async () => {
+it('a run that throws still reports its progress', async () => {
   const error = new Unavailable('gone');
   const { stdout, ended } = await printed('rolling-upgrade', 'json', printing(wholeRun().slice(0, -1), error));
   expect(ended).toBe(error);
@@ -87,7 +87,7 @@ it('reports keys and values that the schema has no place for', async () => {
   expect(stderr).toMatch(/omits \.messages: .*\n.*omits \.novelty: /);
 });
 
-it('a cut answer of a node tool is an error, not an empty list', async () => {
+it('truncated output of a node tool is an error, not an empty list', async () => {
   const { config } = nodeTool('http://127.0.0.1:1', { stdout: '[tlsv1,\n tls' });
   const { code, stdout, stderr } = await run(['--config', config, 'tls_versions', '-o', 'json']);
   expect([code, stdout, parseValid(stderr, 'tls_versions', 'error').code]).toEqual([70, '', 70]);

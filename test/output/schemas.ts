@@ -21,7 +21,7 @@ export function parseValid(text: string, command: string, part: SchemaPart = 'an
   return data;
 }
 
-/** Converts what a command line printed with --json as `-o json` does, and expects it to match the schema without losing a key. */
+/** Converts a command's --json output as `-o json` does. Expects the result to match the schema and keep every key. */
 export async function expectRegularOutput(argv: readonly string[], stdout: string, code: number): Promise<void> {
   const { name = '', argv: words } = splitCommandLine(argv, table);
   const answer = answerOf(name, await parseInput(await table.load(name), name, words));
