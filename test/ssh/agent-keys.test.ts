@@ -57,7 +57,7 @@ describe.skipIf(noSshd)(`an agent${noSshd ? `: skipped, ${noSshd}` : ''}`, () =>
     return { host: 'one', configFile, identity: ['/nowhere'], ...more };
   }
 
-  it('may take its time', async () => {
+  it('may answer slowly', async () => {
     const { socket } = await slow('slow', 1500);
     const host = openHost(await settingsWith(socket));
     expect((await host.run(['echo', 'hello'])).stdout).toBe('hello\n');

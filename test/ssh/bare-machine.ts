@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
 import type { Host, Output } from '../../src/ssh/host.js';
 
-/** A machine of each test's own, on which nothing is found but a shell and the programs that the test puts there. */
+/** A fresh machine for each test. It has only a shell and the programs that the test installs. */
 export function bareMachine() {
   let bin = '';
   beforeEach(() => {
@@ -18,7 +18,7 @@ export function bareMachine() {
     chmodSync(join(bin, name), 0o755);
   };
 
-  /** We are user 1000 there unless told otherwise. */
+  /** The login user has uid 1000 by default. */
   function machine(uid = 1000, user = uid === 0 ? 'root' : 'ops'): Host {
     for (const tool of ['sh', 'echo', 'printf']) {
       program(

@@ -22,7 +22,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(place, { recursive: true }));
 
-/** What the scripts have in common, on a machine whose records are in `place`; `proc` is where it has its processes. */
+/** The shell functions that the scripts share, with their records in `place` and the process table in `proc`. */
 function functions(proc = '/proc'): string {
   const [shared = ''] = stopScript.split('\nfind_broker\ncase');
   return shared
@@ -155,7 +155,7 @@ it('a stopped node is started by the service that ran it, though no setting of t
   expect(found('two@mq1', {}, {})).toBe('||');
 });
 
-it('a service that has run the node since is what starts it', () => {
+it('a stopped node is started by the service that ran it last', () => {
   mkdirSync(join(place, 'records'));
   const record = join(place, 'records', 'rabbit@mq1.service');
   writeFileSync(record, 'old.service\n');
@@ -167,7 +167,7 @@ it('a service that has run the node since is what starts it', () => {
   expect(found('rabbit@mq1', {}, services)).toBe('systemd||rabbitmq-server.service');
 });
 
-/** Writes down how process `pid` runs, as before a stop. */
+/** Records how process `pid` runs, as rabbitctl does before a stop. */
 const record = (pid: number) => shell(`${functions()}pid=${pid}; write_record`, 'rabbit@mq1').status;
 const recorded = () => join(place, 'records', 'rabbit@mq1');
 
@@ -199,7 +199,7 @@ it('records the arguments and environment of the process, whatever they contain'
   expect(JSON.parse(stdout)).toEqual([words, env.ODD]);
 });
 
-it('a process that is gone leaves the record of its last start as it was', () => {
+it('keeps the record of the last start if the process is gone', () => {
   mkdirSync(join(place, 'records'));
   writeFileSync(recorded(), 'as it was\n');
   const { pid } = spawnSync('true');

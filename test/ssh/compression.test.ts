@@ -13,18 +13,18 @@ describe.skipIf(noSshd)(`compression at a real sshd${noSshd ? `: skipped, ${noSs
     ['yes', 'yes', 'zlib@openssh.com'],
     ['yes', 'no', 'none'],
     ['no', 'yes', 'none'],
-  ])('%s here, %s there: %s, and a megabyte arrives whole', async (ours, theirs, used) => {
-    const name = `${ours}-${theirs}`;
-    const { port } = await scratch.start(name, [`Compression ${theirs}`]);
-    const configFile = await scratch.config(`config-${name}`, ['Host *', `Compression ${ours}`]);
-    const said: string[] = [];
+  ])('%s here, %s there: %s, and a megabyte arrives whole', async (clientSetting, serverSetting, used) => {
+    const name = `${clientSetting}-${serverSetting}`;
+    const { port } = await scratch.start(name, [`Compression ${serverSetting}`]);
+    const configFile = await scratch.config(`config-${name}`, ['Host *', `Compression ${clientSetting}`]);
+    const debugLines: string[] = [];
     const host = openHost({
       ...{ host: '127.0.0.1', port, user: me, configFile, knownHosts: [scratch.path(`${name}.known`)] },
-      debug: (line) => said.push(line),
+      debug: (line) => debugLines.push(line),
     });
     const text = 'rabbit '.repeat(150_000);
     expect((await host.run(['cat'], { input: text })).stdout).toBe(text);
     await host.close();
-    expect(said.join('\n')).toContain(`compression ${used}`);
+    expect(debugLines.join('\n')).toContain(`compression ${used}`);
   });
 });

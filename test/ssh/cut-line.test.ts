@@ -41,7 +41,7 @@ describe('a connection lost after the exit code', () => {
   it.each([
     ['closed', (channel: ssh2.ServerChannel) => channel.end()],
     ['ended', (channel: ssh2.ServerChannel) => channel.eof()],
-  ])('does no harm once the far side has %s the channel, however slowly we read', async (_what, end) => {
+  ])('does no harm once the server has %s the channel, however slowly the client reads', async (_what, end) => {
     const { taken, onOutput } = slowReader();
     const host = await startCutting(end);
     expect(await host.run(['x'], { onOutput })).toMatchObject({ code: 0 });

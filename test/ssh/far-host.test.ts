@@ -6,7 +6,10 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { openTcp } from '../../src/ssh/route.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 
-/** Listens with a backlog of one and accepts only on request. A client that finds the backlog full retries after a second. */
+/**
+ * Listens with a backlog of one and accepts only on request. A client that finds the backlog full retries after a
+ * second.
+ */
 const lateListener = `
 const server = require('net').createServer(() => {});
 server.listen({ port: 0, host: '127.0.0.1', backlog: 1 }, () => {
@@ -23,7 +26,7 @@ afterEach(() => {
   listener?.kill();
 });
 
-it('a host that takes its time, and has several addresses, is waited for', async () => {
+it('waits for a slow host that has several addresses', async () => {
   const child = spawn(process.execPath, ['-e', lateListener], { stdio: ['pipe', 'pipe', 'inherit'] });
   listener = child;
   const [port] = await once(child.stdout, 'data');

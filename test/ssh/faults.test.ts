@@ -16,7 +16,7 @@ const { privateKey } = generateKeyPairSync('rsa', {
   publicKeyEncoding: { type: 'spki', format: 'pem' },
 });
 
-/** How a server of ours misbehaves. */
+/** The misbehaviour of a test server. */
 interface Fault {
   readonly login?: (context: ssh2.AuthContext) => void;
   readonly session?: (accept: () => ssh2.Session, reject: () => void, connection: ssh2.Connection) => void;
@@ -74,7 +74,7 @@ describe('a misbehaving server', () => {
     });
   }
 
-  it('that closes the line in mid-command', async () => {
+  it('that closes the connection during a command', async () => {
     const host = await listen(
       misbehaving({
         exec: (channel, connection) => {
@@ -159,7 +159,7 @@ describe('a misbehaving server', () => {
     await expect(host.connect('127.0.0.1', 15672)).rejects.toThrow(/tunnel|cannot reach/);
   });
 
-  it('that takes no key', async () => {
+  it('that accepts no key', async () => {
     const host = await listen(misbehaving({ login: (context) => context.reject(['publickey', 'password']) }));
     await expect(host.run(['x'])).rejects.toMatchObject({
       name: 'NotPermitted',
@@ -198,14 +198,14 @@ describe('a misbehaving server', () => {
     await expect(host.run(['x'])).rejects.toThrow(/closed the connection before|refuses connections/);
   });
 
-  it('that is no SSH server', async () => {
+  it('that does not speak SSH', async () => {
     const host = await listen(
       createServer((socket) => socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n')),
     );
     await expect(host.run(['x'])).rejects.toThrow(Unavailable);
   });
 
-  it('that says nothing', async () => {
+  it('that sends nothing', async () => {
     const host = await listen(
       createServer(() => {}),
       { connectDeadline: 300 },
@@ -234,7 +234,7 @@ describe('a misbehaving server', () => {
     });
   });
 
-  it('leaves the other commands alone when one is given up while connecting', async () => {
+  it('does not affect other commands if one is aborted while connecting', async () => {
     const host = await listen(
       misbehaving({
         exec: (channel) => {

@@ -16,7 +16,7 @@ import { begin } from './begin.js';
 import { eventually, processesWith } from './sshd.js';
 
 /** ms within which an abort must finish; each login here would take 15,000 */
-const soon = 2500;
+const abortLimit = 2500;
 
 describe('an aborted login', () => {
   let directory: string;
@@ -53,7 +53,7 @@ describe('an aborted login', () => {
     return typeof address === 'object' && address ? address.port : 0;
   }
 
-  /** Accepts and says nothing. */
+  /** Accepts connections and sends nothing. */
   const silent = () => listen(createServer(() => {}));
 
   /** Accepts logins after `delay` ms, exits every command with 0, and never answers tunnel requests. */
@@ -105,7 +105,7 @@ describe('an aborted login', () => {
   async function failure(work: Promise<unknown>): Promise<unknown> {
     const began = Date.now();
     const error: unknown = await work.catch((reason: unknown) => reason);
-    expect(Date.now() - began).toBeLessThan(soon);
+    expect(Date.now() - began).toBeLessThan(abortLimit);
     return error;
   }
 
@@ -119,12 +119,12 @@ describe('an aborted login', () => {
     expect(await failure(tunnel)).toBeInstanceOf(Interrupted);
   }
 
-  const ways: [string, (port: number) => Host | Promise<Host>][] = [
+  const clients: [string, (port: number) => Host | Promise<Host>][] = [
     ['ssh2', (port) => hostAt(port)],
     ['the system’s ssh', (port) => bySsh(port)],
     ['a container over ssh2', (port) => prefixedHost(hostAt(port), ['docker', 'exec', '-i', 'mq1'])],
   ];
-  describe.each(ways)('by %s', (_name, open) => {
+  describe.each(clients)('by %s', (_name, open) => {
     it('ends with close', async () => {
       await closing(await open(await silent()));
     });
@@ -217,7 +217,7 @@ describe('an aborted login', () => {
     const pipe = join(directory, 'pipe');
     execFileSync('mkfifo', [pipe]);
     await closing(hostAt(await silent(), { knownHosts: [pipe] }));
-    await writeFile(pipe, ''); // lets the reader go
+    await writeFile(pipe, ''); // unblocks the reader
   });
 
   it('ends while a passphrase is being asked for, and asks no more', async () => {

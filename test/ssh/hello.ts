@@ -4,7 +4,10 @@ import { me, type Scratch, type Sshd } from './sshd.js';
 
 let count = 0;
 
-/** What `echo hello` prints over this sshd, which is the host `one` of an ssh config with these lines besides. */
+/**
+ * Runs `echo hello` over this sshd and returns the output. The sshd is the host `one` of an ssh config with these extra
+ * lines.
+ */
 export async function sayHello(
   scratch: Scratch,
   sshd: Sshd,

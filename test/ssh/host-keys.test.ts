@@ -75,7 +75,7 @@ describe.skipIf(noSshd)(`host keys of a real sshd${noSshd ? `: skipped, ${noSshd
     await expect(hello([], settings('revoked'))).rejects.toThrow(/is revoked/);
   });
 
-  it('asks for the kind of key that it knows', async () => {
+  it('asks for the key type that it knows', async () => {
     const rsa = scratch.keygen('rsa-host', '-t', 'rsa', '-b', '2048');
     const both = await scratch.start('both', [`HostKey ${rsa}`]);
     await writeFile(scratch.path('rsa.known'), `[127.0.0.1]:${both.port} ${await scratch.publicKey('rsa-host')}\n`);

@@ -18,7 +18,7 @@ const pair = () =>
     publicKeyEncoding: { type: 'spki', format: 'pem' },
   }).privateKey;
 
-/** What reached a server: nothing, as long as its key was refused. */
+/** The logins and commands that a server received. Both stay empty while its host key is refused. */
 interface Seen {
   readonly logins: string[];
   readonly commands: string[];
@@ -109,12 +109,12 @@ describe('an impostor of a host with a known key', () => {
     expect(await readFile(join(directory, `known-${port}`), 'utf8')).toBe(known);
   });
 
-  it('is refused where the same host connects anew', async () => {
+  it('is refused when the same host reconnects', async () => {
     const host = hostBehindLine();
     await host.run(['first']);
     line.to = impostor.port;
     line.last?.destroy();
-    // The host may not have seen yet that its line is cut.
+    // The host may not have noticed the lost connection yet.
     await expect.poll(() => host.run(['second']).catch((error) => error)).toBeInstanceOf(NotPermitted);
     expect(impostor.seen).toEqual({ logins: [], commands: [] });
   });
@@ -132,14 +132,14 @@ describe('an impostor of a host with a known key', () => {
     expect(impostor.seen.logins).toEqual([]);
   });
 
-  it('who only listens sees neither the user nor the command', async () => {
+  it('that only listens sees neither the user nor the command', async () => {
     await hostBehindLine().run(['first', 'secret argument'], { input: 'secret input' });
-    const heard = Buffer.concat(line.overheard).toString('latin1');
-    expect(heard).toContain('SSH-2.0-');
-    for (const word of ['joe', 'secret argument', 'secret input']) expect(heard).not.toContain(word);
+    const captured = Buffer.concat(line.overheard).toString('latin1');
+    expect(captured).toContain('SSH-2.0-');
+    for (const word of ['joe', 'secret argument', 'secret input']) expect(captured).not.toContain(word);
   });
 
-  it('who changes a byte ends the connection, and the command is not taken for done', async () => {
+  it('that changes a byte ends the connection, and the command does not count as finished', async () => {
     await hostBehindLine().run(['first']);
     const before = real.seen.commands.length;
     const tampering = await listening(

@@ -77,7 +77,7 @@ describe('known_hosts', () => {
     expect(lookUpHostKey(entries, 'mq1', key)).toMatchObject({ is: 'revoked', entry: { file: 'g' } });
   });
 
-  it('does not take an authority’s key for the host’s own', () => {
+  it('does not accept a CA key as the host key', () => {
     expect(lookUpHostKey(parseKnownHosts('f', `@cert-authority * ssh-ed25519 ${key}\n`), 'mq1', key).is).toBe(
       'unknown',
     );

@@ -3,7 +3,7 @@ import { Interrupted, TimedOut, Unavailable } from '../../src/errors.js';
 import { CommandLimits, StartWatchdog } from '../../src/ssh/limits.js';
 
 const never = () => new Promise<never>(() => {});
-const soon = { note: 20, end: 60 };
+const shortLimits = { note: 20, end: 60 };
 
 function waiting(options: ConstructorParameters<typeof CommandLimits>[0] = {}) {
   const limits = new CommandLimits(options, 'rabbitmqctl status on ops@mq1:2222');
@@ -13,7 +13,7 @@ function waiting(options: ConstructorParameters<typeof CommandLimits>[0] = {}) {
 
 it('warns about a command that does not start after the login, then aborts it', async () => {
   const { limits, lines, late } = waiting();
-  late.start(soon);
+  late.start(shortLimits);
   const failure: unknown = await limits.race(never()).catch((error: unknown) => error);
   expect(lines).toEqual([
     expect.stringMatching(
@@ -32,9 +32,9 @@ it('warns about a command that does not start after the login, then aborts it', 
 
 it('does not limit a command that has started', async () => {
   const { limits, lines, late } = waiting();
-  late.start(soon);
+  late.start(shortLimits);
   late.stop();
-  late.start(soon);
+  late.start(shortLimits);
   await expect(limits.race(new Promise((resolve) => setTimeout(resolve, 120, 'done')))).resolves.toBe('done');
   expect(lines).toEqual([]);
 });

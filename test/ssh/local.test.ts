@@ -7,7 +7,7 @@ import { prefixedHost } from '../../src/ssh/prefixed-host.js';
 import { awkwardArguments } from './awkward.js';
 import { eventually, freePort, processesWith } from './sshd.js';
 
-/** A “container”: as with docker exec, ending the prefix ends nothing inside. */
+/** A fake container. As with docker exec, killing the prefix process does not kill the programs inside. */
 const detaching = ['sh', '-c', 'exec 3<&0; setsid "$@" <&3 3<&- & wait $!', 'container'];
 
 describe.each([
@@ -22,7 +22,7 @@ describe.each([
     expect(output).toMatchObject({ stdout: 'in', stderr: 'err\n', code: 7 });
   });
 
-  it('hands awkward arguments over unchanged', async () => {
+  it('passes arguments with special characters unchanged', async () => {
     const { stdout } = await host.run(['printf', '%s\\0', ...awkwardArguments], { deadline: 60_000 });
     expect(stdout.split('\0').slice(0, -1)).toEqual(awkwardArguments);
   });
@@ -32,7 +32,7 @@ describe.each([
     expect(output.stdout).toBe("/usr\na'b\n");
   });
 
-  it('says 127 for a program that is not there', async () => {
+  it('exits with 127 for a missing program', async () => {
     expect(await host.run(['no-such-program'])).toMatchObject({
       code: 127,
       stderr: expect.stringContaining('no-such-program'),
@@ -76,7 +76,7 @@ describe('this machine', () => {
     await expect(localHost().run(['echo', 'x'.repeat(200_000)])).rejects.toThrow(DataError);
   });
 
-  it('leaves a program in our terminal to deal with Ctrl-C itself, and hands TERM on', async () => {
+  it('lets a program on the terminal handle Ctrl-C itself, and forwards TERM', async () => {
     const abort = new AbortController();
     const script = 'trap "exit 42" TERM; for _ in 1 2 3 4 5 6; do sleep 0.1; done; exit 3';
     const running = localHost().run(['sh', '-c', script], { terminal: true, signal: abort.signal });
@@ -87,10 +87,10 @@ describe('this machine', () => {
     );
 
     const others = process.listeners('SIGTERM');
-    const told = localHost().run(['sh', '-c', `${script} 4716.1`], { terminal: true });
+    const terminated = localHost().run(['sh', '-c', `${script} 4716.1`], { terminal: true });
     expect(await eventually(() => processesWith('4716.1').length > 0)).toBe(true);
     for (const listener of process.listeners('SIGTERM')) if (!others.includes(listener)) listener('SIGTERM');
-    expect(await told).toMatchObject({ code: 42 });
+    expect(await terminated).toMatchObject({ code: 42 });
     expect(process.listeners('SIGTERM')).toEqual(others);
   });
 
@@ -136,6 +136,6 @@ it('distinguishes a hanging engine from a slow command', async () => {
     hint: 'The command has not started in the container. Is sh responding on the host?',
   });
   expect(await eventually(() => processesWith('sleep 4716').length === 0)).toBe(true);
-  const well = prefixedHost(localHost(), ['env', 'IN=1']);
-  await expect(well.run(['sleep', '4722'], { deadline: 3000 })).rejects.toMatchObject({ hint: undefined });
+  const working = prefixedHost(localHost(), ['env', 'IN=1']);
+  await expect(working.run(['sleep', '4722'], { deadline: 3000 })).rejects.toMatchObject({ hint: undefined });
 });

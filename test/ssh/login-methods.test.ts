@@ -18,7 +18,7 @@ describe('login methods', () => {
   });
 });
 
-describe.skipIf(noSshd)(`a real sshd that takes few tries${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describe.skipIf(noSshd)(`a real sshd that allows few attempts${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
   let scratch: Scratch;
   let strangers: string[];
   beforeAll(async () => {
@@ -28,7 +28,7 @@ describe.skipIf(noSshd)(`a real sshd that takes few tries${noSshd ? `: skipped, 
   afterAll(() => scratch?.remove());
 
   it.each(['PubkeyAuthentication no', 'PreferredAuthentications password'])(
-    'is not shown keys where ssh_config says %s',
+    'is offered no keys if ssh_config says %s',
     async (line) => {
       const name = line.split(' ')[0] ?? '';
       const sshd = await scratch.start(name, ['PasswordAuthentication yes', 'MaxAuthTries 2', 'LogLevel VERBOSE']);
@@ -47,7 +47,7 @@ describe.skipIf(noSshd)(`a real sshd that takes few tries${noSshd ? `: skipped, 
     },
   );
 
-  it('lets in with two keys after others, as it does ssh', async () => {
+  it('accepts two keys after other keys, as it does from ssh', async () => {
     const sshd = await scratch.start('two', ['AuthenticationMethods publickey,publickey', 'MaxAuthTries 4']);
     const keys = [scratch.path('id'), scratch.keygen('second')];
     const allowed = await Promise.all(['id', 'second'].map((name) => scratch.publicKey(name)));
@@ -55,11 +55,11 @@ describe.skipIf(noSshd)(`a real sshd that takes few tries${noSshd ? `: skipped, 
     expect(await sayHello(scratch, sshd, [], { identity: [...strangers, ...keys] })).toBe('hello\n');
   });
 
-  it('says so when there were too many keys', async () => {
+  it('gives an error that names too many keys as the cause', async () => {
     const sshd = await scratch.start('strict', ['MaxAuthTries 2']);
     const tooMany = { name: 'NotPermitted', message: expect.stringContaining('too many keys were tried') };
     await expect(sayHello(scratch, sshd, [], { identity: strangers })).rejects.toMatchObject(tooMany);
-    const revoked = ['RevokedHostKeys /dev/null']; // by the system's ssh
+    const revoked = ['RevokedHostKeys /dev/null']; // selects the system's ssh
     await expect(sayHello(scratch, sshd, revoked, { identity: strangers })).rejects.toMatchObject(tooMany);
   });
 });

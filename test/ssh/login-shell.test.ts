@@ -17,14 +17,14 @@ const talkative = [
   'echo Entering; echo Entering >&2; "$@"; code=$?; echo Left; echo Left >&2; exit $code',
   'x',
 ];
-/** The same as sshd's ForceCommand, above every command of a login. */
+/** The same wrapper as sshd's ForceCommand, which wraps every command of a login. */
 const forced = `ForceCommand echo Welcome; echo Welcome >&2; (eval "$SSH_ORIGINAL_COMMAND"); code=$?; echo Bye; echo Bye >&2; exit $code`;
 
 describe.skipIf(noSshd)(`only the command’s own output${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
   let scratch: Scratch;
   const debug: string[] = [];
   const hosts = new Map<string, Host>();
-  const ways = ['ssh2', 'the system’s ssh', 'a jump host', 'a forced command', 'a prefix here', 'a prefix over ssh'];
+  const routes = ['ssh2', 'the system’s ssh', 'a jump host', 'a forced command', 'a prefix here', 'a prefix over ssh'];
 
   beforeAll(async () => {
     scratch = await Scratch.create();
@@ -53,16 +53,16 @@ describe.skipIf(noSshd)(`only the command’s own output${noSshd ? `: skipped, $
     await Promise.all([...hosts.values()].map((host) => host.close()));
     await scratch?.remove();
   });
-  const hostOf = (way: string) => hosts.get(way) as Host;
+  const hostOf = (route: string) => hosts.get(route) as Host;
 
-  describe.each(ways)('by %s', (way) => {
+  describe.each(routes)('by %s', (route) => {
     it('is collected with the exit code, with or without a deadline', async () => {
       const argv = ['sh', '-c', 'cat; printf own; printf complaint >&2; exit 7'];
       const expected = { stdout: 'in own', stderr: 'complaint', code: 7 };
-      expect(await hostOf(way).run(argv, { input: 'in ' })).toMatchObject(expected);
-      expect(await hostOf(way).run(argv, { input: 'in ', deadline: 20_000 })).toMatchObject(expected);
-      expect(await hostOf(way).run(['true'])).toMatchObject({ stdout: '', stderr: '', code: 0 });
-      expect(await hostOf(way).run(['sh', '-c', 'printf half; kill -KILL $$'])).toMatchObject({
+      expect(await hostOf(route).run(argv, { input: 'in ' })).toMatchObject(expected);
+      expect(await hostOf(route).run(argv, { input: 'in ', deadline: 20_000 })).toMatchObject(expected);
+      expect(await hostOf(route).run(['true'])).toMatchObject({ stdout: '', stderr: '', code: 0 });
+      expect(await hostOf(route).run(['sh', '-c', 'printf half; kill -KILL $$'])).toMatchObject({
         ...{ stdout: 'half', stderr: '', code: 137 },
       });
     });
@@ -70,14 +70,14 @@ describe.skipIf(noSshd)(`only the command’s own output${noSshd ? `: skipped, $
     it('is streamed byte for byte', async () => {
       const chunks: Uint8Array[] = [];
       const onOutput = (stream: string, chunk: Uint8Array) => void (stream === 'stdout' && chunks.push(chunk));
-      await hostOf(way).run(['tar', 'czf', '-', '-C', '/usr/share', 'perl5'], { onOutput });
+      await hostOf(route).run(['tar', 'czf', '-', '-C', '/usr/share', 'perl5'], { onOutput });
       execFileSync('tar', ['tzf', '-'], { input: Buffer.concat(chunks) });
     });
 
     it('comes as soon as it is printed, and ends with the command', async () => {
       const abort = new AbortController();
       let seen = '';
-      const running = hostOf(way).run(['sh', '-c', 'echo first; sleep 4720.1 & sleep 4720.1'], {
+      const running = hostOf(route).run(['sh', '-c', 'echo first; sleep 4720.1 & sleep 4720.1'], {
         signal: abort.signal,
         onOutput: (_stream, chunk) => {
           seen += Buffer.from(chunk).toString();

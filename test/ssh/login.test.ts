@@ -55,7 +55,7 @@ describe.skipIf(noSshd)(`logging in to a real sshd${noSshd ? `: skipped, ${noSsh
       expect(await hello([], { identity: [path] })).toBe('hello\n');
     });
 
-    it('asks for the passphrase once the server takes the key, and again when it is wrong', async () => {
+    it('asks for the passphrase once the server accepts the key, and again if it is wrong', async () => {
       const path = scratch.keygen('secret', '-N', 'open sesame');
       await allow('secret');
       const prompts: string[] = [];
@@ -84,7 +84,7 @@ describe.skipIf(noSshd)(`logging in to a real sshd${noSshd ? `: skipped, ${noSsh
       });
     });
 
-    it('names the keys that were refused, and what the server takes', async () => {
+    it('names the refused keys and the methods that the server accepts', async () => {
       const path = scratch.keygen('refused');
       await expect(hello([], { identity: [path] })).rejects.toMatchObject({
         name: 'NotPermitted',
@@ -93,7 +93,7 @@ describe.skipIf(noSshd)(`logging in to a real sshd${noSshd ? `: skipped, ${noSsh
       });
     });
 
-    it('finds a key from the account’s home, as ssh does, where $HOME is another', async () => {
+    it('finds a key in the account’s home, as ssh does, even if $HOME differs', async () => {
       await allow('id');
       const before = process.env.HOME;
       process.env.HOME = scratch.directory;
@@ -125,7 +125,7 @@ describe.skipIf(noSshd)(`logging in to a real sshd${noSshd ? `: skipped, ${noSsh
       expect(await hello([`IdentityAgent ${agentSocket}`], { identity: ['/nowhere'] })).toBe('hello\n');
     });
 
-    it('offers only the named key with IdentitiesOnly, also when just its public half is here', async () => {
+    it('offers only the named key with IdentitiesOnly, even if only its public key is on disk', async () => {
       addKey(scratch.keygen('other'));
       const path = scratch.keygen('chosen');
       addKey(path);
@@ -197,7 +197,7 @@ describe.skipIf(noSshd)(`logging in to a real sshd${noSshd ? `: skipped, ${noSsh
       });
     });
 
-    it('tells refused, unknown and silent hosts apart', async () => {
+    it('distinguishes refused, unknown and silent hosts', async () => {
       const port = await freePort();
       await expect(hello([], { port })).rejects.toThrow(/refuses connections/);
       const nowhere = openHost({ host: 'no-such-host.invalid', configFile: '/dev/null' });

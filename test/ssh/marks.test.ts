@@ -26,7 +26,7 @@ function numbers(seed: number): (limit: number) => number {
   };
 }
 
-it('finds the command’s own bytes whatever stands around them, however they are cut into chunks', () => {
+it('finds the command’s own bytes amid any noise, for any chunking', () => {
   const first = Number(process.env.RABBITCTL_SEED ?? 20_071);
   for (let seed = first; seed < first + 3000; seed += 1) {
     const draw = numbers(seed);
@@ -67,14 +67,14 @@ it('holds back only what may be the beginning of the mark', () => {
   expect(output.noise).toEqual({ before: 'Last login\n', after: 'bye\n' });
 });
 
-it('keeps the beginning of endless noise only', () => {
+it('keeps only the beginning of endless noise', () => {
   const output = new MarkedOutput('mark');
   for (let count = 0; count < 1000; count += 1) output.take(Buffer.alloc(10_000, 'x'));
   expect(output.noise.before).toBe('x'.repeat(2000));
   expect(Buffer.from(output.take(Buffer.from('mark 1 2\nown'))).toString()).toBe('own');
 });
 
-it('the marks that a shell writes are those that are looked for', () => {
+it('looks for the same marks that the shell writes', () => {
   const mark = newMark();
   const [program = '', ...words] = markedArgv(['printf', '%s', 'no end of line'], mark);
   const { output, own } = read(mark, execFileSync(program, words), () => 7);

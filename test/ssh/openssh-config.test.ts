@@ -9,10 +9,10 @@ import { sshOptions } from '../../src/ssh/openssh-cli.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { me, noSshd, Scratch, type Sshd } from './sshd.js';
 
-describe.skipIf(noSshd)(`what ssh_config has for a person’s sessions${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describe.skipIf(noSshd)(`ssh_config options for interactive sessions${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
   let scratch: Scratch;
   let sshd: Sshd;
-  /** Something to make a tunnel to, on a port that is therefore taken. */
+  /** A tunnel target. Its port is therefore in use. */
   let echo: Server;
   let taken: number;
   const hosts: Host[] = [];
@@ -55,7 +55,7 @@ describe.skipIf(noSshd)(`what ssh_config has for a person’s sessions${noSshd ?
     ['LocalCommand', () => ['PermitLocalCommand yes', `LocalCommand touch ${scratch.path('touched')}`]],
     ['RequestTTY', () => ['RequestTTY force']],
     ['SessionType', () => ['SessionType none']],
-  ])('leaves commands and tunnels alone: %s', async (_name, lines) => {
+  ])('do not affect commands and tunnels: %s', async (_name, lines) => {
     const host = await bySsh(await settingsWith(lines()));
     const output = await host.run(['sh', '-c', 'cat; echo err >&2; exit 7'], { input: 'in' });
     expect(output).toMatchObject({ stdout: 'in', stderr: 'err\n', code: 7 });
@@ -63,7 +63,7 @@ describe.skipIf(noSshd)(`what ssh_config has for a person’s sessions${noSshd ?
     expect(existsSync(scratch.path('touched'))).toBe(false);
   });
 
-  it('leaves the way over a jump host alone', async () => {
+  it('do not affect the route over a jump host', async () => {
     const bastion = await scratch.start('bastion');
     const known = await Promise.all(['one', 'bastion'].map((name) => readFile(scratch.path(`${name}.known`), 'utf8')));
     await writeFile(scratch.path('both'), known.join(''));
@@ -76,7 +76,7 @@ describe.skipIf(noSshd)(`what ssh_config has for a person’s sessions${noSshd ?
     expect(bastion.log).toContain('Accepted publickey');
   });
 
-  it('may be a command of the server’s own, whose exit code is not ours', async () => {
+  it('may be a command forced by the server, whose exit code is not that of our command', async () => {
     const forced = await scratch.start('forced', ['ForceCommand echo no shell for you >&2; exit 255']);
     const settings = { ...(await settingsWith([])), port: forced.port, knownHosts: [scratch.path('forced.known')] };
     await expect((await bySsh(settings)).run(['true'])).rejects.toMatchObject({
@@ -85,7 +85,7 @@ describe.skipIf(noSshd)(`what ssh_config has for a person’s sessions${noSshd ?
     });
   });
 
-  it('is not overridden if ssh is too old to know the option', async () => {
+  it('are not overridden if ssh is too old to know them', async () => {
     const settings = await settingsWith(['RemoteCommand echo hi']);
     const host = await resolveHost(settings);
     const known = (...names: string[]) => new Map([...host.options].filter(([name]) => names.includes(name)));

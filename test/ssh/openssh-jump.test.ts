@@ -27,7 +27,10 @@ describe.skipIf(noSshd)(`the system’s ssh over jump hosts${noSshd ? `: skipped
     await scratch?.remove();
   });
 
-  /** Where ~/.ssh/config names `target`, with these lines besides, and `bastion`, whose keys are in the file `known`. */
+  /**
+   * Writes an ssh config with the hosts `target`, which gets these extra lines, and `bastion`, whose host keys are in
+   * the file `known`.
+   */
   async function config(known: string, ...lines: string[]): Promise<string> {
     return scratch.config('config', [
       ...['Host target', 'HostName 127.0.0.1', `Port ${target.port}`, ...lines],
@@ -54,7 +57,7 @@ describe.skipIf(noSshd)(`the system’s ssh over jump hosts${noSshd ? `: skipped
       expect((await readFile(scratch.path('new'), 'utf8')).trim().split('\n')).toHaveLength(2);
     });
 
-    it('knows them, and logs in to them, by the files of our settings', async () => {
+    it('verifies them and logs in with the files from rabbitctl’s settings', async () => {
       const identity = [scratch.keygen('ours')];
       await writeFile(`${bastion.directory}/authorized_keys`, await scratch.publicKey('ours'));
       const configFile = await config('unused', 'ProxyJump bastion');
@@ -69,7 +72,7 @@ describe.skipIf(noSshd)(`the system’s ssh over jump hosts${noSshd ? `: skipped
       expect(bastion.log).toBe('');
     });
 
-    it('reaches one directly that is named for every host', async () => {
+    it('connects directly to a jump host that is set for every host', async () => {
       const configFile = await config('both', 'Host *', 'ProxyJump bastion');
       expect(await hello({ host: 'bastion', configFile })).toBe('hello\n');
       target.log = '';

@@ -62,7 +62,7 @@ describe.skipIf(noSshd)(`the system’s ssh as a host${noSshd ? `: skipped, ${no
     expect(sshd.log.match(/Accepted publickey/g)).toHaveLength(1);
   });
 
-  it('ends the far side when aborted and at the deadline', async () => {
+  it('ends the remote command when aborted and at the deadline', async () => {
     const abort = new AbortController();
     const running = host.run(['sh', '-c', 'sleep 4712.1 & sleep 4712.1'], { signal: abort.signal });
     expect(await eventually(() => processesWith('sleep 4712.1').length >= 2)).toBe(true);
@@ -92,7 +92,7 @@ describe.skipIf(noSshd)(`the system’s ssh as a host${noSshd ? `: skipped, ${no
     await expect(host.connect('127.0.0.1', await freePort()).then(text)).rejects.toThrow(/cannot reach/);
   });
 
-  it('tells its failures apart', async () => {
+  it('distinguishes its kinds of failure', async () => {
     const known = { knownHosts: [scratch.path('empty')] };
     const cases: [Partial<SshSettings>, RegExp][] = [
       [{ port: await freePort() }, /refuses connections/],
@@ -187,7 +187,7 @@ describe.skipIf(noSshd)(`the system’s ssh as a host${noSshd ? `: skipped, ${no
     expect(debug.join('\n')).toContain('@cert-authority');
   });
 
-  it('is chosen where host keys are revoked by a list of its own', async () => {
+  it('is chosen if a separate list revokes host keys', async () => {
     const list = scratch.path('krl');
     execFileSync('ssh-keygen', ['-q', '-k', '-f', list, `${sshd.hostKey}.pub`]);
     const revoking = await scratch.config('revoking', [

@@ -14,7 +14,7 @@ export interface Behaviour {
   readonly session?: (accept: () => ssh2.Session, reject: () => void) => void;
 }
 
-/** Servers in this process, for what a real sshd does not do on demand, and hosts that lead to them. */
+/** In-process SSH servers and their hosts, for behaviour that a real sshd cannot produce on demand. */
 export class OwnServers {
   readonly #servers: ssh2.Server[] = [];
   readonly #hosts: Host[] = [];
@@ -34,7 +34,9 @@ export class OwnServers {
     return servers;
   }
 
-  /** An ssh config file with these lines; its path. Every host gets the key `key` and nothing of the account's own. */
+  /**
+   * Writes an ssh config file and returns its path. Every host uses the key `key` and none of the account's own files.
+   */
   async config(name: string, ...lines: string[]): Promise<string> {
     const path = join(this.directory, name);
     const always = ['IdentityAgent none', `IdentityFile ${this.directory}/key`, 'GlobalKnownHostsFile none'];
@@ -42,7 +44,7 @@ export class OwnServers {
     return path;
   }
 
-  /** Makes a key pair; the path of the private one. */
+  /** Creates a key pair and returns the path of the private key. */
   keygen(name: string, passphrase = ''): string {
     const path = join(this.directory, name);
     execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', passphrase, '-C', name, '-f', path]);
@@ -87,7 +89,7 @@ export class OwnServers {
 /** A ProxyCommand that connects to the port and host in its arguments, and exits with the connection. */
 export const relay = `${process.execPath} -e "const s=require('net').connect(process.argv[1],process.argv[2],()=>process.stdin.pipe(s).pipe(process.stdout)).on('end',()=>process.exit())"`;
 
-/** Runs everything: it says so, and ends with code 0. */
+/** Answers any command with the output `done` and exit code 0. */
 export function done(channel: ssh2.ServerChannel): void {
   channel.exit(0);
   channel.end('done');

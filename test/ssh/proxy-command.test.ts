@@ -18,7 +18,7 @@ describe('the stderr of a ProxyCommand', () => {
     return servers.config(name, `ProxyCommand sh ${servers.directory}/${name}.sh %p %h`);
   }
 
-  /** What comes to our stderr; `react` is called with each piece. */
+  /** Captures this process's stderr and calls `react` with each chunk. */
   function stderr(react: () => void = () => {}): string[] {
     const shown: string[] = [];
     vi.spyOn(process.stderr, 'write').mockImplementation((chunk) => {

@@ -24,7 +24,7 @@ describe('a command line', () => {
     expect(execFileSync('/bin/sh', ['-c', line], { encoding: 'utf8' })).toBe("/usr\nit's $HOME");
   });
 
-  it('leaves plain words readable', () => {
+  it('leaves plain words unquoted', () => {
     expect(quoteWords(['rabbitmqctl', '-n', 'rabbit@mq1', '--formatter=json', '/'])).toBe(
       'rabbitmqctl -n rabbit@mq1 --formatter=json /',
     );

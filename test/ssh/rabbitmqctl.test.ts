@@ -10,7 +10,7 @@ import { parseToolJson, passTool, runTool, toolArgv, toolJson } from '../../src/
 
 type Piece = readonly ['stdout' | 'stderr', string];
 
-/** A machine whose one program says this. */
+/** A machine on which every program gives this output. */
 function saying(code: number, ...pieces: Piece[]): Host {
   const all = (wanted: string) =>
     pieces
@@ -103,7 +103,7 @@ describe('the node tool', () => {
     expect({ ...rest, shown: shown.join('') }).toEqual({ code, shown: `stderr:${stderr}` });
   });
 
-  it('passes what it prints in its order, as it comes', async () => {
+  it('passes on its output in order, as it arrives', async () => {
     const host = saying(
       3,
       ['stderr', 'sudo: unable to resolve host x\n'],
@@ -117,7 +117,7 @@ describe('the node tool', () => {
     });
   });
 
-  it('answers in JSON, or says what it said instead', async () => {
+  it('answers in JSON, or the error quotes its output', async () => {
     expect(
       await toolJson(saying(0, ['stdout', '[\n{"name":"a"}\n,{"name":"b"}\n]\n']), 'rabbitmqctl', ['list_queues']),
     ).toEqual([{ name: 'a' }, { name: 'b' }]);
@@ -172,7 +172,7 @@ describe('on a terminal', () => {
     const programs = {
       id: '[ "$1" = -un ] && echo joe || echo 1000',
       rabbitmqctl: 'echo "$0 $*" >>"$LOG"; exit 3',
-      // As sudo 1.9 does it: a list needs no password where only some entries do.
+      // Like sudo 1.9: listing the rights needs no password if only some entries need one.
       sudo: `echo "sudo $*" >>"$LOG"
         refuse() { echo "sudo: a password is required" >&2; exit 1; }
         case $ALLOWED:$* in all:*) ;; *:*-v) refuse ;; none:* | other:*-l*) refuse ;; password:*-l*) ;; password:*) refuse ;; esac
@@ -185,7 +185,9 @@ describe('on a terminal', () => {
   });
   afterAll(() => rm(directory, { recursive: true, force: true }));
 
-  /** This machine with these rights, and what ran on it: the first run is the check, the next has the terminal. */
+  /**
+   * This machine with these sudo rights, and a log of its commands. The first is the check; the next gets the terminal.
+   */
   async function run(allowed: string, tool = 'rabbitmqctl') {
     const terminals: (boolean | undefined)[] = [];
     await writeFile(join(directory, 'log'), '');

@@ -53,7 +53,7 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
     expect(output.stdout).toBe(`/usr\na'b $HOME\n\\`);
   });
 
-  it('hands awkward arguments over unchanged', async () => {
+  it('passes arguments with special characters unchanged', async () => {
     const { stdout } = await host.run(['printf', '%s\\0', ...awkwardArguments]);
     expect(stdout.split('\0').slice(0, -1)).toEqual(awkwardArguments);
   });
@@ -69,7 +69,7 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
     expect(Number(stdout)).toBe(20_000_000);
   });
 
-  it('lets 100 MB flow, held back by a slow reader', async () => {
+  it('streams 100 MB at the pace of a slow reader', async () => {
     let bytes = 0;
     let waiting = 0;
     let most = 0;
@@ -93,7 +93,7 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
     expect(sshd.log.match(/Accepted publickey/g)).toHaveLength(1);
   }, 120_000);
 
-  it('ends the far side when aborted, children included', async () => {
+  it('ends the remote command and its children when aborted', async () => {
     const abort = new AbortController();
     const running = host.run(['sh', '-c', 'sleep 4711.1 & sleep 4711.1'], { signal: abort.signal });
     expect(await eventually(() => processesWith('sleep 4711.1').length >= 2)).toBe(true);
@@ -102,13 +102,13 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
     expect(await eventually(() => processesWith('sleep 4711.1').length === 0)).toBe(true);
   });
 
-  it('ends the far side at the deadline, one that ignores TERM too', async () => {
+  it('ends the remote command at the deadline, even if it ignores TERM', async () => {
     const running = host.run(['sh', '-c', "trap '' TERM; sleep 4711.2; sleep 4711.2"], { deadline: 300 });
     await expect(running).rejects.toThrow(TimedOut);
     expect(await eventually(() => processesWith('4711.2').length === 0)).toBe(true);
   });
 
-  it('passes on what onOutput throws, and ends the far side', async () => {
+  it('passes on an error from onOutput, and ends the remote command', async () => {
     const running = host.run(['sh', '-c', 'echo x; sleep 4711.3'], {
       onOutput: () => Promise.reject(new Error('EPIPE')),
       deadline: 60_000,
@@ -127,7 +127,7 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
     expect(await eventually(() => processesWith('4711.4').length === 0)).toBe(true);
   });
 
-  it('gives a terminal of our size', async () => {
+  it('allocates a terminal of the local size', async () => {
     let seen = '';
     const output = await host.run(['sh', '-c', 'stty size; test -t 0 && test -t 1 && echo both'], {
       terminal: true,
@@ -200,7 +200,7 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
       expect(await closed).toBe('closed');
     });
 
-    it('says so when nothing listens there', async () => {
+    it('reports that nothing listens on the port', async () => {
       await expect(host.connect('127.0.0.1', 1)).rejects.toThrow(/cannot reach 127\.0\.0\.1:1/);
     });
   });

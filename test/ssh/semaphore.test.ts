@@ -11,15 +11,15 @@ import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import { begin } from './begin.js';
 
-/** Twenty processes on a busy machine take their time. */
-const soon = { timeout: 20_000 };
+/** Twenty processes start slowly on a busy machine. */
+const waitOptions = { timeout: 20_000 };
 
 /** A server with counters of its clients. */
 interface Busy {
   readonly port: number;
   /** Connections so far. */
   connections: number;
-  /** Logins under way, and the most there ever were. */
+  /** The current and the peak number of logins in progress. */
   loggingIn: number;
   mostLoggingIn: number;
   commands: number;
@@ -50,7 +50,7 @@ describe('concurrency slots', () => {
   });
   afterAll(() => rm(directory, { recursive: true, force: true }));
 
-  /** Holds logins until it is told to answer, and commands until they are released. */
+  /** Holds each login and each command until the test releases it. */
   async function busy(): Promise<Busy> {
     const logins: ssh2.AuthContext[] = [];
     const channels: ssh2.ServerChannel[] = [];
@@ -136,15 +136,15 @@ describe('concurrency slots', () => {
     ['ssh2', bySsh2],
     ['the system’s ssh', bySsh],
   ])('for logins by %s', (_name, open) => {
-    it('are eight over all hosts, and taken only while logging in', async () => {
+    it('are limited to eight across all hosts, and held only during a login', async () => {
       const server = await busy();
       const running = Promise.all((await several(20, () => open(server))).map((host) => host.run(['x'])));
       running.catch(() => {});
-      await expect.poll(() => server.loggingIn, soon).toBe(8);
+      await expect.poll(() => server.loggingIn, waitOptions).toBe(8);
       await moment();
       expect(server.connections).toBe(8);
       server.answer(true);
-      await expect.poll(() => server.commands, soon).toBe(20);
+      await expect.poll(() => server.commands, waitOptions).toBe(20);
       expect(server.mostLoggingIn).toBeLessThanOrEqual(8);
       server.release();
       expect((await running).map(({ code }) => code)).toEqual(Array(20).fill(0));
@@ -166,7 +166,7 @@ describe('concurrency slots', () => {
     it('are not taken by a host that is closed while it queues', async () => {
       const server = await busy();
       const first = (await several(8, () => open(server))).map((host) => host.run(['x']));
-      await expect.poll(() => server.loggingIn, soon).toBe(8);
+      await expect.poll(() => server.loggingIn, waitOptions).toBe(8);
       const late = await several(9, () => open(server));
       const queued = late.map((host) => host.run(['x']).catch((error: unknown) => error));
       await moment();
@@ -185,7 +185,7 @@ describe('concurrency slots', () => {
     server.answer(true);
     const host = await bySsh(server);
     const long = Array.from({ length: 9 }, () => host.run(['x']));
-    await expect.poll(() => server.commands, soon).toBe(9);
+    await expect.poll(() => server.commands, waitOptions).toBe(9);
     const queued = Array.from({ length: 9 }, () => host.run(['x'], { deadline: 100 }));
     for (const result of await Promise.allSettled(queued)) {
       expect(result).toMatchObject({ status: 'rejected', reason: expect.any(TimedOut) });

@@ -9,7 +9,7 @@ describe('hosts that share an encrypted key', () => {
   });
   afterAll(() => servers?.remove());
 
-  it('all wait for the one answer, however long it takes', async () => {
+  it('all wait for one passphrase prompt, however long it takes', async () => {
     const identity = [servers.keygen('locked', 'open sesame')];
     const prompts: string[] = [];
     const askSecret = (prompt: string) => {
@@ -23,7 +23,7 @@ describe('hosts that share an encrypted key', () => {
     expect(prompts).toHaveLength(1);
   });
 
-  it('all end with Ctrl-C at its question', async () => {
+  it('all end on Ctrl-C at the prompt', async () => {
     const identity = [servers.keygen('first', 'open sesame'), servers.keygen('second', 'open sesame')];
     const prompts: string[] = [];
     const askSecret = (prompt: string) => {

@@ -53,8 +53,8 @@ describe.skipIf(noSshd)(`an agent that asks for each use of a key${noSshd ? `: s
     const env = { ...process.env, SSH_ASKPASS: askpass, SSH_ASKPASS_REQUIRE: 'force', DISPLAY: ':0' };
     agent = spawn('ssh-agent', ['-D', '-a', scratch.path('agent')], { stdio: 'ignore', env });
     expect(await eventually(() => existsSync(scratch.path('agent')))).toBe(true);
-    const ours = { ...process.env, SSH_AUTH_SOCK: scratch.path('agent') };
-    execFileSync('ssh-add', ['-q', '-c', scratch.path('id')], { env: ours });
+    const agentEnv = { ...process.env, SSH_AUTH_SOCK: scratch.path('agent') };
+    execFileSync('ssh-add', ['-q', '-c', scratch.path('id')], { env: agentEnv });
   });
   afterAll(async () => {
     agent?.kill();

@@ -10,7 +10,7 @@ import { needsOpenSsh } from '../../src/ssh/ssh-host.js';
 import { expandPath, expandTokens } from '../../src/ssh/ssh-paths.js';
 import { attachTerminal } from '../../src/ssh/terminal.js';
 
-/** What OpenSSH takes `~` for, whatever $HOME says. */
+/** OpenSSH expands `~` to this directory and ignores $HOME. */
 const home = userInfo().homedir;
 
 describe('the user’s ssh config', () => {
@@ -73,7 +73,7 @@ describe('the user’s ssh config', () => {
     });
   });
 
-  it('has the defaults of OpenSSH where there is no ssh', async () => {
+  it('falls back to the defaults of OpenSSH if ssh is not installed', async () => {
     const path = process.env.PATH;
     process.env.PATH = directory;
     try {
@@ -91,7 +91,7 @@ describe('the user’s ssh config', () => {
     }
   });
 
-  it.each(['with ssh', 'without'])('has the account’s home for ~, not $HOME: %s', async (means) => {
+  it.each(['with ssh', 'without'])('expands ~ to the account’s home, not $HOME: %s', async (means) => {
     const before = { HOME: process.env.HOME, PATH: process.env.PATH };
     Object.assign(process.env, { HOME: directory, ...(means === 'without' && { PATH: directory }) });
     try {
@@ -105,7 +105,7 @@ describe('the user’s ssh config', () => {
     }
   });
 
-  it('that ssh cannot read is our error', async () => {
+  it('gives a rabbitctl error if ssh cannot read it', async () => {
     const configFile = await config('Host *\n NoSuchOption yes\n');
     await expect(resolveHost({ host: 'mq', configFile })).rejects.toMatchObject({
       name: 'ConfigError',
@@ -128,7 +128,7 @@ describe('the user’s ssh config', () => {
     await expect(resolveHost({ host: 'a\\b' })).rejects.toThrow(ConfigError);
   });
 
-  it('takes a ConnectTimeout of 0 for none given, as ssh does', async () => {
+  it('treats a ConnectTimeout of 0 as unset, as ssh does', async () => {
     const configFile = await config('ConnectTimeout 0\n');
     expect(await resolveHost({ host: 'mq', configFile })).toMatchObject({ connectDeadline: 15_000 });
   });

@@ -7,7 +7,7 @@ import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { needsOpenSsh, openHost } from '../../src/ssh/ssh-host.js';
 import { eventually, me, noSshd, Scratch, type Sshd } from './sshd.js';
 
-describe.skipIf(noSshd)(`what only the system’s ssh can enter${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describe.skipIf(noSshd)(`the system’s ssh${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
   let scratch: Scratch;
   let sshd: Sshd;
   let agent: ChildProcess;
@@ -50,7 +50,7 @@ describe.skipIf(noSshd)(`what only the system’s ssh can enter${noSshd ? `: ski
     ['rsa', []],
     ['ecdsa', []],
     ['rsa', ['-N', 'open sesame']],
-  ])('is a host with a PKCS#8 key: %s %j', async (type, options) => {
+  ])('is used for a host with a PKCS#8 key: %s %j', async (type, options) => {
     const path = scratch.keygen(`pkcs8-${type}-${options.length}`, '-t', type, '-m', 'PKCS8', ...options);
     const settings = { ...(await settingsWith()), identity: [path] };
     expect(await reason(settings)).toBe(`${path} is in PKCS#8 format`);
@@ -60,7 +60,7 @@ describe.skipIf(noSshd)(`what only the system’s ssh can enter${noSshd ? `: ski
       await expect(hello(settings)).rejects.toMatchObject({ hint: expect.stringMatching(/publickey.*\(ssh-add\)/s) });
   });
 
-  it('is not a key in PKCS#8 that the agent has', async () => {
+  it('is not needed for a PKCS#8 key that the agent has', async () => {
     const path = scratch.keygen('pkcs8-in-agent', '-t', 'rsa', '-m', 'PKCS8');
     execFileSync('ssh-add', ['-q', path], { env: { ...process.env, SSH_AUTH_SOCK: scratch.path('agent') } });
     const settings = { ...(await settingsWith(`IdentityAgent ${scratch.path('agent')}`)), identity: [path] };
@@ -69,7 +69,7 @@ describe.skipIf(noSshd)(`what only the system’s ssh can enter${noSshd ? `: ski
     expect(await hello(settings)).toBe('hello\n');
   });
 
-  it('is a host whose key comes from a command', async () => {
+  it('is used for a host whose key comes from a command', async () => {
     const known = `echo '[127.0.0.1]:${sshd.port} ${await scratch.publicKey('one/host')}'`;
     await writeFile(scratch.path('known.sh'), `#!/bin/sh\n${known}\n`, { mode: 0o755 });
     const lines = [`KnownHostsCommand ${scratch.path('known.sh')}`, 'UserKnownHostsFile none'];
@@ -83,7 +83,7 @@ describe.skipIf(noSshd)(`what only the system’s ssh can enter${noSshd ? `: ski
     ['yes', 'VerifyHostKeyDNS is set'],
     ['ask', undefined],
     ['no', undefined],
-  ])('is a host whose key comes from DNS: %s', async (value, expected) => {
+  ])('is used for a host whose key comes from DNS: %s', async (value, expected) => {
     expect(await reason(await settingsWith(`VerifyHostKeyDNS ${value}`))).toBe(expected);
   });
 

@@ -7,12 +7,12 @@ import { join } from 'node:path';
 
 const program = '/usr/sbin/sshd';
 
-/** Tests against a real sshd are skipped, with this reason, where there is none. */
+/** The reason to skip the tests that need a real sshd, if it is not installed. */
 export const noSshd = existsSync(program) ? undefined : `${program} is not installed`;
 
 export const me = userInfo().username;
 
-/** A directory with a login key and sshds that let it in; everything goes away with `remove`. */
+/** A temporary directory with a login key and sshds that accept the key. `remove` deletes them all. */
 export class Scratch {
   readonly #running: Sshd[] = [];
 
@@ -28,7 +28,7 @@ export class Scratch {
     return join(this.directory, name);
   }
 
-  /** Makes a key pair; the path of the private one. */
+  /** Creates a key pair and returns the path of the private key. */
   keygen(name: string, ...options: string[]): string {
     const type = options.includes('-t') ? [] : ['-t', 'ed25519'];
     const passphrase = options.includes('-N') ? [] : ['-N', ''];
@@ -40,7 +40,7 @@ export class Scratch {
     return (await readFile(this.path(`${name}.pub`), 'utf8')).trim();
   }
 
-  /** An sshd on a loopback port of its own. `lines` go into its configuration, before ours. */
+  /** Starts an sshd on its own loopback port. `lines` precede the default lines of its configuration. */
   async start(name: string, lines: readonly string[] = []): Promise<Sshd> {
     const directory = this.path(name);
     await mkdir(directory);
@@ -60,7 +60,7 @@ export class Scratch {
       'KbdInteractiveAuthentication no',
       'PermitRootLogin yes',
       'MaxStartups 100',
-      // Debian's bash reads the account's own .bashrc under sshd: what stands there, and what it waits for, is not ours.
+      // Under sshd, Debian's bash reads the account's .bashrc, which may print text or block.
       `SetEnv HOME=${directory}`,
     ];
     await writeFile(join(directory, 'config'), `${settings.join('\n')}\n`);
@@ -78,7 +78,9 @@ export class Scratch {
     return sshd;
   }
 
-  /** An ssh config file; its path. Every host gets the login key and nothing of the account's own. */
+  /**
+   * Writes an ssh config file and returns its path. Every host uses the login key and none of the account's own files.
+   */
   async config(name: string, lines: readonly string[]): Promise<string> {
     const always = [
       'Host *',
@@ -145,15 +147,15 @@ export async function freePort(): Promise<number> {
 }
 
 /**
- * Processes whose command line holds this word. Test files run at the same time: each has a number of seconds of its own for
- * `sleep`, by which it finds its processes.
+ * Finds the processes whose command line contains this word. Test files run concurrently, so each file passes a unique
+ * duration to `sleep` and finds its processes by that number.
  */
 export function processesWith(word: string): string[] {
   const all = execFileSync('ps', ['-eo', 'pid=,args='], { encoding: 'utf8' });
   return all.split('\n').filter((line) => line.includes(word));
 }
 
-/** Waits until this holds, two seconds at most. */
+/** Waits up to two seconds for the condition. */
 export async function eventually(condition: () => boolean): Promise<boolean> {
   for (let attempt = 0; attempt < 40; attempt += 1) {
     if (condition()) return true;

@@ -48,7 +48,7 @@ describe('a server', () => {
     expect(most).toBe(1);
   });
 
-  it('that breaks off in the middle of a packet has not run the command to its end', async () => {
+  it('that disconnects in the middle of a packet does not count as having finished the command', async () => {
     const host = await servers.start({
       exec(channel, connection) {
         channel.write('half');
@@ -80,7 +80,7 @@ describe('a server', () => {
   }, 180_000);
 });
 
-/** Writes so many bytes, as fast as they are taken. */
+/** Writes this many bytes as fast as the client reads them. */
 function flood(to: ssh2.ServerChannel['stderr'], bytes: number, then: () => void): void {
   const chunk = Buffer.alloc(1024 * 1024, 'x');
   let sent = 0;

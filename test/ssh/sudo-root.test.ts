@@ -23,13 +23,13 @@ it('other users run it through sudo, which is checked first in an English locale
 it.each([
   ['sudo: a password is required', 'sudo on mq1 requires a password to run install'],
   ['Sorry, user ops is not allowed to execute install', 'sudo on mq1 does not allow install'],
-])('a refusal says what is missing: %s', async (said, message) => {
+])('a refusal says what is missing: %s', async (sudoError, message) => {
   const host = machine();
-  program('sudo', `echo '${said}' >&2; exit 1`);
+  program('sudo', `echo '${sudoError}' >&2; exit 1`);
   const refused = runAsRoot(host, ['install']);
   await expect(refused).rejects.toBeInstanceOf(NotPermitted);
   await expect(refused).rejects.toThrow(message);
-  await expect(refused).rejects.toMatchObject({ hint: expect.stringContaining(said) });
+  await expect(refused).rejects.toMatchObject({ hint: expect.stringContaining(sudoError) });
 });
 
 it('reports that sudo is missing', async () => {

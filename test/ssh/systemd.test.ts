@@ -4,7 +4,7 @@ import { nodeBroker } from '../../src/ssh/broker-service.js';
 import type { Host, Output } from '../../src/ssh/host.js';
 import { systemdLauncher } from '../../src/ssh/launcher.js';
 
-/** A machine that answers every program alike, and remembers what it was asked. */
+/** A machine that gives the same answer to every program and records the commands. */
 function machine(output: Partial<Output>) {
   const asked: (readonly string[])[] = [];
   const run = async (argv: readonly string[]): Promise<Output> => {
@@ -43,7 +43,7 @@ it.each([
 it.each([
   { code: 127, stderr: 'sh: systemctl: not found\n' },
   { code: 1, stderr: "System has not been booted with systemd as init system (PID 1). Can't operate.\n" },
-])('where systemd does not run it has no jobs: %j', async (output) => {
+])('has no jobs if systemd does not run: %j', async (output) => {
   expect(await systemdLauncher(machine(output).host).state('rabbitctl-r-install')).toEqual({ state: 'absent' });
 });
 

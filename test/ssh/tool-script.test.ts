@@ -15,11 +15,11 @@ const rabbitmqctl4 = `
   esac
   echo "$*|\${RABBITMQ_USE_LONGNAME-}|\${RABBITMQ_NODENAME-}|\${word-nothing}"`;
 
-/** Before 4.0 the tool reads it whatever the words are. */
+/** Before 4.0 the tool reads stdin regardless of its arguments. */
 const rabbitmqctl3 = `read -r word
   echo "$*|\${RABBITMQ_USE_LONGNAME-}|\${RABBITMQ_NODENAME-}|$word"`;
 
-describe('what the tool reads from stdin', () => {
+describe('the input on stdin', () => {
   let directory: string;
 
   beforeAll(async () => {
@@ -29,7 +29,7 @@ describe('what the tool reads from stdin', () => {
       '3/rabbitmqctl': rabbitmqctl3,
       'bin/id': '[ "$1" = -un ] && echo joe || echo 1000',
       'bin/hostname': '[ "$1" = -f ] && echo mq1.example.com || echo mq1',
-      // As sudo does it: the environment is its own, variables are for those who may (SETENV).
+      // Like sudo, resets the environment. Passing variables requires the SETENV right.
       'bin/sudo': `shift 3; unset RABBITMQ_NODENAME RABBITMQ_USE_LONGNAME
         [ "$1" = -- ] && shift && exec "$@"
         [ -n "$SETENV" ] && exec env "$@"
@@ -44,7 +44,7 @@ describe('what the tool reads from stdin', () => {
 
   interface Machine {
     readonly release?: 3 | 4;
-    /** What is in rabbitmq-env.conf. */
+    /** The content of rabbitmq-env.conf. */
     readonly conf?: string;
     readonly setenv?: boolean;
     readonly sudo?: boolean;
@@ -52,7 +52,7 @@ describe('what the tool reads from stdin', () => {
     readonly inPath?: boolean;
   }
 
-  /** What the tool says it was called with, by which variables, and what it read. */
+  /** Returns the arguments, variables and stdin that the tool received. */
   async function run(node: string, words: readonly string[], machine: Machine = {}): Promise<string> {
     const { release = 4, conf = '', setenv = true, sudo = true } = machine;
     await writeFile(join(directory, 'etc/rabbitmq-env.conf'), conf);
@@ -69,14 +69,14 @@ describe('what the tool reads from stdin', () => {
         return localHost().run(here, { ...options, env });
       },
     };
-    let said = '';
+    let output = '';
     const passed = passThroughTool({ name: node, host, sudo } as never, 'rabbitmqctl', ['--node', node, ...words], {
       input: 's3cret\n',
     });
     await passed.start((_stream, chunk) => {
-      said += Buffer.from(chunk);
+      output += Buffer.from(chunk);
     });
-    return said.trim();
+    return output.trim();
   }
 
   const [short, long] = ['rabbit@mq9', 'rabbit@mq9.example.com'];
@@ -97,7 +97,7 @@ describe('what the tool reads from stdin', () => {
   );
 
   it.each([['add_user', 'bob', '--quiet'], ['eval', '1.'], ['list_users']])(
-    'leaves the words %s %s %s as they are',
+    'leaves the arguments %s %s %s unchanged',
     async (...words) => {
       const line = words.join(' ');
       expect(await run(long, words)).toBe(`--longnames --node ${long} ${line}|||nothing`);
@@ -119,7 +119,7 @@ describe('what the tool reads from stdin', () => {
 
   it.each([
     ['rabbit@mq1', ''],
-    ['rabbit@mq1', '#NODENAME=rabbit\n'], // as Debian brings it
+    ['rabbit@mq1', '#NODENAME=rabbit\n'], // Debian's default
     ['rabbit@mq9', 'NODENAME=rabbit@mq9\n'],
     ['rabbit@mq1.example.com', 'USE_LONGNAME=true\n'],
     ['rabbit@mq9.example.com', 'RABBITMQ_USE_LONGNAME="true"\nexport NODENAME="rabbit@mq9.example.com"\n'],

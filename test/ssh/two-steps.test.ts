@@ -11,7 +11,7 @@ describe('a login in two steps', () => {
   });
   afterAll(() => servers?.remove());
 
-  /** Takes the key, then wants `second`; `methods` gets what was tried. */
+  /** Accepts the key, then requires `second`. `methods` collects the methods that the client tried. */
   function keyAnd(second: 'keyboard-interactive' | 'password', methods: string[]) {
     let left: ssh2.AuthenticationType[] = ['publickey'];
     return (context: ssh2.AuthContext) => {
@@ -41,7 +41,7 @@ describe('a login in two steps', () => {
     const host = await servers.start({ login: keyAnd(second, methods), exec: done }, { identity, askSecret });
     expect(await host.run(['x'])).toMatchObject({ stdout: 'done' });
     expect(prompts).toEqual([second === 'password' ? "joe@127.0.0.1's password: " : '(joe@127.0.0.1) Code: ']);
-    // After the first key nothing more of ours is shown to the server.
+    // After the first key, the client offers no other key.
     expect(methods).toEqual(['none', 'publickey', 'publickey', 'none', second]);
   });
 
@@ -61,7 +61,7 @@ describe.skipIf(noSshd)(`a login in two steps at a real sshd${noSshd ? `: skippe
   });
   afterAll(() => scratch?.remove());
 
-  it('comes as far as the password', async () => {
+  it('reaches the password step', async () => {
     const both = ['AuthenticationMethods publickey,password', 'PasswordAuthentication yes'];
     const { port } = await scratch.start('two', both);
     const configFile = await scratch.config('config', []);

@@ -3,7 +3,7 @@ import type { Host, Output, RunOptions } from '../../../src/ssh/host.js';
 /** What a program answers; the exit code is 0 when it is not given. */
 export type Answer = Partial<Pick<Output, 'stdout' | 'stderr' | 'code'>>;
 
-/** A host that gives these answers one after the other, the last one from then on, and remembers what it was asked. */
+/** A host that gives these answers in order, repeats the last one, and records its commands. */
 export function answeringHost(...answers: readonly Answer[]) {
   const asked: (readonly string[])[] = [];
   const host: Host = {

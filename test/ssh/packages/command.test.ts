@@ -71,7 +71,7 @@ describe('packages', () => {
     });
   });
 
-  test('staging is done where there is a command for it', async () => {
+  test('stages packages if a command for it is given', async () => {
     await packages().stage('4.0.9');
     await packages({ stage: ['test', '{version}', '=', '4.0.9'] }).stage('4.0.9');
     await expect(packages({ stage: ['false'] }).stage('4.0.9')).rejects.toThrow('the stage command of');

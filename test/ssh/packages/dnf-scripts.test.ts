@@ -54,7 +54,7 @@ test('reinstalls a package whose scriptlets failed', async () => {
   expect(called().at(-1)).toMatch(/ reinstall rabbitmq-server-4\.0\.9-1\.el8$/);
 });
 
-test('scriptlets that fail are a failure, which dnf 4 leaves out of its exit code', async () => {
+test('reports failed scriptlets, which dnf 4 omits from its exit code', async () => {
   const { stdout = '' } = transcript('dnf4/install-scriptlet-failed');
   writeFileSync(join(directory, 'said'), stdout);
   stand('dnf', `case $1 in --assumeyes) cat ${directory}/said ;; esac`);

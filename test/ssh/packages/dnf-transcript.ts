@@ -8,6 +8,6 @@ export function transcript(name: string): Answer {
     .trimEnd()
     .split('\n')
     .map((line) => /^(\w+) ?(.*)$/.exec(line) ?? []);
-  const said = (where: string) => lines.map(([, word, text]) => (word === where ? `${text}\n` : '')).join('');
-  return { stdout: said('out'), stderr: said('err'), code: Number(said('code')) };
+  const textOf = (where: string) => lines.map(([, word, text]) => (word === where ? `${text}\n` : '')).join('');
+  return { stdout: textOf('out'), stderr: textOf('err'), code: Number(textOf('code')) };
 }

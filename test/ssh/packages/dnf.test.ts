@@ -38,7 +38,7 @@ describe.each(['dnf4', 'dnf5'])('%s', (dnf) => {
     expect(await says('versions').candidate(target)).toBe(candidate);
   });
 
-  test('without a cache the repositories are asked, even for what is installed', async () => {
+  test('queries the repositories if there is no cache, even for the installed version', async () => {
     const { host, asked } = answeringHost(transcript(`${dnf}/versions-without-cache`), transcript(`${dnf}/versions`));
     expect(await dnfPackages(host).candidate('4.0.5')).toBe('4.0.5-1.el8');
     expect(asked.map((argv) => argv.includes('--cacheonly'))).toEqual([true, false]);
@@ -105,7 +105,7 @@ describe.each(['dnf4', 'dnf5'])('%s', (dnf) => {
   });
 });
 
-test('rows that dnf 4 breaks because a name is too long', async () => {
+test('reads rows that dnf 4 wraps because a name is too long', async () => {
   expect(await dnfOf(transcript('dnf4/changes-narrow')).changes('4.0.11-1.el8')).toEqual([
     { name: 'rabbitmq-server', from: '4.0.5-1.el8', to: '4.0.11-1.el8' },
     {
@@ -149,14 +149,14 @@ test('a lock that excludes a version is not a hold', async () => {
     expect(await dnfOf({ stdout: `${own}${lock}\n` }).installed()).toMatchObject({ held: false });
 });
 
-test('a disk that is full is no fault of the repository', async () => {
+test('does not blame the repository for a full disk', async () => {
   const stderr = 'Error: Insufficient space in download directory /var/cache/dnf\n';
   const error = await caught(dnfOf({ code: 1, stderr }).stage('4.0.9-1'));
   expect(error).toBeInstanceOf(CheckFailed);
   expect(error.hint).toContain('Insufficient space');
 });
 
-test('holding wants the plugin of dnf 4, and says how to get it', async () => {
+test('a hold needs the plugin of dnf 4, and the error says how to install it', async () => {
   const error = await caught(dnfOf(transcript('dnf4/hold-without-plugin')).hold(true));
   expect(error.message).toContain('the versionlock plugin is missing');
   expect(error.hint).toContain("dnf install 'dnf-command(versionlock)'");

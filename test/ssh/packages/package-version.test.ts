@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { comparePackageVersions } from '../../../src/ssh/packages/package-version.js';
 
-// As `dpkg --compare-versions` says.
+// The expected order comes from `dpkg --compare-versions`.
 test.each([
   ['4.0.5-6', '4.0.5-6', 0],
   ['4.0.9-1', '4.0.10-1', -1],

@@ -11,7 +11,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(bin, { recursive: true, force: true }));
 
-/** A systemd whose unit can be masked, in that state. */
+/** A fake systemd with a maskable unit in the given state. */
 function run(state: string) {
   const systemctl = `#!/bin/sh
 echo "$*" >>${bin}/called
@@ -32,6 +32,6 @@ it.each(['active', 'activating', 'deactivating'])('installs nothing while the br
   const { status, stdout, stderr, called } = run(state);
   expect({ status, stdout }).toEqual({ status: 1, stdout: '' });
   expect(stderr).toContain('r.service is running: stop it first');
-  // So that systemd can start it again, should it fail.
+  // The unit is unmasked, so that systemd can restart the broker if it fails.
   expect(called).toContain('unmask --runtime r.service');
 });
