@@ -16,7 +16,7 @@ const sample = '3';
 interface Advised {
   /** `src/checks/reach.ts:66`. */
   readonly place: string;
-  /** More than one where the source chooses: `isStream ? 'add_replica' : 'add_member'`. */
+  /** There are several names if the source chooses one: `isStream ? 'add_replica' : 'add_member'`. */
   readonly command: readonly string[];
   readonly words: readonly string[];
   readonly options: Readonly<Record<string, string | boolean | undefined>>;
@@ -24,7 +24,7 @@ interface Advised {
 
 const advised = sourceFiles().flatMap(callsIn);
 
-describe('every line that a message advises is one that its command takes', () => {
+describe('every command line that a message suggests is valid', () => {
   it('finds the advised commands in src', () => {
     expect(advised.length).toBeGreaterThan(20);
   });
@@ -37,7 +37,7 @@ describe('every line that a message advises is one that its command takes', () =
   });
 });
 
-/** As the command itself does when the line is typed. */
+/** Parses the line as the command does. */
 async function parse(name: string, words: readonly string[], options: Advised['options']): Promise<void> {
   expect(table.names).toContain(name);
   const definition = await table.load(name);
@@ -66,7 +66,7 @@ it('every advised command is built with commandToType', () => {
   expect(found.map(({ place, text }) => `${place}: ${text}`)).toEqual([]);
 });
 
-/** Scripts of shells, and what RabbitMQ's own tool prints word by word. */
+/** Files with shell scripts, or with text copied verbatim from the node tool. */
 const writtenByHand = /^src\/(advice|(cli|ssh)\/.*scripts|cli\/example|commands\/add_user)\.ts$/;
 
 function callsIn(file: string): readonly Advised[] {
@@ -111,7 +111,7 @@ function optionsOf(node: ts.ObjectLiteralExpression): Advised['options'] {
   );
 }
 
-/** All but the examples of help, which have a test of their own. */
+/** All strings of the file except the help examples, which have their own test. */
 function stringsOf(file: string): readonly { readonly place: string; readonly text: string }[] {
   const found: { readonly place: string; readonly text: string }[] = [];
   const visit = (node: ts.Node): void => {

@@ -12,7 +12,7 @@ const packagesWith = (...entries: readonly string[]): readonly string[] =>
 const start = ['src/cli/main.ts', 'src/cli/oclif-config.ts', 'src/cli/start.ts'];
 
 it.each(['list_queues', 'list_users', 'join_cluster', 'cluster_status'])(
-  '%s: only oclif and chalk are loaded before it asks',
+  '%s: loads only oclif and chalk before it runs',
   (name) => {
     expect(packagesWith(...start, `src/commands/${name}.ts`)).toEqual(['@oclif/core', 'chalk']);
   },

@@ -1,6 +1,6 @@
 import { differences } from '../parity/differences.js';
 
-/** docs/differences.md: the deliberate differences that the parity tests know, and those that their masks cover. */
+/** docs/differences.md: the deliberate differences that the parity tests list or mask. */
 export function differencesText(): string {
   const rows = differences.map(({ rows: argvs, crashesOn, versions, tool, ours, reason }) =>
     [

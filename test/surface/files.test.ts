@@ -9,7 +9,7 @@ it('no file of src has more than 250 lines', () => {
   expect(long).toEqual([]);
 });
 
-it('half of them have at most 80', () => {
+it('half of the files have at most 80 lines', () => {
   const sizes = sourceFiles()
     .map(lines)
     .toSorted((one, other) => one - other);
@@ -41,14 +41,14 @@ it('src has no non-null assertion and no process.exit', () => {
   expect(bad).toEqual([]);
 });
 
-/** Functions and classes that other files use say what they do; types and constants may speak for themselves. */
+/** Exported functions and classes need a doc comment. Types and constants do not. */
 it('an exported function or class of the inner folders has a doc comment', () => {
   const inner = sourceFiles().filter((file) => /^src\/(api|ssh|cluster|config|format|cli)\//.test(file));
-  // Equal, so that the list below names nothing that is gone or documented by now.
+  // An exact match, so that the list below names no function that was removed or documented since.
   expect(inner.flatMap(undocumented).toSorted()).toEqual(clearByName.toSorted());
 });
 
-/** What the name and the types say already. */
+/** Functions whose name and types explain them. */
 const clearByName: readonly string[] = [
   'src/api/errors.ts ApiUnavailable',
   'src/api/transport-errors.ts truncatedError',

@@ -11,7 +11,7 @@ const text = ['result', 'visible', 'colours', 'display-width', 'prose', 'grouped
   (name) => `format/${name}.ts`,
 );
 
-/** Who may import whom (ARCHITECTURE.md): types and `import()` count as well. */
+/** The imports that each folder may have (ARCHITECTURE.md). Types and `import()` count too. */
 const allowed: Readonly<Record<string, readonly string[]>> = {
   commands: [
     'cli/',
@@ -89,10 +89,13 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'advice.ts': ['ssh/quote.ts'],
 };
 
-/** What every folder may import. The builder of advised lines quotes as for SSH. */
+/** The files that every folder may import. advice.ts uses the quoting code of SSH. */
 const forAll = ['account.ts', 'advice.ts', 'on-abort.ts', 'text-input.ts', 'text-lines.ts'];
 
-/** Each library has its place; one that is not here is a new dependency, which needs a reason in ARCHITECTURE.md. */
+/**
+ * The places that may import each library. An unlisted library is a new dependency, which needs a reason in
+ * ARCHITECTURE.md.
+ */
 const homes: Readonly<Record<string, readonly string[]>> = {
   ssh2: ['src/ssh/connection.ts', 'src/ssh/login.ts', 'src/ssh/one-key.ts'],
   '@oclif/core': ['src/cli/'],
@@ -109,13 +112,13 @@ it('only onAbort adds abort listeners, because it supports hundreds per signal',
   expect(others).toEqual(['src/on-abort.ts']);
 });
 
-it('folders import only those they may', () => {
+it('folders import only the folders that they are allowed to', () => {
   const broken = [...sources].flatMap(([file, imports]) => {
     const folder = file.split('/')[1] ?? '';
-    const may = [`${folder}/`, ...forAll, ...(allowed[folder] ?? [])].map((place) => `src/${place}`);
+    const permitted = [`${folder}/`, ...forAll, ...(allowed[folder] ?? [])].map((place) => `src/${place}`);
     return imports
       .map(({ target }) => target)
-      .filter((target) => target.startsWith('src/') && !may.some((place) => target.startsWith(place)))
+      .filter((target) => target.startsWith('src/') && !permitted.some((place) => target.startsWith(place)))
       .map((target) => `${file} → ${target}`);
   });
   expect(broken).toEqual([]);
@@ -130,7 +133,7 @@ it('no command imports another', () => {
   expect(broken).toEqual([]);
 });
 
-it('each library is imported where it lives, and nowhere else', () => {
+it('each library is imported only in its listed places', () => {
   const used: Record<string, string[]> = {};
   for (const [file, imports] of sources) {
     for (const { target } of imports.filter(({ target }) => !/^(src\/|node:)/.test(target))) {
@@ -141,12 +144,12 @@ it('each library is imported where it lives, and nowhere else', () => {
   expect(used).toEqual(homes);
 });
 
-it('no file imports itself in a circle', () => {
+it('files have no import cycles', () => {
   const files = new Map([...sources].map(([file, imports]) => [file, loadedWith(imports)]));
   expect(circles(files)).toEqual([]);
 });
 
-it('the folders of src import each other in no circle, not even for types', () => {
+it('the folders of src have no import cycles, even for types', () => {
   const folderOf = (file: string) => /^src\/([^/]+)\//.exec(file)?.[1];
   const folders = new Map<string, readonly string[]>();
   for (const [file, imports] of sources) {
@@ -175,7 +178,7 @@ it('node tools are called through node.tool(), except for discovery and streamed
   expect(addLongnames).toEqual(['src/cluster/tool-call.ts']);
 });
 
-/** Each circle once, as `a → b → a`. */
+/** Lists each import cycle once, as `a → b → a`. */
 function circles(graph: ReadonlyMap<string, readonly string[]>): readonly string[] {
   const found: string[] = [];
   const done = new Set<string>();

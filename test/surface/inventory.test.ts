@@ -9,7 +9,7 @@ import { commands } from './snapshot.js';
 
 const globals: Readonly<Record<string, Flag>> = globalFlags;
 
-/** Where our argument has another name: it is only seen in usage lines. */
+/** Arguments that rabbitctl names differently. The name appears only in usage lines. */
 const renamed: Readonly<Record<string, string>> = {
   existing_cluster_member: 'member',
   existing_cluster_member_node: 'member',
@@ -25,7 +25,7 @@ const renamed: Readonly<Record<string, string>> = {
 };
 /** add_user: with --pre-hashed-password the second argument is the hash. */
 const sameArgument = ['password_hash'];
-/** The inventory tells of its columns, but names no argument for them. */
+/** The inventory lists the columns of these commands, but names no argument for them. */
 const columnsUnnamed = ['list_vhosts'];
 
 describe.each(commands.filter(({ definition }) => definition.tool !== undefined))('$name', (ours) => {
@@ -64,12 +64,12 @@ describe.each(commands.filter(({ definition }) => definition.tool !== undefined)
   });
 });
 
-/** What is not declared here, and why. */
+/** Commands that rabbitctl does not declare, with the reason. */
 const elsewhere: Readonly<Record<string, string>> = {
   help: 'main answers it, with the table of all commands',
 };
 
-it('every command that one of the tools has in any version is here, or elsewhere for a reason', () => {
+it('every command of any version of the node tools is declared, or listed with a reason', () => {
   const here = (known: Known): boolean =>
     commands.some(
       ({ name, definition: { tool } }) =>
@@ -79,7 +79,7 @@ it('every command that one of the tools has in any version is here, or elsewhere
   expect(missing).toEqual(Object.keys(elsewhere));
 });
 
-it('an option of any command of the tools would beat a global one of the same name or letter', async () => {
+it('a command’s own option takes precedence over a global option with the same name or letter', async () => {
   const shadowed: string[] = [];
   for (const { name, id = name, options } of inventory) {
     const flags = Object.fromEntries(options.map((each) => [each.flag.slice(2), asDeclared(each)]));
@@ -99,8 +99,10 @@ const asDeclared = ({ short, type }: KnownOption): Flag =>
   type === 'boolean' ? flag('its own', short?.slice(1) as never) : option('its own', short?.slice(1) as never);
 
 it('no global option added by rabbitctl uses the letter of a tool option that takes a value', () => {
-  const theirs = new Set(['n', 't', 'p', 'q', 's', 'l', '?']);
-  const letters = Object.values(globals).flatMap(({ char }) => (char === undefined || theirs.has(char) ? [] : [char]));
+  const toolLetters = new Set(['n', 't', 'p', 'q', 's', 'l', '?']);
+  const letters = Object.values(globals).flatMap(({ char }) =>
+    char === undefined || toolLetters.has(char) ? [] : [char],
+  );
   const used = new Set(
     inventory.flatMap(({ options }) =>
       options.filter(({ type }) => type !== 'boolean').map(({ short }) => short?.slice(1)),

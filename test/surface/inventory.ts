@@ -5,14 +5,14 @@ import { root } from './source-imports.js';
 /** A command of RabbitMQ's tools, 3.8 to 4.3: read from their sources. */
 export interface Known {
   readonly name: string;
-  /** Where two tools share the name. */
+  /** Set if two tools have a command of this name. */
   readonly id?: string;
   readonly tools: readonly string[];
   readonly section: string;
   readonly versions: readonly string[];
   readonly args: readonly { readonly name: string; readonly required: boolean; readonly repeatable?: true }[];
   readonly options: readonly KnownOption[];
-  /** Only there when this plugin is enabled. */
+  /** The plugin that provides the command. */
   readonly plugin?: string;
 }
 

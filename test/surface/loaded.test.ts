@@ -38,13 +38,13 @@ it('join_cluster over SSH loads ssh2', async () => {
   writeFileSync(join(place, 'ssh'), none.map((option) => `${option} none\n`).join(''));
   const entry = `nodes = ["rabbit@b"]\nssh = { config_file = "${place}/ssh" }\n`;
   writeFileSync(join(place, 'config'), `default = "one"\n[clusters.one]\n${entry}`);
-  const there = ['-n', 'rabbit@b', '--ssh', `ops@127.0.0.1:${server.port}`];
-  const run = await recorded(['--config', join(place, 'config'), ...there, 'join_cluster', 'rabbit@a']);
+  const overSsh = ['-n', 'rabbit@b', '--ssh', `ops@127.0.0.1:${server.port}`];
+  const run = await recorded(['--config', join(place, 'config'), ...overSsh, 'join_cluster', 'rabbit@a']);
   expect(run).toMatchObject({ stdout: '', code: 69 });
   expect(run.files).toContain('ssh2.cjs');
 });
 
-/** Runs the built tool and tells which files it has loaded. */
+/** Runs the built tool and returns the files that it loaded. */
 async function recorded(argv: readonly string[]): Promise<Ended & { readonly files: readonly string[] }> {
   const file = join(mkdtempSync(join(tmpdir(), 'rabbitctl-loaded-')), 'modules');
   const recorder = pathToFileURL(join(import.meta.dirname, 'record-modules.mjs')).href;

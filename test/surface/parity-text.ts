@@ -3,12 +3,12 @@ import { commands } from './snapshot.js';
 
 const suites = ['bullseye', 'bookworm', 'trixie', 'forky'];
 
-/** docs/parity.md: what the last whole run compared, command by command, and how rabbitctl answered. */
+/** docs/parity.md: for each command, what the last full run compared and how rabbitctl answered. */
 export function parityText(): string {
   const runs = suites.map(recorded).filter(({ version }) => version !== '');
   const ofTools = commands.filter(({ definition }) => definition.tool !== undefined);
   const rows = ofTools.map(({ name, definition }) =>
-    [`\`${name}\``, definition.tool, ...runs.map((run) => cell(of(run, name)))].join(' | '),
+    [`\`${name}\``, definition.tool, ...runs.map((run) => cell(rowsOfCommand(run, name)))].join(' | '),
   );
   return `${head}
 | version | rows | equal | exit code only | answered by the node tool | documented differences |
@@ -43,7 +43,7 @@ source and are tested against mock HTTP responses. Their errors on other version
 and fail since 4.0.
 `;
 
-const of = (run: Recorded, name: string): readonly RecordedRow[] =>
+const rowsOfCommand = (run: Recorded, name: string): readonly RecordedRow[] =>
   rowsOf(run).filter(({ command }) => command === name);
 
 /** Commands that always use the node tool report no fallback, so their rows are reclassified here. */
@@ -78,7 +78,7 @@ function cell(rows: readonly RecordedRow[]): string {
     .join('; ');
 }
 
-/** `text 4 (1), json 2`: of the four one compares the exit code alone. */
+/** `text 4 (1), json 2`: four text rows, one of which compares only the exit code, and two JSON rows. */
 function formatters(rows: readonly RecordedRow[]): string {
   const names = [...new Set(rows.map(({ formatter }) => formatter))].toSorted();
   return names

@@ -14,7 +14,7 @@ it.each(Object.entries(suites))('each command that %s has was compared with the 
   expect(unseen.map(({ name }) => name)).toEqual([]);
 });
 
-/** By series and name, what is compared by its exit code alone, and why. */
+/** The commands that are compared only by exit code, by series and name, with the reason. */
 const byExitCodeAlone: Readonly<Record<string, string>> = {
   '3.8 decommission_mqtt_node': "3.8.9's MQTT plugin does not have it yet",
 };

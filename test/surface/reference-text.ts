@@ -3,7 +3,9 @@ import { sections } from '../../src/cli/help/guides.js';
 import { type HelpPage, helpPage, RabbitHelp } from '../../src/cli/help/help.js';
 import { examples } from '../hosts/example-story.js';
 
-/** docs/reference/: the name of each page and its text, made from the declarations: one a section, and what leads to them. */
+/**
+ * docs/reference/: the text of each page by name, generated from the declarations: a page per section, and an index.
+ */
 export async function referencePages(table: CommandTable): Promise<ReadonlyMap<string, string>> {
   const pages = new Map<string, string>();
   const contents: string[] = [];
@@ -62,5 +64,5 @@ function guideLink(guide: string): string {
   return `[${guide}](${guide.startsWith('docs/') ? guide.replace('docs/', '../') : `../../${guide}`})`;
 }
 
-/** As GitHub makes it. */
+/** The anchor that GitHub generates for a heading. */
 const anchor = (name: string): string => name.replaceAll(' ', '-');

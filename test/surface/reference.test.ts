@@ -11,7 +11,7 @@ import { referencePages } from './reference-text.js';
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const pages = await referencePages(createCommandTable(await sourceConfig()));
 
-test('docs/reference says what the declarations say (npm run docs)', async () => {
+test('docs/reference matches the declarations (npm run docs)', async () => {
   for (const [name, text] of pages) expect(await readFile(`${root}/docs/reference/${name}`, 'utf8')).toBe(text);
   expect((await readdir(`${root}/docs/reference`)).toSorted()).toEqual([...pages.keys()].toSorted());
 });
@@ -24,10 +24,10 @@ test('every linked guide exists', async () => {
   for (const file of new Set(named)) await readFile(`${root}/docs/reference/${file}`, 'utf8');
 });
 
-test('docs/differences.md says what the parity tests know (npm run docs)', async () => {
+test('docs/differences.md matches the parity tests (npm run docs)', async () => {
   expect(await readFile(`${root}/docs/differences.md`, 'utf8')).toBe(differencesText());
 });
 
-test('docs/parity.md says what was recorded (npm run docs)', async () => {
+test('docs/parity.md matches the recorded run (npm run docs)', async () => {
   expect(await readFile(`${root}/docs/parity.md`, 'utf8')).toBe(parityText());
 });

@@ -30,7 +30,7 @@ it('the overview lists every command in exactly one section', () => {
   }
 });
 
-it('a snake_case command has a tool of RabbitMQ or is of those that only HTTP can do, a kebab-case one has none', () => {
+it('a snake_case command has a node tool or is HTTP-only, and a kebab-case command has no node tool', () => {
   for (const { name, definition } of commands.filter(({ name }) => /[_-]/.test(name))) {
     const ofTool = name.includes('_') && !name.startsWith('declare_') && definition.section !== 'queues_and_messages';
     expect([name, definition.tool !== undefined]).toEqual([name, ofTool]);

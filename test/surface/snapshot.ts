@@ -30,7 +30,7 @@ export function tree(): string {
     .join('\n');
 }
 
-/** Each command's own arguments and flags, and what is declared of it. */
+/** Each command's own arguments, flags and other declarations. */
 export function inputs(): string {
   return commands
     .map(({ name, definition, args, flags }) => {

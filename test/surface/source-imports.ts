@@ -38,7 +38,7 @@ export function parsed(file: string): ts.SourceFile {
   return found;
 }
 
-/** What is loaded with the file, and with what that loads, and so on: static imports only. */
+/** The files and packages that the entries load through static imports, directly or indirectly. */
 export function closure(entries: readonly string[], all: ReadonlyMap<string, readonly Import[]>): ReadonlySet<string> {
   const seen = new Set<string>();
   const open = [...entries];

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-/** Where HTTP does something else than RabbitMQ's own tool, and a plain call would not notice. */
-const traps = [
+/** Cases in which HTTP silently behaves differently from the node tool. Each begins a test title in test/commands. */
+const httpDifferences = [
   'drain and suspend_listeners close the node’s own management port',
   'PUT is a replace',
   'creating a virtual host gives the HTTP user full permissions in it',
@@ -12,7 +12,7 @@ const traps = [
   'DELETE of something absent is 404',
   'queue writes run with the permissions of the HTTP user',
   'lists are silently filtered to what the HTTP user can see',
-  'no pids anywhere',
+  'HTTP reports no pids',
   'statistics are samples',
   '404 on an old version must not be read as failure',
   'feature flags over HTTP have no opt-in guard and no "all"',
@@ -26,6 +26,6 @@ const traps = [
 const folder = join(import.meta.dirname, '../commands');
 const tests = readdirSync(folder).map((file) => readFileSync(join(folder, file), 'utf8'));
 
-it.each(traps.map((title, index) => [index + 1, title] as const))('trap %i has a test: %s', (number, title) => {
-  expect(tests.some((text) => text.includes(`trap ${number}: ${title}`))).toBe(true);
+it.each(httpDifferences)('has a test: %s', (title) => {
+  expect(tests.some((text) => text.includes(`'${title}`))).toBe(true);
 });
