@@ -4,9 +4,9 @@ import type { NodeRecord, WatchRecord } from '../../src/watch/record.js';
 import { nodeRecord, record } from './records.js';
 
 const name = 'rabbit@mq1';
-const one = (more: Partial<NodeRecord> = {}, of: Partial<WatchRecord> = {}) =>
-  record(0, { nodes: [nodeRecord(name, more)], ...of });
-const told = (before: WatchSample | undefined, after: WatchSample) =>
+const one = (more: Partial<NodeRecord> = {}, sampleFields: Partial<WatchRecord> = {}) =>
+  record(0, { nodes: [nodeRecord(name, more)], ...sampleFields });
+const eventLines = (before: WatchSample | undefined, after: WatchSample) =>
   eventsBetween(before, after).map(({ kind, node, message }) => `${kind} ${node ?? '-'}: ${message}`);
 const silent = { answers: false, milliseconds: 5000, problem: 'no answer in time' };
 
@@ -58,14 +58,14 @@ test.each<[string, WatchRecord | undefined, WatchRecord, readonly string[]]>([
     ['left rabbit@mq2: rabbit@mq2 left the cluster'],
   ],
   [
-    'nobody answers',
+    'no node answers',
     one(),
     one({ running: null }, { answered_by: null, problem: 'connection refused' }),
     ['nobody_answers -: connection refused'],
   ],
-  ['somebody answers', one({}, { answered_by: null }), one(), ['somebody_answers -: rabbit@mq1 answers']],
+  ['a node answers again', one({}, { answered_by: null }), one(), ['somebody_answers -: rabbit@mq1 answers']],
 ])('%s', (_, before, after, events) => {
-  expect(told(before, after)).toEqual(events);
+  expect(eventLines(before, after)).toEqual(events);
 });
 
 test('does not repeat an event after a gap in the data', () => {
@@ -78,8 +78,8 @@ test('does not repeat an event after a gap in the data', () => {
     { answered_by: null, statistics_time: null, alarms: [] },
   );
   const known = mergeLastKnown(down, nobody);
-  expect(told(known, down)).toEqual(['somebody_answers -: rabbit@mq1 answers']);
-  expect(told(known, one())).toEqual([
+  expect(eventLines(known, down)).toEqual(['somebody_answers -: rabbit@mq1 answers']);
+  expect(eventLines(known, one())).toEqual([
     'somebody_answers -: rabbit@mq1 answers',
     `up ${name}: ${name} is running again`,
     `answers ${name}: ${name} answers over HTTP again`,
@@ -92,5 +92,5 @@ test('does not also report a restart when the statistics of a returning node arr
     mergeLastKnown,
     one(),
   );
-  expect(told(known, one({ uptime: 1000 }))).toEqual([]);
+  expect(eventLines(known, one({ uptime: 1000 }))).toEqual([]);
 });

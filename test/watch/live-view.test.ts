@@ -63,7 +63,7 @@ test.each([
   expect(await press('?\x1b[F')).toContain('answer.');
 });
 
-test('the help is whole on 80×24', async () => {
+test('the help fits 80×24', async () => {
   expect(await open().press('?')).toMatch(/^[^…]*does not answer\.\n+esc back {2}q quit$/);
 });
 

@@ -11,7 +11,7 @@ const chromium = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/go
 const title = chromium === undefined ? ': skipped, there is no Chromium here (apt-get install chromium)' : '';
 
 test.skipIf(chromium === undefined)(
-  `a browser shows the page, light and dark, and complains of nothing${title}`,
+  `a browser shows the page in light and dark mode without errors${title}`,
   async () => {
     const directory = mkdtempSync(join(tmpdir(), 'rabbitctl-page-'));
     const page = join(directory, 'out.html');
