@@ -3,21 +3,25 @@ import { relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { parseCLI } from 'vitest/node';
 import LongestFirst from './test/longest-first.js';
+import { JournalReporter, passedFiles } from './test/test-journal.js';
 import { runsTier, tierOf } from './test/tiers.js';
 
 const { filter: paths } = parseCLI(['vitest', ...process.argv.slice(2)]);
 // Workers inherit the variable.
 process.env.RABBITCTL_TIER ||= paths.length > 0 ? 'ci' : 'quick';
 
-/** Files, or parts of their names, on the command line. They run whatever their tier; a folder selects within the tier. */
+/** Files named on the command line, whole or in part, run in any tier. A folder runs only the current tier's files. */
 const namedFiles = paths
   .filter((path) => !statSync(path, { throwIfNoEntry: false })?.isDirectory())
   .map((path) => relative('.', path.replace(/:\d+$/, '')));
-const isSelected = (file: string): boolean => runsTier(tierOf(file)) || namedFiles.some((name) => file.includes(name));
+const journal = process.env.RABBITCTL_TEST_JOURNAL;
+const passed = passedFiles(journal);
+const isSelected = (file: string): boolean =>
+  !passed.has(file) && (runsTier(tierOf(file)) || namedFiles.some((name) => file.includes(name)));
 
 const withHosts = ['test/lab', 'test/parity', 'test/hosts', 'test/standalone'].flatMap(testsIn);
 
-/** Each file in a process of its own, which takes half a second: they mock modules, listen to the process or end it. */
+/** These files mock modules, listen to the process or end it. Each gets its own process, which costs half a second. */
 const withOwnProcess = [
   'test/release/**/*.test.ts',
   'test/ssh/**/*.test.ts',
@@ -28,17 +32,14 @@ const withOwnProcess = [
 
 const upgrades = testsIn('test/upgrade-hosts');
 
-/**
- * One more than two cores, for tests with hosts also wait: for brokers, statistics, soaks. Of hosts that somebody names there may
- * be one set alone.
- */
+/** Three workers on two cores, because host tests often wait. One if RABBITCTL_LABS is set, which may name a single lab. */
 const maxWorkers = process.env.RABBITCTL_LABS === undefined ? 3 : 1;
 
 export default defineConfig({
   test: {
     setupFiles: ['test/without-colour-settings.ts'],
-    reporters: ['default', './test/count-reporter.ts'],
-    // One group of all projects, so that no worker waits for the last file of a project; `LongestFirst` says in which order they run.
+    reporters: ['default', './test/count-reporter.ts', ...(journal ? [new JournalReporter(journal)] : [])],
+    // All projects share the workers, so that no worker waits for a project's last file. `LongestFirst` sets the order.
     maxWorkers,
     sequence: { sequencer: LongestFirst },
     projects: [

@@ -1,0 +1,66 @@
+// Lets a sweep that takes hours be stopped and continued. CONTRIBUTING.md ("Tests") describes RABBITCTL_TEST_JOURNAL.
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import type { Reporter, TestCase, TestModule, Vitest } from 'vitest/node';
+
+/** One line of the journal. A line without `test` is the result of a whole file. */
+interface Entry {
+  readonly at: string;
+  readonly file: string;
+  readonly test?: string;
+  readonly state: string;
+  readonly seconds: number;
+  readonly errors: readonly string[];
+}
+
+/** The files whose last whole run passed. */
+export function passedFiles(journal: string | undefined): ReadonlySet<string> {
+  const passed = new Set<string>();
+  if (!journal || !existsSync(journal)) return passed;
+  for (const line of readFileSync(journal, 'utf8').split('\n').filter(Boolean)) {
+    const { file, test, state } = JSON.parse(line) as Entry;
+    if (state === 'failed') passed.delete(file);
+    else if (test === undefined && state === 'passed') passed.add(file);
+  }
+  return passed;
+}
+
+/** Appends each result as soon as it is known; vitest prints failures only at the end of a run. */
+export class JournalReporter implements Reporter {
+  private selectsTests = false;
+  private isCancelled = false;
+
+  constructor(private readonly journal: string) {}
+
+  onInit(vitest: Vitest): void {
+    this.selectsTests = vitest.config.testNamePattern !== undefined;
+    vitest.onCancel(() => {
+      this.isCancelled = true;
+    });
+  }
+
+  onTestCaseResult(test: TestCase): void {
+    const { state, errors = [] } = test.result();
+    if (state !== 'passed' && state !== 'failed') return;
+    this.append({ file: test.module.relativeModuleId, test: test.fullName, state }, test, errors);
+  }
+
+  onTestModuleEnd(module: TestModule): void {
+    const isPartial = module.state() === 'passed' && (this.selectsTests || this.isCancelled);
+    const errors = [module, ...module.children.allSuites()].flatMap((suite) => suite.errors());
+    this.append({ file: module.relativeModuleId, state: isPartial ? 'partial' : module.state() }, module, errors);
+  }
+
+  private append(
+    result: Pick<Entry, 'file' | 'test' | 'state'>,
+    of: TestCase | TestModule,
+    errors: readonly { message: string; stack?: string; diff?: string }[],
+  ): void {
+    const entry: Entry = {
+      at: new Date().toISOString(),
+      ...result,
+      seconds: Math.round((of.diagnostic()?.duration ?? 0) / 1000),
+      errors: errors.map(({ message, stack, diff }) => [stack ?? message, diff].filter(Boolean).join('\n')),
+    };
+    appendFileSync(this.journal, `${JSON.stringify(entry)}\n`);
+  }
+}
