@@ -7,7 +7,7 @@ import { runReport } from './answers/operations.js';
 import { earlyEnding, eventsOf, summariseRun } from './run-report.js';
 import { convert, type Reading } from './shape.js';
 import { type Data, entriesOf, isList } from './terms.js';
-import { parseOutput, pidNamer, runTool, toolFailure, tryParse, unreadable } from './tool-output.js';
+import { collectToolOutput, parseOutput, pidNamer, toolFailure, tryParse, unreadable } from './tool-output.js';
 
 export interface Reader {
   readonly answer: Answer;
@@ -62,7 +62,7 @@ async function readTool(
   asTable: NonNullable<PassThroughResult['asTable']>,
   reader: Reader,
 ): Promise<void> {
-  const { stdout, stderr } = await runTool(tool);
+  const { stdout, stderr } = await collectToolOutput(tool);
   reader.note(stderr);
   const term = parseOutput(stdout, reader.answer.source, reader.note);
   const read = (namePid: NonNullable<Reading['namePid']>) =>
@@ -76,7 +76,9 @@ async function readTool(
     return pid;
   });
   // Only lists have pids, so the second call changes nothing on the node.
-  await reader.emit(pids.length === 0 ? items : read(pidNamer(pids, (await runTool(asTable([...columns]))).stdout)));
+  await reader.emit(
+    pids.length === 0 ? items : read(pidNamer(pids, (await collectToolOutput(asTable([...columns]))).stdout)),
+  );
 }
 
 /** Reads a report that rabbitctl itself prints as JSON. The report is valid even if the command then fails. */

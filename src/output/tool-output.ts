@@ -16,7 +16,7 @@ export interface ToolOutput {
 }
 
 /** Runs a node tool and returns its output. Throws ToolFailed with the tool's message and exit code. */
-export async function runTool({ start }: PassThroughResult): Promise<ToolOutput> {
+export async function collectToolOutput({ start }: PassThroughResult): Promise<ToolOutput> {
   const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
   const code = await start((stream, chunk) => void chunks[stream].push(Buffer.from(chunk)));
   const output = { stdout: withoutEscapes(chunks.stdout), stderr: withoutEscapes(chunks.stderr) };

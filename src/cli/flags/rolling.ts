@@ -70,7 +70,7 @@ export const rollingFlags = {
   ),
   'allow-unsupported-erlang': rabbitctlOnly(flag('continue even if RabbitMQ does not support the Erlang version')),
   'allow-low-capacity': rabbitctlOnly(flag('continue even if the other nodes may be too small for the load')),
-  'allow-small-disk': rabbitctlOnly(flag('continue even if disk space appears too low')),
+  'allow-small-disk': rabbitctlOnly(flag('continue even if the disk appears to be too small')),
   'allow-node-cleanup': rabbitctlOnly(flag('continue even if peer discovery may remove a stopped node')),
   'allow-unreached-node': rabbitctlOnly(flag('with abort: skip a node whose machine is unreachable')),
   'allow-missing-queues': rabbitctlOnly(flag('finish even if queues have disappeared during the run')),

@@ -9,7 +9,7 @@ export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueues
   static override summary = 'Ends a migration early: returns the messages and lets clients in';
   static override flags = {
     vhost: rabbitctlOnly(
-      option('the virtual host whose run has lost its lock; after run --into: the old one to go back to', 'p'),
+      option('virtual host of a migration that lost its lock, or the source virtual host of run --into', 'p'),
     ),
     ...migrationFlags,
     ...openMigrationFlags,

@@ -128,7 +128,7 @@ systemctl reset-failed ${brokerUnit} 2>/dev/null
 systemctl start ${brokerUnit} || { systemctl stop ${brokerUnit}; exit 1; }
 `;
 
-/** Keeps an unfinished node from starting at the next boot. Before the installation begins, a service belongs to others. */
+/** Keeps an unfinished node from starting at the next boot. Does nothing if the installation has not begun. */
 export const disableScript = `${claimFunctions}
 require_claim
 if grep -q ' claimed$' ${claimFile} && [ ! -e ${startBlock} ]; then exit 0; fi

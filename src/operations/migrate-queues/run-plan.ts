@@ -48,7 +48,7 @@ export async function planRun(cluster: Cluster, { members }: RunNodes, options: 
   return { plan: { ...planOf(cluster, members, options, migration), details }, verdicts };
 }
 
-/** The plan has the work of the migration but not its progress, which is true only as long as the record exists. */
+/** The plan lists the work. Only the migration record keeps the progress. */
 export function planOf(
   cluster: Cluster,
   members: readonly { readonly name: string }[],

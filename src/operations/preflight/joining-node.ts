@@ -12,30 +12,30 @@ import { runningVersions } from './versions.js';
 type Checks = Readonly<Record<string, Check>>;
 
 /** Checks for joining nodes, based on what each node and its machine report. */
-export const newcomerChecks = (newcomers: readonly JoiningNode[]): Checks => ({
+export const newcomerChecks = (nodes: readonly JoiningNode[]): Checks => ({
   newcomer: (_, options) =>
     toVerdicts(
       'newcomer',
-      newcomers.flatMap((newcomer) => readinessFindings(newcomer, options)),
+      nodes.flatMap((joining) => readinessFindings(joining, options)),
       'the node is running and belongs to no other cluster',
     ),
   'newcomer-data': () =>
-    toVerdicts('newcomer-data', newcomers.flatMap(data), 'the node has no data to lose', allSeen(newcomers)),
+    toVerdicts('newcomer-data', nodes.flatMap(data), 'the node has no data to lose', allSeen(nodes)),
   'newcomer-version': (survey) => {
     const versions = runningVersions(survey);
     const fine = `it runs ${versions.join(' and ')}, too`;
-    const found = newcomers.flatMap((newcomer) => version(newcomer, versions));
-    return toVerdicts('newcomer-version', found, fine, allSeen(newcomers));
+    const found = nodes.flatMap((joining) => version(joining, versions));
+    return toVerdicts('newcomer-version', found, fine, allSeen(nodes));
   },
   cookie: (_, { syncCookie }) => {
-    const found = newcomers.flatMap((newcomer) => cookie(newcomer, syncCookie === true));
-    return toVerdicts('cookie', found, 'the same Erlang cookie everywhere', allSeen(newcomers));
+    const found = nodes.flatMap((joining) => cookie(joining, syncCookie === true));
+    return toVerdicts('cookie', found, 'the same Erlang cookie everywhere', allSeen(nodes));
   },
   network: () => {
-    const allTried = allSeen(newcomers) && !newcomers.some(isStopped);
-    return toVerdicts('network', newcomers.flatMap(network), 'every host resolves and reaches the others', allTried);
+    const allTried = allSeen(nodes) && !nodes.some(isStopped);
+    return toVerdicts('network', nodes.flatMap(network), 'every host resolves and reaches the others', allTried);
   },
-  plugins: () => toVerdicts('plugins', newcomers.flatMap(plugins), 'the same plugins everywhere', allSeen(newcomers)),
+  plugins: () => toVerdicts('plugins', nodes.flatMap(plugins), 'the same plugins everywhere', allSeen(nodes)),
 });
 
 /** Checks that the cluster can have a RAM node. */
@@ -49,7 +49,7 @@ export const ramSupport: Check = (survey) => {
   return toVerdicts('ram', found, 'the cluster supports RAM nodes');
 };
 
-const allSeen = (newcomers: readonly JoiningNode[]): boolean => newcomers.every(({ machine }) => machine !== undefined);
+const allSeen = (nodes: readonly JoiningNode[]): boolean => nodes.every(({ machine }) => machine !== undefined);
 
 const findingFor = ({ member }: JoiningNode, level: RunFinding['level'], message: string): RunFinding => ({
   ...{ level, message },
@@ -59,17 +59,17 @@ const findingFor = ({ member }: JoiningNode, level: RunFinding['level'], message
 /** True if the whole broker is stopped, including the Erlang runtime. */
 const isStopped = ({ probe }: JoiningNode): boolean => probe !== undefined && isDown(probe);
 
-function readinessFindings(newcomer: JoiningNode, options: RunOptions): readonly RunFinding[] {
-  const { member, problem, runs, view } = newcomer;
-  if (problem !== undefined) return [findingFor(newcomer, 'blocker', errorWithHint(problem))];
-  if (runs === false) return notRunning(newcomer, options);
+function readinessFindings(joining: JoiningNode, options: RunOptions): readonly RunFinding[] {
+  const { member, problem, runs, view } = joining;
+  if (problem !== undefined) return [findingFor(joining, 'blocker', errorWithHint(problem))];
+  if (runs === false) return notRunning(joining, options);
   const others = view?.members.filter((name) => name !== member.name) ?? [];
   const [other] = others;
   if (other === undefined) return [];
   const remove = commandToType('remove-node', [member.name], { node: other });
   return [
     findingFor(
-      newcomer,
+      joining,
       'blocker',
       `is in a cluster already, with ${joinNames(others)}. First remove it there: ${remove}`,
     ),
@@ -77,35 +77,35 @@ function readinessFindings(newcomer: JoiningNode, options: RunOptions): readonly
 }
 
 /** Only a running node can list its queues and users. */
-function notRunning(newcomer: JoiningNode, options: RunOptions): readonly RunFinding[] {
-  const { name, node } = newcomer.member;
-  const { probe } = newcomer;
+function notRunning(joining: JoiningNode, options: RunOptions): readonly RunFinding[] {
+  const { name, node } = joining.member;
+  const { probe } = joining;
   if (probe?.service === 'unknown') return brokerFindings({ name, machine: node.host.name, probe }, options, '');
   if (probe?.service === 'activating' || probe?.service === 'deactivating') {
     const words = probe.service === 'activating' ? 'starting' : 'stopping';
     return [
       {
-        ...findingFor(newcomer, 'blocker', `its broker is ${words}: wait until it has finished`),
+        ...findingFor(joining, 'blocker', `its broker is ${words}: wait until it has finished`),
         lasting: 'transient',
       },
     ];
   }
-  const [what, start] = isStopped(newcomer)
+  const [what, start] = isStopped(joining)
     ? ['its broker is stopped', commandToType('start-node', [name])]
     : ['its RabbitMQ application is stopped', commandToType('start_app', [], { node: name })];
-  return [findingFor(newcomer, 'blocker', `${what}, so its queues and users cannot be listed\nStart it: ${start}`)];
+  return [findingFor(joining, 'blocker', `${what}, so its queues and users cannot be listed\nStart it: ${start}`)];
 }
 
 /** Joining permanently deletes the node's queues and replaces its users and virtual hosts with the cluster's. */
-function data(newcomer: JoiningNode): readonly RunFinding[] {
-  const { queues = [], users = [], vhosts = [] } = newcomer.data ?? {};
+function data(joining: JoiningNode): readonly RunFinding[] {
+  const { queues = [], users = [], vhosts = [] } = joining.data ?? {};
   const names = joinNames(queues.map(({ vhost, name }) => queueName(vhost, name)));
   const lost: RunFinding[] =
     queues.length === 0
       ? []
       : [
           {
-            ...findingFor(newcomer, 'blocker', `joining deletes its queues and their messages: ${names}`),
+            ...findingFor(joining, 'blocker', `joining deletes its queues and their messages: ${names}`),
             override: 'data-loss',
           },
         ];
@@ -116,23 +116,23 @@ function data(newcomer: JoiningNode): readonly RunFinding[] {
   if (replaced.length === 0) return lost;
   return [
     ...lost,
-    findingFor(newcomer, 'warning', `its own ${replaced.join(' and ')} will be replaced by those of the cluster`),
+    findingFor(joining, 'warning', `its own ${replaced.join(' and ')} will be replaced by those of the cluster`),
   ];
 }
 
-function version(newcomer: JoiningNode, versions: readonly string[]): readonly RunFinding[] {
-  const own = newcomer.view?.running[newcomer.member.name];
+function version(joining: JoiningNode, versions: readonly string[]): readonly RunFinding[] {
+  const own = joining.view?.running[joining.member.name];
   if (own === undefined || own === '' || versions.includes(own)) return [];
   const message = `runs RabbitMQ ${own}, the cluster ${versions.join(' and ')}`;
-  if (versions.some((other) => seriesOf(other) === seriesOf(own))) return [findingFor(newcomer, 'warning', message)];
+  if (versions.some((other) => seriesOf(other) === seriesOf(own))) return [findingFor(joining, 'warning', message)];
   return [
-    { ...findingFor(newcomer, 'blocker', `${message}: install the cluster's version there`), override: 'version-skew' },
+    { ...findingFor(joining, 'blocker', `${message}: install the cluster's version there`), override: 'version-skew' },
   ];
 }
 
 /** Compares cookie hashes; the cookies themselves are not read. */
-function cookie(newcomer: JoiningNode, copied: boolean): readonly RunFinding[] {
-  const { machine, around } = newcomer;
+function cookie(joining: JoiningNode, copied: boolean): readonly RunFinding[] {
+  const { machine, around } = joining;
   if (machine === undefined) return [];
   const cookies = new Set(around.map((peer) => peer.cookie));
   const [theirs] = cookies;
@@ -142,26 +142,26 @@ function cookie(newcomer: JoiningNode, copied: boolean): readonly RunFinding[] {
     );
     return [
       findingFor(
-        newcomer,
+        joining,
         'blocker',
         `the cluster cookie could not be determined: ${names} ${theirs === undefined ? 'have no readable cookie' : 'have a different cookie from the first member'}`,
       ),
     ];
   }
   if (machine.cookie === theirs) return [];
-  const others = newcomer.probe?.others ?? [];
-  if (others.length > 0) return [findingFor(newcomer, 'blocker', sharedCookie(others))];
+  const others = joining.probe?.others ?? [];
+  if (others.length > 0) return [findingFor(joining, 'blocker', sharedCookie(others))];
   if (copied)
     return [
       findingFor(
-        newcomer,
+        joining,
         'warning',
         'its Erlang cookie differs: the run copies the cluster cookie there and restarts its broker',
       ),
     ];
   return [
     findingFor(
-      newcomer,
+      joining,
       'blocker',
       'its Erlang cookie differs from the cluster cookie: copy it there (/var/lib/rabbitmq/.erlang.cookie, owner rabbitmq, mode 400) and restart the node, or use --sync-cookie',
     ),
@@ -179,10 +179,10 @@ function sharedCookie(others: readonly string[]): string {
   ].join('\n');
 }
 
-function network(newcomer: JoiningNode): readonly RunFinding[] {
-  const { machine, around, beside } = newcomer;
+function network(joining: JoiningNode): readonly RunFinding[] {
+  const { machine, around, beside } = joining;
   // A stopped broker's ports are closed. So may be epmd's, because the broker starts epmd.
-  const inbound = [...around, ...beside].map((view) => (isStopped(newcomer) ? { ...view, closed: [] } : view));
+  const inbound = [...around, ...beside].map((view) => (isStopped(joining) ? { ...view, closed: [] } : view));
   const views = machine === undefined ? [] : [machine, ...inbound];
   return views.flatMap(({ member, unknown, closed }) => {
     const finding = (message: string): RunFinding => ({ level: 'blocker', node: member.name, message });
@@ -197,14 +197,14 @@ function network(newcomer: JoiningNode): readonly RunFinding[] {
   });
 }
 
-function plugins(newcomer: JoiningNode): readonly RunFinding[] {
-  const { machine, around } = newcomer;
+function plugins(joining: JoiningNode): readonly RunFinding[] {
+  const { machine, around } = joining;
   if (machine === undefined) return [];
   const theirs = [...new Set(around.flatMap((peer) => peer.plugins))];
   const missing = theirs.filter(
     (name) => around.every((peer) => peer.plugins.includes(name)) && !machine.plugins.includes(name),
   );
   if (missing.length === 0) return [];
-  const enable = commandToType('plugins enable', [...missing], { node: newcomer.member.name });
-  return [findingFor(newcomer, 'warning', `lacks plugins that all members have. To enable them: ${enable}`)];
+  const enable = commandToType('plugins enable', [...missing], { node: joining.member.name });
+  return [findingFor(joining, 'warning', `lacks plugins that all members have. To enable them: ${enable}`)];
 }

@@ -7,25 +7,25 @@ import { isReplicated, majorityOf, type QueueCopies } from '../membership/replic
 import { type Check, membersBefore, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Checks for a leaving node and its queues. */
-export const leaverChecks = (leaver: LeavingNode): Readonly<Record<string, Check>> => ({
+export const leaverChecks = (leaving: LeavingNode): Readonly<Record<string, Check>> => ({
   leaver: () =>
-    toVerdicts('leaver', readinessFindings(leaver), leaver.runs ? 'the node is running and can leave' : 'it is down'),
+    toVerdicts('leaver', readinessFindings(leaving), leaving.runs ? 'the node is running and can leave' : 'it is down'),
   'only-copy': ({ members }) =>
     toVerdicts(
       'only-copy',
-      onlyCopies(leaver, members),
+      onlyCopies(leaving, members),
       'no queue exists only on this node',
-      leaver.copies !== undefined,
+      leaving.copies !== undefined,
     ),
   majority: () =>
     toVerdicts(
       'majority',
-      majorities(leaver),
+      majorities(leaving),
       'every queue keeps its majority without this node',
-      leaver.copies !== undefined,
+      leaving.copies !== undefined,
     ),
   discovery: ({ members }) => {
-    const { name } = leaver.member;
+    const { name } = leaving.member;
     const host = name.slice(name.indexOf('@') + 1);
     const naming = members
       .filter(({ files }) => mentions(files?.['rabbitmq.conf'] ?? '', host))
@@ -119,10 +119,10 @@ const displayName = ({ vhost, name }: QueueCopies): string => queueName(vhost, n
  * Checks for a node being replaced: the same as for a leaving node. However, replicated queues first get a replica on
  * the joining node, so they are not lost if the leaving node is running.
  */
-export function replacedChecks(leaver: LeavingNode): Readonly<Record<string, Check>> {
-  const { runs, copies } = leaver;
+export function replacedChecks(leaving: LeavingNode): Readonly<Record<string, Check>> {
+  const { runs, copies } = leaving;
   const kept = copies?.filter(({ type }) => type === 'classic' || !runs);
-  const checks = leaverChecks(leaver);
-  const only = leaverChecks({ ...leaver, copies: kept })['only-copy'];
+  const checks = leaverChecks(leaving);
+  const only = leaverChecks({ ...leaving, copies: kept })['only-copy'];
   return only === undefined ? checks : { ...checks, 'only-copy': only };
 }

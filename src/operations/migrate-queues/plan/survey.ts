@@ -115,7 +115,7 @@ async function surveyVhost(api: ManagementApi, vhost: Vhost, hasStatistics: bool
     hasStatistics ? collectItems(consumerItems(api, name)) : [],
   ]);
   const type = String(vhost.metadata?.default_queue_type ?? vhost.default_queue_type);
-  // Some versions send the word for a virtual host without a default.
+  // Some versions send the string "undefined" if the virtual host has no default.
   const defaultQueueType = type === 'undefined' ? undefined : type;
   return { name, defaultQueueType, queues, policies, operatorPolicies, permissions, consumers };
 }

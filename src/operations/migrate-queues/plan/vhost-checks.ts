@@ -159,7 +159,11 @@ function expiry({ version }: MigrationSurvey, vhost: VhostSurvey, plan: VhostPla
       `queues expire in less than ${duration(seconds)}, and could be deleted while clients are out`,
       'Raise expires, or move the queues to a new virtual host with --into.',
     ),
-    ...about('warning', others, 'queues expire with their messages if clients stay out for longer than their expires'),
+    ...about(
+      'warning',
+      others,
+      'queues are deleted with their messages if clients stay disconnected for longer than the queue TTL (expires)',
+    ),
   ];
 }
 
