@@ -49,33 +49,36 @@ export function patchedPackages(suite: string, report: Report = reportToStderr):
 
 /** Downloads the RabbitMQ of a later suite, with the dependencies that this suite's hosts lack. */
 export function packagesOf(suite: string, later: string, report: Report = reportToStderr): Promise<readonly string[]> {
-  return cachedPackages(suite, later, report, async (base, directory) => {
-    const scratch = `${directory}.scratch`;
-    rmSync(scratch, { recursive: true, force: true });
-    for (const part of ['state/lists/partial', 'cache/archives/partial'])
-      mkdirSync(join(scratch, part), { recursive: true });
-    const [[mirror = 'http://deb.debian.org/debian'] = []] = await machineMirror();
-    writeFileSync(join(scratch, 'sources.list'), `deb ${mirror} ${later} main\n`);
-    const options = [
-      ...[`Dir::State=${scratch}/state`, `Dir::State::status=${base.directory}/var/lib/dpkg/status`],
-      ...[`Dir::Cache=${scratch}/cache`, `Dir::Etc::sourcelist=${scratch}/sources.list`, 'Dir::Etc::sourceparts=-'],
-      ...['Acquire::Check-Valid-Until=false', 'Debug::NoLocking=true'],
-    ].flatMap((option) => ['-o', option]);
-    await run(['apt-get', ...options, 'update', '-q']);
-    await run([
-      'apt-get',
-      ...options,
-      '--yes',
-      '--download-only',
-      '--no-install-recommends',
-      'install',
-      'rabbitmq-server',
-    ]);
-    for (const file of readdirSync(join(scratch, 'cache/archives')).filter((name) => name.endsWith('.deb'))) {
-      renameSync(join(scratch, 'cache/archives', file), join(directory, file));
-    }
-    rmSync(scratch, { recursive: true });
-  });
+  return cachedPackages(suite, later, report, (base, directory) =>
+    download(base, later, ['rabbitmq-server'], directory),
+  );
+}
+
+/** Returns dnf and the tools that build RPMs, with their dependencies. */
+export function dnfToolPackages(suite: string, report: Report = reportToStderr): Promise<readonly string[]> {
+  const names = ['dnf', 'dnf-plugins-core', 'rpm', 'createrepo-c'];
+  return cachedPackages(suite, 'dnf', report, (base, directory) => download(base, suite, names, directory));
+}
+
+/** Downloads packages of a suite, with the dependencies that the base system lacks. */
+async function download(base: BaseSystem, suite: string, names: readonly string[], directory: string): Promise<void> {
+  const scratch = `${directory}.scratch`;
+  rmSync(scratch, { recursive: true, force: true });
+  for (const part of ['state/lists/partial', 'cache/archives/partial'])
+    mkdirSync(join(scratch, part), { recursive: true });
+  const [[mirror = 'http://deb.debian.org/debian'] = []] = await machineMirror();
+  writeFileSync(join(scratch, 'sources.list'), `deb ${mirror} ${suite} main\n`);
+  const options = [
+    ...[`Dir::State=${scratch}/state`, `Dir::State::status=${base.directory}/var/lib/dpkg/status`],
+    ...[`Dir::Cache=${scratch}/cache`, `Dir::Etc::sourcelist=${scratch}/sources.list`, 'Dir::Etc::sourceparts=-'],
+    ...['Acquire::Check-Valid-Until=false', 'Debug::NoLocking=true'],
+  ].flatMap((option) => ['-o', option]);
+  await run(['apt-get', ...options, 'update', '-q']);
+  await run(['apt-get', ...options, '--yes', '--download-only', '--no-install-recommends', 'install', ...names]);
+  for (const file of readdirSync(join(scratch, 'cache/archives')).filter((name) => name.endsWith('.deb'))) {
+    renameSync(join(scratch, 'cache/archives', file), join(directory, file));
+  }
+  rmSync(scratch, { recursive: true });
 }
 
 /** The exact version of a .deb file. */

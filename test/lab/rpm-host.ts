@@ -1,0 +1,68 @@
+// Turns a Debian host into one whose RabbitMQ belongs to rpm and dnf. Debian has both programs, but no RPM of RabbitMQ.
+import type { Lab } from './lab.js';
+import type { LabHost } from './lab-host.js';
+import { dnfToolPackages } from './packages.js';
+import { publish } from './repository.js';
+
+/** Each RPM's %post script appends its release to this file. */
+export const scriptletLog = '/var/lib/rpm-scriptlets';
+
+/**
+ * Installs release 1 of the lab's RabbitMQ version as an RPM, and offers two more in a local repository: release 2 has the
+ * same files, and release 3 lacks the shovel plugin.
+ */
+export async function switchToDnf(lab: Lab): Promise<void> {
+  await publish(lab, await dnfToolPackages(lab.suite));
+  for (const host of lab.hosts) {
+    const { code, stderr } = await host.run(['sh', '-ec', script, 'sh', lab.version], { input: spec });
+    if (code !== 0) throw new Error(`${host.name}: cannot switch to dnf: ${stderr}`);
+  }
+}
+
+/** Debian's package also enables the plugin `local`, whose repository refuses unsigned RPMs. That plugin is removed. */
+export async function installVersionlock(host: LabHost): Promise<void> {
+  const install = `DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends dnf-plugins-core
+rm /usr/lib/python3/dist-packages/dnf-plugins/local.py`;
+  const { code, stderr } = await host.run(['sh', '-ec', install]);
+  if (code !== 0) throw new Error(`${host.name}: cannot install the versionlock plugin: ${stderr}`);
+}
+
+const spec = `
+%global __os_install_post %{nil}
+%global _binary_payload w0.ufdio
+Name: rabbitmq-server
+Version: %{lab_version}
+Release: %{lab_release}.el9
+Summary: The files of the lab's RabbitMQ
+License: MPL-2.0
+BuildArch: noarch
+AutoReqProv: no
+%description
+%{summary}
+%install
+mkdir -p %{buildroot}/usr/lib/rabbitmq
+cp -a /usr/lib/rabbitmq/lib %{buildroot}/usr/lib/rabbitmq
+[ %{lab_release} != 3 ] || rm -r %{buildroot}/usr/lib/rabbitmq/lib/*/plugins/rabbitmq_shovel*
+%post -p <lua>
+local log = io.open("${scriptletLog}", "a")
+log:write("%{lab_release}\\n")
+log:close()
+%files
+/usr/lib/rabbitmq/lib
+`;
+
+const script = `
+cat >/root/rabbitmq.spec
+DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends dnf rpm createrepo-c
+mkdir -p /etc/rpm /etc/dnf/vars /etc/yum.repos.d /srv/rpms
+echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros
+echo 9 >/etc/dnf/vars/releasever
+printf '[lab]\\nname=lab\\nbaseurl=file:///srv/rpms\\ngpgcheck=0\\n' >/etc/yum.repos.d/lab.repo
+for release in 1 2 3; do
+  rpmbuild -bb --quiet -D "lab_version $1" -D "lab_release $release" -D '_rpmdir /srv/rpms' /root/rabbitmq.spec
+done
+createrepo_c /srv/rpms
+# dpkg forgets the package, and its files stay.
+sed -i '/^Package: rabbitmq-server$/,/^$/d' /var/lib/dpkg/status
+dnf --assumeyes install "rabbitmq-server-$1-1.el9"
+`;

@@ -1,0 +1,57 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { LabHost } from '../lab/lab-host.js';
+import { installVersionlock, scriptletLog, switchToDnf } from '../lab/rpm-host.js';
+import { withOwnLab } from '../lab/with-own-lab.js';
+import { startsOn } from './cluster-of-lab.js';
+import { expectDone, pausedIn } from './run-with-fault.js';
+import { hurryTrials, shellOn } from './trial-node.js';
+import { UpgradeOperator } from './upgrade-operator.js';
+
+withOwnLab({ suite: 'trixie', hosts: 1, prefix: 'dnf' }, 'an upgrade with dnf', (lab) => {
+  let host: LabHost;
+  let operator: UpgradeOperator;
+  const release = (number: number) => `${lab().version}-${number}.el9`;
+  const upgradeTo = (number: number) => operator.run('rolling-upgrade', '--to', release(number), '--yes');
+  const installed = () => shellOn(host, `rpm -q --queryformat '%{VERSION}-%{RELEASE}' rabbitmq-server`);
+
+  beforeAll(async () => {
+    [host] = lab().hosts as [LabHost];
+    operator = new UpgradeOperator(lab());
+    operator.withTrial = true;
+    await switchToDnf(lab());
+    await hurryTrials([host]);
+    await shellOn(host, 'rabbitmq-plugins enable rabbitmq_shovel; systemctl restart rabbitmq-server');
+  });
+  afterAll(() => operator?.leave());
+
+  test('the trial finds a plugin that the new RPM lacks, and leaves the machine unchanged', async () => {
+    const starts = await startsOn(host);
+    const ran = await upgradeTo(3);
+    pausedIn(ran, 'trial');
+    expect(ran.events).toContainEqual(
+      expect.objectContaining({
+        check: 'trial',
+        level: 'blocker',
+        message: expect.stringContaining('rabbitmq_shovel'),
+      }),
+    );
+    await operator.run('rolling-upgrade', 'abort', '--yes');
+    expect([await installed(), await startsOn(host)]).toEqual([release(1), starts]);
+    expect(await shellOn(host, `cat ${scriptletLog}`)).toBe('1');
+    expect(await shellOn(host, 'ls /usr/lib/rabbitmq/lib/*/plugins')).toContain('rabbitmq_shovel');
+  });
+
+  test('a good RPM passes the trial, and is installed once the versionlock plugin is there', async () => {
+    const starts = await startsOn(host);
+    const ran = await upgradeTo(2);
+    expect(ran.events).toContainEqual(expect.objectContaining({ check: 'trial', level: 'ok' }));
+    expect(ran.events.at(-1)).toMatchObject({ outcome: 'paused', hint: expect.stringContaining('versionlock') });
+    expect(await startsOn(host)).toBe(starts);
+
+    await installVersionlock(host);
+    expectDone(await operator.run('rolling-upgrade', 'resume', '--yes'));
+    expect(await shellOn(host, 'dnf --quiet versionlock list')).toBe('');
+    expect([await installed(), await startsOn(host)]).toEqual([release(2), starts + 1]);
+    expect(await shellOn(host, `cat ${scriptletLog}`)).toBe('1\n2');
+  });
+});
