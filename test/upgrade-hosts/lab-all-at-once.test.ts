@@ -8,6 +8,7 @@ import { expectCleanlyOn, firstHost, killInEach, resume, upgradeTo, withKeptMess
 import { freshCluster, installsOn, startsOn, type Versions } from './cluster-of-lab.js';
 import { expectDone } from './run-with-fault.js';
 import { withTraffic } from './traffic-through.js';
+import { hurryTrials } from './trial-node.js';
 import { toldBy, UpgradeOperator } from './upgrade-operator.js';
 import { expectWhole } from './whole-cluster.js';
 
@@ -29,6 +30,7 @@ withOwnLab({ suite: 'bookworm', hosts: 3, prefix: 'fb' }, 'a full stop with a RA
       await toolSays(firstHost(lab()), ...step);
     }
     await mirrorOnAllNodes(firstHost(lab()), 'kept.mirrored');
+    await hurryTrials(lab().hosts);
   });
   afterAll(() => operator?.leave());
 
