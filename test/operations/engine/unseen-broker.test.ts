@@ -49,6 +49,6 @@ test('remove-node warns that it did not run the stop command', async () => {
     warn: (text: string) => warnings.push(text),
   };
   const stop = leaveSteps.find(({ state }) => state === 'stop');
-  await stop?.perform(context as never, {} as never);
+  await stop?.perform(context as never);
   expect(warnings).toEqual([expect.stringContaining('--stop-command did not run')]);
 });
