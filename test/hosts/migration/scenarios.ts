@@ -61,11 +61,11 @@ export function describeMigration(lab: () => Lab): void {
     const points = await killEverywhere(scene, run(...drop), 300);
     for (const state of ['prepare', 'lock-out', 'move-out', 'replace', 'move-in', 'let-in', 'clean-up', 'release'])
       expect(points).toContain(`start of ${state}`);
-    const { duplicates, inOrder } = await traffic.finish();
+    const { duplicates, overtaken } = await traffic.finish();
     reportToStderr(
       `  ${points.length} kills, ${traffic.confirmed.length} confirmed messages, ${duplicates} duplicates`,
     );
-    expect(inOrder).toBe(true);
+    expect(overtaken).toEqual([]);
     expect(await scene.types()).toEqual({ empty: 'quorum', copies: 'quorum', live: 'quorum', [backlog]: 'quorum' });
     expect(await scene.surroundings()).toEqual(before);
     const moved = await scene.drain(backlog);
@@ -232,7 +232,7 @@ export function describeMigration(lab: () => Lab): void {
     await traffic.start();
     const output = await ends(0, run());
     expect(output).toMatch(/\d+ of 100\d{3} messages moved, about .* left[\s\S]*Clients were kept out for .*predicted/);
-    expect(await traffic.finish()).toMatchObject({ inOrder: true });
+    expect(await traffic.finish()).toMatchObject({ overtaken: [] });
     expect(await contents(backlog)).toEqual(numbers(100_000));
   });
 }

@@ -43,8 +43,8 @@ export class Traffic {
     await until('new messages to be consumed', () => this.consumed.some((number) => number > first));
   }
 
-  /** Throws unless every confirmed message is consumed. `inOrder` considers only the first delivery of each. */
-  async finish(): Promise<{ duplicates: number; inOrder: boolean }> {
+  /** Throws unless every confirmed message is consumed. `overtaken` considers only the first delivery of each. */
+  async finish(): Promise<{ duplicates: number; overtaken: readonly number[] }> {
     await this.flows();
     this.#running.publisher = false;
     await this.#clients[0];
@@ -56,8 +56,9 @@ export class Traffic {
     });
     await this.stop();
     const [seen, confirmed] = [new Set(this.consumed), new Set(this.confirmed)];
-    const inOrder = String([...seen].filter((number) => confirmed.has(number))) === String(this.confirmed);
-    return { duplicates: this.consumed.length - seen.size, inOrder };
+    const firsts = [...seen].filter((number) => confirmed.has(number));
+    const overtaken = firsts.filter((number, at) => number < (firsts[at - 1] ?? 0));
+    return { duplicates: this.consumed.length - seen.size, overtaken };
   }
 
   async stop(): Promise<void> {
@@ -98,14 +99,16 @@ export class Traffic {
     }
   }
 
+  /** Ends by closing its channel: after a cancel, a quorum queue of 3.10 puts a message in flight behind the others. */
   async #consume(channel: ConfirmChannel): Promise<void> {
+    let isConsuming = true;
     await channel.prefetch(10);
-    const { consumerTag } = await channel.consume('live', (message) => {
-      if (message === null) return;
+    await channel.consume('live', (message) => {
+      if (message === null || !isConsuming) return;
       this.consumed.push(Number(message.content));
       channel.ack(message);
     });
     await sleep(700);
-    await channel.cancel(consumerTag);
+    isConsuming = false;
   }
 }
