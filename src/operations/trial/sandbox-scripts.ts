@@ -139,9 +139,9 @@ echo 1000 >/proc/self/oom_score_adj || cannot 'the trial cannot raise its oom_sc
 set -- unshare --mount --propagation private --pid --uts --ipc --mount-proc --fork --kill-child sh -c ${quoteWord(supervise)} rabbitctl-trial "$@"
 # A unit may have mounts of its own.
 [ -z "$broker" ] || [ "$(readlink "/proc/$broker/ns/mnt")" = "$(readlink /proc/self/ns/mnt)" ] || set -- nsenter --target "$broker" --mount "$@"
-scope="systemd-run --quiet --collect --scope --description=rabbitctl-trial -p MemoryMax=\${TRIAL_KB}K -p CPUWeight=10 -p CPUQuota=100%"
+scope="systemd-run --quiet --collect --scope --description=rabbitctl-trial -p MemoryMax=\${TRIAL_KB}K -p CPUWeight=7 -p CPUQuota=100%"
 # Newer versions of systemd-run would expand the variables in the scripts.
 ! systemd-run --help 2>/dev/null | grep -q expand-environment || scope="$scope --expand-environment=no"
 $scope true </dev/null >/dev/null 2>&1 || scope=
-exec $scope timeout --foreground -s KILL $((TRIAL_SECONDS + 30)) nice -n 10 "$@"
+exec $scope timeout --foreground -s KILL $((TRIAL_SECONDS + 30)) nice -n 12 "$@"
 `;
