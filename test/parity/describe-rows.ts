@@ -26,6 +26,8 @@ const startsEach = process.env.RABBITCTL_PARITY_ALONE === '1';
 const only = process.env.RABBITCTL_PARITY_ROWS;
 /** Writes the answers of the node tools to `recorded/`. */
 const isRecording = process.env.RABBITCTL_PARITY_RECORD === '1';
+/** How long a suite waits for its lab, in ms. */
+const labTimeout = 3_600_000;
 
 export interface RowsOptions {
   /** The rows may share a VM: a running tool sees every change that they make. */
@@ -61,6 +63,8 @@ export function describeRows(title: string, groups: RowGroups, options: RowsOpti
     const { name, version, reason } = run.suite;
     const heading = version ? `${title} (${name}, ${version})` : `${title} (${name}): skipped, this machine ${reason}`;
     describe.skipIf(!version)(heading, () => {
+      // Other files may hold the lab for longer than a row may take. Each row reports a failure to open it.
+      beforeAll(() => Promise.allSettled([run.skipReason]), labTimeout);
       for (const row of run.rows)
         test(nameOf(row), async ({ task, skip }) => {
           const skipReason = await run.skipReason;
