@@ -54,12 +54,17 @@ const featureFlag = object(
   each(optionalText, 'name state stability provided_by desc doc_url require_level experiment_level'),
 );
 
+/** The tools of 3.x colour this text, also in JSON. */
+const maintenance = prepared(text, (term) =>
+  typeof term === 'string' && term.includes('marked for maintenance') ? 'marked for maintenance' : term,
+);
+
 const clusterStatus = single('json', {
   ...{ cluster_name: text, cluster_tags: tags, alarms },
   ...each(texts, 'disk_nodes running_nodes'),
   ram_nodes: orElse(texts, []),
   versions: mapOf(object(each(optionalText, 'rabbitmq_name rabbitmq_version erlang_version'))),
-  ...{ cpu_cores: mapOf(integer), maintenance_status: mapOf(text), partitions: mapOf(texts) },
+  ...{ cpu_cores: mapOf(integer), maintenance_status: mapOf(maintenance), partitions: mapOf(texts) },
   listeners: mapOf(objects(listener)),
   feature_flags: listOf(prepared(featureFlag, without('callbacks'))),
 });
