@@ -166,8 +166,8 @@ function memberStatus(member: ClusterNode, view: Overview, answer: PeerReply[1] 
     erlangRelease: versions?.erlang_version,
     // A node that has just joined has no statistics for a few seconds; zero cores would be wrong.
     cpuCores: member.processors || undefined,
-    // A drained node suspends its HTTP listener, so a node that answered is in service. 4.x also reports this
-    // explicitly.
+    // 3.8 and 3.10 lack this field. Draining suspends the HTTP listener, so a node that answered counts as in service,
+    // although `resume_listeners` or a change of plugins can open the listener of a drained node.
     underMaintenance: member.being_drained === true,
     listeners: (view.listeners ?? []).flatMap(({ node, protocol, ip_address, port }) =>
       node === name && protocol !== undefined && port !== undefined
