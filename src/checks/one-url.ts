@@ -43,10 +43,10 @@ async function askThroughBalancer(
   const others = nodes.filter(({ address }) => address.url !== entry.url);
   const [[shared], direct] = await Promise.all([askNodes(balanced.slice(0, 1)), askNodes(others)]);
   if (shared?.view === undefined)
-    return [...balanced.map((node) => ({ speaks: false, ...shared, name: node.name, node })), ...direct];
+    return [...balanced.map((node) => ({ answersWhoami: false, ...shared, name: node.name, node })), ...direct];
   const indirect = 'the load balancer chooses which node answers';
   const answers = [
-    ...balanced.map((node): NodeAnswers => ({ name: node.name, node, speaks: behind.has(node.name), indirect })),
+    ...balanced.map((node): NodeAnswers => ({ name: node.name, node, answersWhoami: behind.has(node.name), indirect })),
     ...direct,
   ];
   // In a partition, the view belongs to a node that it shows as running.
@@ -57,7 +57,7 @@ async function askThroughBalancer(
     const own = behind.get(name);
     if (answer === owner)
       return { ...shared, name, node: withApi(node, entry), overview: { ...shared.overview, ...own }, indirect };
-    return view === undefined && own !== undefined ? { ...answer, overview: own, speaks: true } : answer;
+    return view === undefined && own !== undefined ? { ...answer, overview: own, answersWhoami: true } : answer;
   });
 }
 

@@ -101,14 +101,15 @@ const protocolsOf = (name: string, nodes: readonly NodeAnswers[]): readonly stri
     (overview.listeners ?? []).flatMap(({ node, protocol }) => (node === name && protocol ? [protocol] : [])),
   );
 
-type FailedAnswer = Pick<NodeAnswers, 'problem' | 'speaks'>;
+type FailedAnswer = Pick<NodeAnswers, 'problem' | 'answersWhoami'>;
 
 /** True if the port accepts connections but even `whoami` times out: the broker is frozen or starved of CPU. */
-export const hangs = ({ problem, speaks }: FailedAnswer): boolean =>
-  !speaks && problem instanceof TimedOut && !(problem instanceof NoConnectionInTime);
+export const hangs = ({ problem, answersWhoami }: FailedAnswer): boolean =>
+  !answersWhoami && problem instanceof TimedOut && !(problem instanceof NoConnectionInTime);
 
 /** True if the node answers `whoami` but cluster-wide requests time out: a peer is blocking them. */
-const waitsForPeer = ({ problem, speaks }: FailedAnswer): boolean => speaks && problem instanceof TimedOut;
+const waitsForPeer = ({ problem, answersWhoami }: FailedAnswer): boolean =>
+  answersWhoami && problem instanceof TimedOut;
 
 /** The pid file is named after the node, so other brokers on the machine are unaffected. `beam` guards against a reused pid. */
 const killArgv = (node: string) => [

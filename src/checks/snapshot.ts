@@ -14,7 +14,7 @@ export interface NodeAnswers {
   readonly view?: readonly ClusterNode[];
   readonly problem?: CliError;
   /** True if the node answered `whoami`, which needs no peer. Its other requests may be waiting for a peer. */
-  readonly speaks: boolean;
+  readonly answersWhoami: boolean;
   /** Why this client cannot send a request to this very node. Any responses came through a load balancer. */
   readonly indirect?: string;
 }
@@ -53,16 +53,16 @@ export function rowOf(name: string, nodes: readonly NodeAnswers[]): ClusterNode 
 async function askNode(node: Node): Promise<NodeAnswers> {
   const { name, api } = node;
   // Even the request that identifies the node waits for a frozen peer (seen on 4.0.5).
-  const speaks = whoAmI(node.address).then(
+  const answersWhoami = whoAmI(node.address).then(
     () => true,
     () => false,
   );
   try {
     const [overview, view] = await Promise.all([getFullOverview(api), listNodes(api, columns)]);
-    return { name, node, overview, view, speaks: true };
+    return { name, node, overview, view, answersWhoami: true };
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    return { name, node, problem: error, speaks: await speaks };
+    return { name, node, problem: error, answersWhoami: await answersWhoami };
   }
 }
 

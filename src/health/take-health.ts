@@ -119,7 +119,7 @@ function healthOfNodes(nodes: readonly NodeAnswers[]): readonly NodeHealth[] {
     return {
       ...{
         name,
-        running: row !== undefined || own?.speaks === true,
+        running: row !== undefined || own?.answersWhoami === true,
         answers: own?.view !== undefined && own.indirect === undefined,
       },
       ...{ version: own?.overview?.rabbitmq_version, erlang: own?.overview?.erlang_version },

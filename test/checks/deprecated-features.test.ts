@@ -7,7 +7,7 @@ function check(queues: unknown) {
   const answers = { 'deprecated-features/used': [{ name: 'transient_nonexcl_queues' }], queues };
   const { name, node } = member('rabbit@mq1', { answers }).member;
   return checkDeprecatedFeatures({
-    nodes: [{ name, node, speaks: true, view: [], overview: { rabbitmq_version: '4.0.5' } }],
+    nodes: [{ name, node, answersWhoami: true, view: [], overview: { rabbitmq_version: '4.0.5' } }],
   });
 }
 

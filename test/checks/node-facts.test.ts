@@ -123,7 +123,7 @@ test('reports clock skew over SSH and skips unreachable machines', async () => {
   });
   const { checkClocks } = await import('../../src/checks/clock.js');
   const { usualLimits: limits } = await import('./clusters.js');
-  const nodes = unreached.map((node) => ({ name: node.name, node, speaks: false }));
+  const nodes = unreached.map((node) => ({ name: node.name, node, answersWhoami: false }));
   const asked = { cluster: undefined as never, limits, nodes };
   expect((await checkClocks({ ...asked, apiOnly: false })).notChecked.map(({ node }) => node)).toEqual(three);
   expect((await checkClocks({ ...asked, apiOnly: true })).notChecked).toMatchObject([{ check: 'clock' }]);

@@ -17,9 +17,9 @@ export interface JoiningNode {
   readonly data: JoiningNodeData | undefined;
   readonly machine: MachineView | undefined;
   /** The members' machines and their connectivity to this node. */
-  readonly around: readonly MachineView[];
+  readonly memberMachines: readonly MachineView[];
   /** The machines of the other joining nodes. */
-  readonly beside: readonly MachineView[];
+  readonly otherJoiningMachines: readonly MachineView[];
   readonly problem: CliError | undefined;
 }
 
@@ -55,7 +55,7 @@ async function surveyJoiningNode(
 ): Promise<JoiningNode> {
   const emptySurvey = {
     ...{ runs: undefined, probe: undefined, view: undefined, data: undefined, machine: undefined },
-    ...{ around: [], beside: [] },
+    ...{ memberMachines: [], otherJoiningMachines: [] },
   };
   try {
     // Inspect this machine first, to learn its node's port.
@@ -65,16 +65,16 @@ async function surveyJoiningNode(
       member.service.probe(),
     ]);
     const targets = [addressOf(initialView)];
-    const [around, beside] = await Promise.all([
+    const [memberMachines, otherJoiningMachines] = await Promise.all([
       Promise.all(members.map((peer) => inspectMachine(peer, targets))),
       Promise.all(others.map((peer) => inspectMachine(peer, targets))),
     ]);
     const [machine, view, data] = await Promise.all([
-      inspectMachine(member, around.map(addressOf)),
+      inspectMachine(member, memberMachines.map(addressOf)),
       runs ? readLocalView(member) : undefined,
       runs ? readNodeData(member) : undefined,
     ]);
-    return { member, runs, probe, view, data, machine, around, beside, problem: undefined };
+    return { member, runs, probe, view, data, machine, memberMachines, otherJoiningMachines, problem: undefined };
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     return { member, ...emptySurvey, problem: error };

@@ -132,13 +132,13 @@ function version(joining: JoiningNode, versions: readonly string[]): readonly Ru
 
 /** Compares cookie hashes; the cookies themselves are not read. */
 function cookie(joining: JoiningNode, copied: boolean): readonly RunFinding[] {
-  const { machine, around } = joining;
+  const { machine, memberMachines } = joining;
   if (machine === undefined) return [];
-  const cookies = new Set(around.map((peer) => peer.cookie));
+  const cookies = new Set(memberMachines.map((peer) => peer.cookie));
   const [theirs] = cookies;
   if (cookies.size > 1 || theirs === undefined) {
     const names = joinNames(
-      around.filter((peer) => peer.cookie !== theirs || theirs === undefined).map(({ member }) => member.name),
+      memberMachines.filter((peer) => peer.cookie !== theirs || theirs === undefined).map(({ member }) => member.name),
     );
     return [
       findingFor(
@@ -180,9 +180,11 @@ function sharedCookie(others: readonly string[]): string {
 }
 
 function network(joining: JoiningNode): readonly RunFinding[] {
-  const { machine, around, beside } = joining;
+  const { machine, memberMachines, otherJoiningMachines } = joining;
   // A stopped broker's ports are closed. So may be epmd's, because the broker starts epmd.
-  const inbound = [...around, ...beside].map((view) => (isStopped(joining) ? { ...view, closed: [] } : view));
+  const inbound = [...memberMachines, ...otherJoiningMachines].map((view) =>
+    isStopped(joining) ? { ...view, closed: [] } : view,
+  );
   const views = machine === undefined ? [] : [machine, ...inbound];
   return views.flatMap(({ member, unknown, closed }) => {
     const finding = (message: string): RunFinding => ({ level: 'blocker', node: member.name, message });
@@ -198,11 +200,11 @@ function network(joining: JoiningNode): readonly RunFinding[] {
 }
 
 function plugins(joining: JoiningNode): readonly RunFinding[] {
-  const { machine, around } = joining;
+  const { machine, memberMachines } = joining;
   if (machine === undefined) return [];
-  const theirs = [...new Set(around.flatMap((peer) => peer.plugins))];
+  const theirs = [...new Set(memberMachines.flatMap((peer) => peer.plugins))];
   const missing = theirs.filter(
-    (name) => around.every((peer) => peer.plugins.includes(name)) && !machine.plugins.includes(name),
+    (name) => memberMachines.every((peer) => peer.plugins.includes(name)) && !machine.plugins.includes(name),
   );
   if (missing.length === 0) return [];
   const enable = commandToType('plugins enable', [...missing], { node: joining.member.name });

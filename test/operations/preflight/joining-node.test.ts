@@ -19,8 +19,8 @@ const newcomer = (more: Partial<JoiningNode> = {}): JoiningNode => ({
   view: { members: ['rabbit@mq4'], running: { 'rabbit@mq4': '4.0.5' }, partitioned: [] },
   probe,
   machine: machine('rabbit@mq4'),
-  around: [machine('rabbit@mq1'), machine('rabbit@mq2')],
-  beside: [],
+  memberMachines: [machine('rabbit@mq1'), machine('rabbit@mq2')],
+  otherJoiningMachines: [],
   ...more,
 });
 const survey = { members: [{ overview: { rabbitmq_version: '4.0.5' } }] } as unknown as Survey;
@@ -40,7 +40,7 @@ test('reports only one finding for a node that cannot be checked', async () => {
     view: undefined,
     data: undefined,
     machine: undefined,
-    around: [],
+    memberMachines: [],
     runs: undefined,
     problem,
   };
@@ -110,23 +110,23 @@ test.each([
 test('reports closed ports only while the broker runs', async () => {
   const peers = [machine('rabbit@mq1', { closed: ['mq4:25672'] }), machine('rabbit@mq2', { unknown: ['mq4'] })];
   const nodes = async (more: Partial<JoiningNode>) =>
-    (await check('network', newcomer({ around: peers, ...more }))).map(({ node }) => node);
+    (await check('network', newcomer({ memberMachines: peers, ...more }))).map(({ node }) => node);
   const stopped = { runs: false, probe: { ...probe, service: 'inactive', processes: 0 } } as const;
   expect(await nodes(stopped)).toEqual(['rabbit@mq2']);
   expect(await nodes({ runs: false })).toEqual(['rabbit@mq1', 'rabbit@mq2']);
   // No ok verdict, because they were not tested.
-  expect(await nodes({ ...stopped, around: peers.slice(0, 1) })).toEqual([]);
+  expect(await nodes({ ...stopped, memberMachines: peers.slice(0, 1) })).toEqual([]);
 });
 
 test('picks no cluster cookie if the members disagree', async () => {
   const peers = [machine('rabbit@mq1'), machine('rabbit@mq2', { cookie: 'c2' })];
-  const [found] = await check('cookie', newcomer({ around: peers }), restart({ syncCookie: true }));
+  const [found] = await check('cookie', newcomer({ memberMachines: peers }), restart({ syncCookie: true }));
   expect(found).toMatchObject({ level: 'blocker', message: expect.stringContaining('rabbit@mq2') });
 });
 
 test('names each machine and the address that it cannot reach', async () => {
   const peers = [machine('rabbit@mq1', { closed: ['mq4:4369'] }), machine('rabbit@mq2', { unknown: ['mq4'] })];
-  expect(await check('network', newcomer({ around: peers }))).toMatchObject([
+  expect(await check('network', newcomer({ memberMachines: peers }))).toMatchObject([
     { level: 'blocker', node: 'rabbit@mq1', message: expect.stringContaining('mq4:4369') },
     { level: 'blocker', node: 'rabbit@mq2', message: expect.stringContaining('cannot resolve mq4') },
   ]);
@@ -135,6 +135,6 @@ test('names each machine and the address that it cannot reach', async () => {
 test('reports missing plugins that all members have', async () => {
   const plugins = ['rabbitmq_management', 'rabbitmq_mqtt'];
   const peers = [machine('rabbit@mq1', { plugins }), machine('rabbit@mq2', { plugins })];
-  const [found] = await check('plugins', newcomer({ around: peers }));
+  const [found] = await check('plugins', newcomer({ memberMachines: peers }));
   expect(found).toMatchObject({ level: 'warning', message: expect.stringContaining('enable rabbitmq_mqtt') });
 });
