@@ -1,6 +1,6 @@
 // Lets a sweep that takes hours be stopped and continued. CONTRIBUTING.md ("Tests") describes RABBITCTL_TEST_JOURNAL.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
-import type { Reporter, TestCase, TestModule, Vitest } from 'vitest/node';
+import type { Reporter, SerializedError, TestCase, TestModule, TestSpecification, Vitest } from 'vitest/node';
 
 /** One line of the journal. A line without `test` is the result of a whole file. */
 interface Entry {
@@ -32,10 +32,14 @@ export class JournalReporter implements Reporter {
   constructor(private readonly journal: string) {}
 
   onInit(vitest: Vitest): void {
-    this.selectsTests = vitest.config.testNamePattern !== undefined;
+    this.selectsTests = vitest.config.testNamePattern !== undefined || Boolean(process.env.RABBITCTL_PARITY_ROWS);
     vitest.onCancel(() => {
       this.isCancelled = true;
     });
+  }
+
+  onTestRunStart(specifications: readonly TestSpecification[]): void {
+    this.selectsTests ||= specifications.some(({ testLines = [] }) => testLines.length > 0);
   }
 
   onTestCaseResult(test: TestCase): void {
@@ -48,6 +52,14 @@ export class JournalReporter implements Reporter {
     const isPartial = module.state() === 'passed' && (this.selectsTests || this.isCancelled);
     const errors = [module, ...module.children.allSuites()].flatMap((suite) => suite.errors());
     this.append({ file: module.relativeModuleId, state: isPartial ? 'partial' : module.state() }, module, errors);
+  }
+
+  /** An error outside of tests fails its file, or every file of the run if vitest cannot tell which one caused it. */
+  onTestRunEnd(modules: readonly TestModule[], errors: readonly SerializedError[]): void {
+    for (const module of modules) {
+      const own = errors.filter(({ VITEST_TEST_PATH = module.moduleId }) => VITEST_TEST_PATH === module.moduleId);
+      if (own.length > 0) this.append({ file: module.relativeModuleId, state: 'failed' }, module, own);
+    }
   }
 
   private append(
