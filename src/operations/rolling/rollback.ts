@@ -154,17 +154,27 @@ export async function isOldDataIntact(member: Member, node: NodePlan, engine: Th
   return !changesSeries(node, options) && install.state !== 'absent';
 }
 
-/** Returns the commands for a manual rollback on a stopped node's machine, or undefined if that is unsafe. */
+/**
+ * Returns the commands for a manual rollback on a stopped node's machine. Returns undefined if that is unsafe, or if no
+ * short command starts the broker: only `abort` can start it with its recorded environment.
+ */
 export async function rollbackCommands(
   member: Member,
   node: NodePlan,
   engine: ThisRun,
 ): Promise<readonly (readonly string[])[] | undefined> {
   if (!(await isOldDataIntact(member, node, engine))) return undefined;
-  const lines = member.packages.wayBack(node.packages);
-  if (!(await isDataKept(member, node, engine.run))) return lines;
-  // Restore the data before the last command, which starts the broker.
-  return [...lines.slice(0, -1), ...restoreDataLines(engine.run, member.name), ...lines.slice(-1)];
+  const startLine = await manualStart(member, engine.plan.options);
+  if (startLine === undefined) return undefined;
+  const dataLines = (await isDataKept(member, node, engine.run)) ? restoreDataLines(engine.run, member.name) : [];
+  return [...member.packages.wayBack(node.packages), ...dataLines, startLine];
+}
+
+/** The package's unit may run another broker, so this names the node's own. */
+async function manualStart({ service }: Member, { commands }: RunOptions): Promise<readonly string[] | undefined> {
+  if (commands !== undefined) return service.startArgv;
+  const { unit } = await service.probe();
+  return unit === undefined ? undefined : ['systemctl', 'start', unit];
 }
 
 /** Performs the rollback. Throws Locked before the next action if the lock is lost. */

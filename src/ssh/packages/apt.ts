@@ -60,7 +60,6 @@ export function aptPackages(host: Host): PackageManager {
     wayBack: (packages) => [
       ['apt-get', 'install', '--allow-downgrades', '--allow-change-held-packages', ...packages.map(packageSpec)],
       ['systemctl', 'unmask', '--runtime', brokerUnit],
-      ['systemctl', 'start', brokerUnit],
     ],
     hold: async (held) => {
       const action = held ? 'hold' : 'unhold';

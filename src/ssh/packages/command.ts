@@ -48,7 +48,7 @@ export function commandPackages({ runner, node, templates }: TemplateTarget): Pa
     },
     installArgv: install,
     restoreArgv: ([old]) => install(old?.version ?? ''),
-    wayBack: ([old]) => [install(old?.version ?? ''), fillTemplate(templates.start, node)],
+    wayBack: ([old]) => [install(old?.version ?? '')],
     hold: async () => {},
   };
 }

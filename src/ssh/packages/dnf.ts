@@ -60,7 +60,6 @@ export function dnfPackages(host: Host): PackageManager {
       ['dnf', 'versionlock', 'delete', serverPackage],
       ['dnf', 'install', '--allowerasing', ...packages.map(packageSpec)],
       ['systemctl', 'unmask', '--runtime', brokerUnit],
-      ['systemctl', 'start', brokerUnit],
     ],
     hold: async (held) => {
       const action = held ? 'hold' : 'unhold';

@@ -51,7 +51,7 @@ export interface PackageManager {
   installArgv(version: string): readonly string[];
   /** Returns the command that rolls back to exactly these packages. Run it like `installArgv`. May download. */
   restoreArgv(packages: readonly Package[]): readonly string[];
-  /** Returns the commands for a manual rollback. The last one starts the broker. */
+  /** Returns the commands for a manual rollback of the packages. They do not start the broker. */
   wayBack(packages: readonly Package[]): readonly (readonly string[])[];
   hold(held: boolean): Promise<void>;
 }

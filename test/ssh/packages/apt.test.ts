@@ -198,6 +198,5 @@ test('versions are arguments of the scripts, never parts of them', () => {
   expect(apt.wayBack(packages).map((argv) => argv.slice(0, 2))).toEqual([
     ['apt-get', 'install'],
     ['systemctl', 'unmask'],
-    ['systemctl', 'start'],
   ]);
 });

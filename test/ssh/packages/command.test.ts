@@ -26,10 +26,7 @@ describe('packages', () => {
     expect(packages().installArgv('4.0.9 $HOME')).toEqual(['install', '--on=mq1.lan', '4.0.9 $HOME']);
     const before = [{ name: 'rabbitmq', version: '4.0.5' }];
     expect(packages().restoreArgv(before)).toEqual(['install', '--on=mq1.lan', '4.0.5']);
-    expect(packages().wayBack(before)).toEqual([
-      ['install', '--on=mq1.lan', '4.0.5'],
-      ['start', 'rabbit@mq1.lan', '{{.Image}}'],
-    ]);
+    expect(packages().wayBack(before)).toEqual([['install', '--on=mq1.lan', '4.0.5']]);
   });
 
   test.each([

@@ -184,7 +184,6 @@ test('automatic and manual rollbacks use exact versions', () => {
     'dnf versionlock delete rabbitmq-server',
     `dnf install --allowerasing ${exact.join(' ')}`,
     'systemctl unmask --runtime rabbitmq-server.service',
-    'systemctl start rabbitmq-server.service',
   ]);
 });
 
