@@ -191,6 +191,13 @@ it('also replicates a queue that is declared on the old node meanwhile', async (
   expectReplaced(scene);
 });
 
+it('pauses if a queue whose only replica was on the old node is missing afterwards', async () => {
+  const scene = open();
+  const lose = () => scene.world.queues.splice(1, 1);
+  expect(await scene.use('run', { meanwhile: { shrink: lose } })).toMatchObject({ code: 75 });
+  expect(endedOf(scene)).toMatch(/"reason":"verify".*single/);
+});
+
 describe('a run that dies', () => {
   const reached: readonly StateName[] = [
     'reset',

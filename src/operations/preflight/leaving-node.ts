@@ -115,14 +115,15 @@ function majorities({ member, copies = [] }: LeavingNode): readonly RunFinding[]
 
 const displayName = ({ vhost, name }: QueueCopies): string => queueName(vhost, name);
 
-/**
- * Checks for a node being replaced: the same as for a leaving node. However, replicated queues first get a replica on
- * the joining node, so they are not lost if the leaving node is running.
- */
+/** Keeps only the queue copies that a replacement cannot move. Replicated queues move if the leaving node is running. */
+export const withUnmovableCopies = (leaving: LeavingNode): LeavingNode => ({
+  ...leaving,
+  copies: leaving.copies?.filter(({ type }) => type === 'classic' || !leaving.runs),
+});
+
+/** Checks for a node being replaced: the same as for a leaving node, but queues that move are not lost. */
 export function replacedChecks(leaving: LeavingNode): Readonly<Record<string, Check>> {
-  const { runs, copies } = leaving;
-  const kept = copies?.filter(({ type }) => type === 'classic' || !runs);
   const checks = leaverChecks(leaving);
-  const only = leaverChecks({ ...leaving, copies: kept })['only-copy'];
+  const only = leaverChecks(withUnmovableCopies(leaving))['only-copy'];
   return only === undefined ? checks : { ...checks, 'only-copy': only };
 }

@@ -29,7 +29,7 @@ import { type LeavingNode, surveyLeavingNode } from '../membership/leave-survey.
 import { isReplicated } from '../membership/replicas.js';
 import { membership, metadataStore, vhosts } from '../preflight/cluster-health.js';
 import { newcomerChecks } from '../preflight/joining-node.js';
-import { replacedChecks } from '../preflight/leaving-node.js';
+import { replacedChecks, withUnmovableCopies } from '../preflight/leaving-node.js';
 import { preflight } from '../preflight/preflight.js';
 import { reach } from '../preflight/reach.js';
 import { redundancy } from '../preflight/replicas.js';
@@ -122,7 +122,7 @@ export const replaceNode: Procedure = {
     const verdicts = leavingNode.listed ? await preflight(survey, options, checks) : [];
     const plan = {
       ...{ cluster: cluster.name, options, nodes, members: names, afterwards: predictFaultTolerance(survey, change) },
-      ...(baseline !== undefined && { baseline: withoutLostQueues(baseline, [leavingNode]) }),
+      ...(baseline !== undefined && { baseline: withoutLostQueues(baseline, [withUnmovableCopies(leavingNode)]) }),
     };
     return { plan, verdicts };
   },
