@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { until } from '../lab/until.js';
@@ -6,6 +6,7 @@ import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
 import { writeConfig } from './config-file.js';
 import { pluginBench, publishKey, takeAll } from './plugin-bench.js';
+import { outputOf } from './states.js';
 
 const password = 'SEC p@ss:/?#%"\\$&+é€ RET';
 /** Matches parts of the password, as text or as a list of bytes. */
@@ -71,6 +72,16 @@ for (const suite of runsTier('all') ? ['bullseye', 'bookworm', 'trixie', 'forky'
       await bench.ask('PUT', 'queues/near/inbox', { durable: true });
       await bench.ask('POST', 'bindings/near/e/news/q/inbox', { routing_key: 'hello' });
       await bench.ask('PUT', 'policies/near/far', { pattern: '^news$', definition: { 'federation-upstream': 'far' } });
+      await expectFlow('far/amq.direct', 'hello', 'near/inbox');
+    });
+
+    test.runIf(runsTier('all'))('a backup is restored while the federation link runs', async () => {
+      const backup = join(bench.operator.home, 'backup');
+      const { operator, host } = bench;
+      outputOf('backup', await operator.run('-n', host.node, 'backup', backup));
+      expect(readFileSync(join(backup, 'definitions.json'), 'utf8')).toContain('federation: amq.direct -> ');
+      await bench.ask('DELETE', 'queues/near/inbox');
+      outputOf('restore', await operator.run('-n', host.node, 'restore', backup, '--definitions', '--yes'));
       await expectFlow('far/amq.direct', 'hello', 'near/inbox');
     });
 

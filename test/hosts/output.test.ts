@@ -133,9 +133,6 @@ function describeOutput(lab: () => Lab, version: string): void {
     expect(await answer(`import_definitions ${file} --dry-run`)).toMatchObject({ added: [{ name: 'new' }] });
     await answer('migrate-queues plan', [], [0, 69]);
     await answer('clear_operator_policy cap');
-    // An import restarts a federation link, which then renames its exchanges.
-    await answer('clear_policy federate');
-    await answer('delete_vhost upstream');
     await answer(`backup plan ${backup}`);
     expect(await answer(`backup ${backup}`)).toMatchObject({ manifest: { with_secrets: false } });
     await answer('clear_policy short');

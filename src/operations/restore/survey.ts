@@ -10,6 +10,7 @@ import { findObstacles, obstacleText } from '../../cluster/definitions/import-ob
 import { type ImportPreview, previewImport } from '../../cluster/definitions/import-preview.js';
 import { fetchBroker, fetchImportTarget } from '../../cluster/definitions/import-target.js';
 import { firstLines } from '../../cluster/definitions/lazy-list.js';
+import { hasLinkExchanges, withoutLinkExchanges } from '../../cluster/definitions/link-exchanges.js';
 import { type PlacedDefinitions, placeDefinitions } from '../../cluster/definitions/placement.js';
 import { loadDefinitions, requireDefinitions } from '../../cluster/definitions/read-definitions.js';
 import { type DefinitionsSource, fileSource } from '../../cluster/definitions/source.js';
@@ -87,13 +88,17 @@ async function versionVerdicts(
 /** The run's lock does not count as a definition. */
 const readOptions = { without: new Set([lockParameter, planParameter]) };
 
-/** The definitions of a backup. Throws DataError, FileError. */
+/** The definitions of a backup, without the exchanges of federation links. Throws DataError, FileError. */
 export async function readBackupDefinitions(
   directory: string,
   { definitions }: Manifest,
 ): Promise<PlacedDefinitions & { readonly source: DefinitionsSource }> {
-  const source = await fileSource(join(directory, definitions.path));
-  return { source, ...placeDefinitions(requireDefinitions(await loadDefinitions(source, readOptions))) };
+  const read = async (source: DefinitionsSource) => ({
+    source,
+    ...placeDefinitions(requireDefinitions(await loadDefinitions(source, readOptions))),
+  });
+  const whole = await read(await fileSource(join(directory, definitions.path)));
+  return hasLinkExchanges(whole.objects) ? read(withoutLinkExchanges(whole.source)) : whole;
 }
 
 /** Predicts the effect of an import. Throws if the export fails. */

@@ -1,8 +1,12 @@
-import { expect, it } from 'vitest';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
 import type { Cluster } from '../../../src/cluster/cluster.js';
 import { previewImport } from '../../../src/cluster/definitions/import-preview.js';
 import { parseDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
-import { importPreviewLines, lockoutVerdicts } from '../../../src/operations/restore/survey.js';
+import { collectBytes } from '../../../src/cluster/definitions/source.js';
+import { importPreviewLines, lockoutVerdicts, readBackupDefinitions } from '../../../src/operations/restore/survey.js';
 
 const boss = { name: 'boss', password_hash: 'one', tags: ['administrator'] };
 const other = { name: 'other', password_hash: 'one', tags: ['administrator'] };
@@ -44,4 +48,30 @@ it('names what a restore leaves in the cluster', () => {
   ]);
   const many = Array.from({ length: 25 }, (_, at) => ({ ...other, name: `u${at}` }));
   expect(importPreviewLines(previewImport(objects(many), objects([]))).at(-1)).toMatch(/user u19 and 5 more/);
+});
+
+it.each([
+  ['with', [{ vhost: '/', name: 'federation: logs -> east A', type: 'x-federation-upstream', internal: true }]],
+  ['without', []],
+])('skips the bindings of a federation link in a backup %s its exchange', async (_, linkExchanges) => {
+  const directory = mkdtempSync(join(tmpdir(), 'backup-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const bind = (source: string, type: string, destination: string) => ({
+    ...{ vhost: '/', source, destination, destination_type: type, routing_key: '#' },
+  });
+  const own = {
+    exchanges: [{ vhost: '/', name: 'logs', type: 'topic' }],
+    bindings: [bind('logs', 'queue', 'federation: a queue -> named like A')],
+  };
+  const linkBindings = [
+    bind('logs', 'exchange', 'federation: logs -> east A'),
+    bind('federation: logs -> east A', 'queue', 'federation: logs -> east'),
+  ];
+  const saved = { exchanges: [...linkExchanges, ...own.exchanges], bindings: [...linkBindings, ...own.bindings] };
+  writeFileSync(join(directory, 'definitions.json'), JSON.stringify(saved));
+  const { source, objects } = await readBackupDefinitions(directory, {
+    definitions: { path: 'definitions.json' },
+  } as never);
+  expect(JSON.parse(String(await collectBytes(source)))).toEqual(own);
+  expect([...objects.ofKind('bindings')]).toHaveLength(1);
 });
