@@ -26,6 +26,8 @@ const longest = [
   'operations/simulation/rolling.test.ts',
   'release/install.test.ts',
   'upgrade-hosts/matrix-',
+  'upgrade-hosts/migrated-release.test.ts',
+  'upgrade-hosts/install.test.ts',
   'upgrade-hosts/operations-',
   'upgrade-hosts/mirrored-release.test.ts',
   'upgrade-hosts/patch-upgrade.test.ts',

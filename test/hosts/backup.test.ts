@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.js';
 import { type Ran, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
 import { asAdministrator } from './as-administrator.js';
@@ -130,6 +131,16 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
       await ask('DELETE', 'global-parameters/cluster_name');
     }
   });
+
+  test.runIf(runsTier('all')).each(['export', 'import'] as const)(
+    'restore: aborts after a kill in %s',
+    async (state) => {
+      const argv = ['-n', one.node, 'restore', backup(), '--definitions', '--yes'];
+      await runAndAct(operator, argv, { event: 'state', state }, async (child) => child.kill('SIGKILL'));
+      expect(last(await run('restore', 'abort', '--yes'))).toBe('76 aborted');
+      expect(await parameters()).not.toContain('rabbitctl_');
+    },
+  );
 
   test('restore: resumes after a kill while writing files, and is idempotent', async () => {
     await ask('DELETE', 'policies/%2F/ttl');

@@ -13,11 +13,9 @@ import { toldBy, UpgradeOperator } from './upgrade-operator.js';
 const installStates = ['host-names', 'install', 'configure', 'start'];
 const joinStates = ['gate', ...installStates, 'reset', 'join', 'start-app', 'await-rejoin'];
 
-// The tests of a suite build on each other. Both commands install a joining node in the same way, so only trixie has a
-// host for each. Elsewhere, create-cluster is aborted after the first node.
+// The tests of a suite build on each other.
 for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
-  const isFull = suite === 'trixie';
-  withOwnLab({ suite, hosts: isFull ? 3 : 2, prefix: `ni${suite.slice(0, 2)}`, bare: true }, '--install', (lab) => {
+  withOwnLab({ suite, hosts: 3, prefix: `ni${suite.slice(0, 2)}`, bare: true }, '--install', (lab) => {
     let operator: UpgradeOperator;
     let first: LabHost;
     let second: LabHost;
@@ -26,7 +24,7 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
     const queueTypes = suite === 'bullseye' ? ['quorum'] : ['quorum', 'stream'];
 
     beforeAll(async () => {
-      [first, second, added = second] = lab().hosts as [LabHost, LabHost, LabHost?];
+      [first, second, added] = lab().hosts as [LabHost, LabHost, LabHost];
       operator = new UpgradeOperator(lab());
       await publish(lab(), await presentPackages(suite));
       for (const host of lab().hosts) await shell(host, 'rm -r /var/lib/apt/lists/*');
@@ -49,26 +47,18 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
       const resume = ['create-cluster', 'resume', '--yes'];
       await killAt(create, 'host-names', first);
       for (const state of ['install', 'configure']) await killAt(resume, state, first);
-      if (isFull) {
-        expect(JSON.parse((await operator.run('create-cluster', 'status')).stdout).nodes).toMatchObject([
-          { standing: 'half-way', problem: 'installed, not configured yet' },
-          { standing: 'to-do' },
-        ]);
-        await expectBlocked(create, 'is installing its machine');
-        const aborted = await operator.run('create-cluster', 'abort', '--yes');
-        expect(aborted.code, toldBy(aborted)).toBe(76);
-        expect(await shell(first, 'systemctl is-enabled rabbitmq-server; ls /var/lib/rabbitmq/mnesia')).toBe(
-          'disabled\n',
-        );
-      }
-      await killAt(isFull ? create : resume, 'start', first);
+      expect(JSON.parse((await operator.run('create-cluster', 'status')).stdout).nodes).toMatchObject([
+        { standing: 'half-way', problem: 'installed, not configured yet' },
+        { standing: 'to-do' },
+      ]);
+      await expectBlocked(create, 'is installing its machine');
+      const aborted = await operator.run('create-cluster', 'abort', '--yes');
+      expect(aborted.code, toldBy(aborted)).toBe(76);
+      expect(await shell(first, 'systemctl is-enabled rabbitmq-server; ls /var/lib/rabbitmq/mnesia')).toBe(
+        'disabled\n',
+      );
+      await killAt(create, 'start', first);
       await killAt(resume, 'create-login', first);
-      if (!isFull) {
-        await killAt(resume, 'gate', second);
-        expect(await operator.run('create-cluster', 'abort', '--yes')).toMatchObject({ code: 76 });
-        await shell(second, 'rm -r /etc/tls');
-        return expectInstalled(first);
-      }
       for (const state of joinStates) await killAt(resume, state, second);
       await api(first, 'users/guest', 'PUT', { password: 'guest', tags: '' });
       for (const state of ['name', 'import', 'admin', 'verify', 'release', 'guest']) await killAt(resume, state);
@@ -107,15 +97,13 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
       await killAt(['add-node', added.name, '--install', '--yes', ...(hasRamNodes ? ['--ram'] : [])], 'export');
       for (const state of ['gate', ...installStates, 'reset']) await killAt(resume, state, added);
 
-      if (isFull) {
-        const paused = await runWithFault(operator, resume, { event: 'started' }, async () => {
-          await api(added, 'queues/%2F/early', 'PUT', { durable: true });
-          const message = { routing_key: 'early', payload: 'x', payload_encoding: 'string', properties: {} };
-          await api(added, 'exchanges/%2F/amq.default/publish', 'POST', message);
-        });
-        expect(pausedIn(paused, 'reset').message).toContain('has received messages since its first start (1)');
-        await api(added, 'queues/%2F/early', 'DELETE');
-      }
+      const paused = await runWithFault(operator, resume, { event: 'started' }, async () => {
+        await api(added, 'queues/%2F/early', 'PUT', { durable: true });
+        const message = { routing_key: 'early', payload: 'x', payload_encoding: 'string', properties: {} };
+        await api(added, 'exchanges/%2F/amq.default/publish', 'POST', message);
+      });
+      expect(pausedIn(paused, 'reset').message).toContain('has received messages since its first start (1)');
+      await api(added, 'queues/%2F/early', 'DELETE');
       for (const state of ['join', 'start-app', 'await-rejoin', 'grow', 'await-sync'])
         await killAt(resume, state, added);
       for (const state of ['verify', 'release']) await killAt(resume, state);
@@ -153,7 +141,7 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
       expect(await shell(host, 'ls /etc/tls')).toBe(`ca.pem\n${host.name}.key\n${host.name}.pem\n`);
       expect(await shell(host, 'ss -ltn')).toContain(`${host.address}:5671`);
       expect(await shell(host, 'systemctl is-enabled rabbitmq-server; ls /var/lib/rabbitctl')).toBe('enabled\n');
-      expect(await shell(host, "grep -c 'added by' /etc/hosts")).toBe(isFull && host === added ? '2\n' : '1\n');
+      expect(await shell(host, "grep -c 'added by' /etc/hosts")).toBe(host === added ? '2\n' : '1\n');
       expect(await api(first, `nodes/${host.node}`)).toMatchObject({ running: true });
     }
 

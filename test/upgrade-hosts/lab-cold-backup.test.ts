@@ -11,7 +11,7 @@ import { printInLoginShells, quietLoginShells } from '../lab/printing-shell.js';
 import { withLab } from '../lab/with-lab.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
 import { expectDone, runAndAct } from './run-with-fault.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import { toldBy, UpgradeOperator } from './upgrade-operator.js';
 import { expectWhole } from './whole-cluster.js';
 
 /** Backs up a cluster's data one node at a time while it serves, and restores the data while it is stopped. */
@@ -59,6 +59,19 @@ function coldBackup(lab: () => Lab, withSecrets: boolean): void {
     if (first === undefined) throw new Error('a host is needed');
     return asAdministrator(lab(), first)(method, path, body);
   };
+
+  test.runIf(!withSecrets).each(['stop', 'backup', 'start'] as const)(
+    'abort after a kill in %s returns the node to service',
+    async (state) => {
+      const argv = ['backup', join(place, state), '--cold', '--allow-unavailable-queues', '--yes'];
+      await operator.awaitUnblocked('backup', 'plan', ...argv.slice(1, -1));
+      await runAndAct(operator, argv, { event: 'state', state }, async (child) => child.kill('SIGKILL'));
+      const ran = await operator.run('backup', 'abort', '--yes');
+      expect(ran.code, toldBy(ran)).toBe(76);
+      await expectWhole(lab());
+      expect((await operator.run('restore', 'plan', join(place, state), '--definitions')).code).toBe(65);
+    },
+  );
 
   test('resumes after a kill while starting the first node, and copies every node', async () => {
     const secrets = withSecrets ? ['--with-secrets'] : [];
