@@ -38,6 +38,9 @@ export async function abortRun(
       await engine.lock.take(plan);
       notePrograms(engine, found);
       return await rollBackAndRelease(engine, abort);
+    } catch (error) {
+      if (engine.signal.aborted) throw new Interrupted('interrupted: the run is still open', { cause: error });
+      throw error;
     } finally {
       engine.close();
     }
@@ -92,7 +95,6 @@ async function rollBackAndRelease(engine: Engine, abort: Abort): Promise<number>
     return exitCodeOf({ outcome: 'aborted' }, false);
   } catch (error) {
     await engine.lock.pause().catch(() => engine.lock.drop());
-    if (engine.signal.aborted) throw new Interrupted('interrupted: the run is still open', { cause: error });
     throw error;
   }
 }

@@ -137,3 +137,13 @@ it('reports which nodes an aborted restart has restarted', async () => {
   await expectAborted(scene);
   expect(endedOf(scene)).toContain('"nodes":{"rabbit@mq3":"done","rabbit@mq1":"to-do","rabbit@mq2":"to-do"}');
 });
+
+it('says that the run is still open after Ctrl-C while it waits for a job', async () => {
+  const scene = open();
+  await scene.use('run', { killedOn: '"event":"waiting","node":"rabbit@mq3","state":"install"' });
+  const [job] = [...firstOf(scene).jobs.values()].filter(({ state }) => state === 'running');
+  expect(job).toBeDefined();
+  const { error } = await scene.use('abort', { interruptedAt: 1 });
+  expect(error).toMatchObject({ message: 'interrupted: the run is still open' });
+  await expectAborted(scene);
+});

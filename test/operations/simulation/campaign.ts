@@ -57,6 +57,8 @@ export async function campaign(seed: number, size: number, directory: string): P
   try {
     const uses = await untilDone(state, timeline.now() + horizon);
     return { violations: world.violations, story: world.story, uses, endings: state.endings };
+  } catch (cause) {
+    throw new Error(`RABBITCTL_SEED=${seed}, ${size} nodes, after:\n${world.story.slice(-30).join('\n')}`, { cause });
   } finally {
     over = true;
     rmSync(directory, { recursive: true, force: true });
