@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { tagsOf } from '../../src/api/users.js';
 import { makeAuthority, makeCertificate } from '../lab/certificates.js';
 import { tryRun } from '../lab/child-process.js';
 import type { LabHost } from '../lab/lab-host.js';
@@ -64,7 +65,7 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
       for (const state of ['name', 'import', 'admin', 'verify', 'release', 'guest']) await killAt(resume, state);
       expectDone(await operator.run(...resume));
       expect(await api(first, 'vhosts/shop')).toMatchObject({ name: 'shop' });
-      expect(await api(first, 'users/boss')).toMatchObject({ tags: ['administrator'] });
+      expect(tagsOf(await api(first, 'users/boss'))).toEqual(['administrator']);
       expect(await api(first, 'users')).not.toContainEqual(expect.objectContaining({ name: 'guest' }));
       for (const host of [first, second]) await expectInstalled(host);
       expect((await operator.run(...create)).events.at(-1)).toMatchObject({ outcome: 'nothing-to-do' });
