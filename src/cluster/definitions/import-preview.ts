@@ -2,6 +2,7 @@ import { type Difference, differingFields, type FieldDifference, isPassword } fr
 import type { DefinedObject, DefinedObjects } from './defined-objects.js';
 import { fieldsText, objectText } from './difference-report.js';
 import { LazyList } from './lazy-list.js';
+import { belongsToLink } from './link-exchanges.js';
 import { kindSpecs } from './object-kinds.js';
 
 /** The predicted effect of an import. */
@@ -47,9 +48,12 @@ export function previewImport(
   };
 }
 
-/** Describes the objects that are missing or differ from the file after an import. */
-export const findImportMismatches = (current: DefinedObjects, file: DefinedObjects): LazyList<string> =>
-  new LazyList([...file.indexes()], (index) => mismatchAt(current, file, index)).filter((text) => text !== '');
+/** Describes the objects that are missing or differ from the file after an import, except those that links replace. */
+export function findImportMismatches(current: DefinedObjects, file: DefinedObjects): LazyList<string> {
+  const differs = (index: number) =>
+    mismatchAt(current, file, index) !== '' && !belongsToLink(file.at(index).kind, file.at(index).record);
+  return new LazyList([...file.indexes()].filter(differs), (index) => mismatchAt(current, file, index));
+}
 
 /** Describes how the cluster differs from one object of an imported file. Empty if it does not. */
 export function mismatchAt(current: DefinedObjects, file: DefinedObjects, index: number): string {

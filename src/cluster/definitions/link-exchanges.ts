@@ -6,6 +6,10 @@ import type { Fields } from './object-kinds.js';
 import { rewriteList } from './rewrite-list.js';
 import type { DefinitionsSource } from './source.js';
 
+/** True for the exchange of a link, and for a binding of that exchange. */
+export const belongsToLink = (kind: string, record: Fields): boolean =>
+  kind === 'exchanges' ? isLinkExchange(record) : kind === 'bindings' && isLinkBinding(record);
+
 /** True if the definitions have the exchange of a link, or a binding of one. */
 export function hasLinkExchanges(objects: DefinedObjects): boolean {
   for (const { record } of objects.ofKind('exchanges')) if (isLinkExchange(record)) return true;

@@ -1,5 +1,6 @@
 import { JsonFloat, parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
+import { belongsToLink } from '../../cluster/definitions/link-exchanges.js';
 import { vhostKinds } from '../../cluster/definitions/object-kinds.js';
 import { placeDefinitions } from '../../cluster/definitions/placement.js';
 import { parseDefinitions, requireDefinitions } from '../../cluster/definitions/read-definitions.js';
@@ -60,6 +61,7 @@ export function findMissingDefinitions(wanted: Definitions, actual: Definitions)
     const known = new Map(rowsOf(actual, section).map((object) => [identity(object), object]));
     return rowsOf(wanted, section).flatMap((object) => {
       if (section === 'global_parameters' && clusterLocalParameters.has(object.name)) return [];
+      if (belongsToLink(section, object)) return [];
       const existing = known.get(identity(object));
       const nameParts = key.map((name) => object[name]).filter((word) => typeof word === 'string');
       if (existing === undefined) return [`${section}: ${nameParts.join(' ')}`];

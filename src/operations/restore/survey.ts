@@ -10,7 +10,7 @@ import { findObstacles, obstacleText } from '../../cluster/definitions/import-ob
 import { type ImportPreview, previewImport } from '../../cluster/definitions/import-preview.js';
 import { fetchBroker, fetchImportTarget } from '../../cluster/definitions/import-target.js';
 import { firstLines } from '../../cluster/definitions/lazy-list.js';
-import { hasLinkExchanges, withoutLinkExchanges } from '../../cluster/definitions/link-exchanges.js';
+import { belongsToLink, hasLinkExchanges, withoutLinkExchanges } from '../../cluster/definitions/link-exchanges.js';
 import { type PlacedDefinitions, placeDefinitions } from '../../cluster/definitions/placement.js';
 import { loadDefinitions, requireDefinitions } from '../../cluster/definitions/read-definitions.js';
 import { type DefinitionsSource, fileSource } from '../../cluster/definitions/source.js';
@@ -203,7 +203,8 @@ export function importPreviewLines(outlook: ImportPreview): readonly string[] {
 }
 
 /** Lists the first 20 objects, if any, that exist only in the cluster: a restore deletes nothing. */
-export function keptObjectLines({ stays }: Pick<ImportPreview, 'stays'>): readonly string[] {
+export function keptObjectLines(preview: Pick<ImportPreview, 'stays'>): readonly string[] {
+  const stays = preview.stays.filter(({ kind, record }) => !belongsToLink(kind, record));
   if (stays.length === 0) return [];
   const more = stays.length > 20 ? ` and ${stays.length - 20} more (diff-definitions lists all)` : '';
   return [`Not in the backup, but kept in the cluster: ${stays.first(20).map(objectText).join(', ')}${more}.`];
