@@ -89,7 +89,8 @@ async function buildStatus(
     const trusted = recorded !== undefined;
     return nodeStatus({ plan, trusted, run: summary.run, node, member, done, current, drained, seenBy });
   });
-  return { ...summary, nodes: await Promise.all(nodes) };
+  const hasLocalCommands = plan.options.commands?.where === 'local';
+  return { ...summary, nodes: await Promise.all(nodes), hasLocalCommands };
 }
 
 function summariseRun(

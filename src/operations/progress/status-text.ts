@@ -37,6 +37,8 @@ export interface RunStatus {
   /** The progress of a run without node turns, as lines of text. */
   readonly details?: readonly string[];
   readonly queues?: readonly QueueStatus[];
+  /** The run's custom commands run on the operator's machine. Not part of the JSON. */
+  readonly hasLocalCommands?: boolean;
 }
 
 /** A queue that holds messages of `queue` during a migration. */
@@ -65,14 +67,14 @@ export interface NodeStatus {
 }
 
 /** Returns the status as JSON (docs/rolling-upgrade.md), versioned by `version`. */
-export const statusJson = (status: RunStatus): Json => plainJson({ version: 1, ...status });
+export const statusJson = ({ hasLocalCommands: _, ...status }: RunStatus): Json => plainJson({ version: 1, ...status });
 
 /** Returns the status as text, with the possible next steps. */
 export function statusText(status: RunStatus, commands: RunCommands): string {
   const paragraphs = [
     [headline(status), ...owner(status), ...stateLines(status)],
     status.details ?? table(status),
-    ...status.nodes.flatMap(rollbackText),
+    ...status.nodes.flatMap((node) => rollbackText(node, status)),
     nextText(status, commands),
   ];
   return paragraphs
@@ -131,9 +133,10 @@ const progressLabels: Readonly<Record<NodeProgress, string>> = {
   done: 'done',
 };
 
-function rollbackText({ name, wayBack }: NodeStatus): readonly (readonly string[])[] {
+function rollbackText({ name, wayBack }: NodeStatus, { hasLocalCommands }: RunStatus): readonly (readonly string[])[] {
   if (wayBack === undefined || wayBack.length === 0) return [];
-  const title = `To roll ${name} back to its previous packages, run as root on its machine:`;
+  const where = hasLocalCommands ? 'your own commands here, and any others as root' : 'as root';
+  const title = `To roll ${name} back to its previous packages, run ${where} on its machine:`;
   return [[title, ...wayBack.map((argv) => `  ${quoteWords(argv)}`)]];
 }
 

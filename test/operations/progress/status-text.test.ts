@@ -41,6 +41,12 @@ To resume:  ${commands.resume}
 To abort:   ${commands.abort}`);
 });
 
+it('says that local custom commands belong on this machine', () => {
+  const local = { ...status, hasLocalCommands: true };
+  expect(statusText(local, commands)).toContain('run your own commands here, and any others as root on its machine:');
+  expect(statusJson(local)).toEqual(statusJson(status));
+});
+
 it('suggests no commands for an active run', () => {
   const text = statusText({ ...status, standing: 'at-work', nodes: [] }, commands);
   expect(text).toContain('running, in await-boot of rabbit@mq2\n');
