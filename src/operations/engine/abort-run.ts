@@ -39,7 +39,9 @@ export async function abortRun(
       notePrograms(engine, found);
       return await rollBackAndRelease(engine, abort);
     } catch (error) {
-      if (engine.signal.aborted) throw new Interrupted('interrupted: the run is still open', { cause: error });
+      // At a prompt, Ctrl-C raises no signal.
+      if (engine.signal.aborted || error instanceof Interrupted)
+        throw new Interrupted('interrupted: the run is still open', { cause: error });
       throw error;
     } finally {
       engine.close();

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { CheckFailed } from '../../../src/errors.js';
+import { CheckFailed, Interrupted } from '../../../src/errors.js';
 import { Paused } from '../../../src/operations/engine/paused.js';
 import { checkAborted } from '../simulation/final-checks.js';
 import { crash, powerOff } from '../simulation/machine.js';
@@ -143,7 +143,17 @@ it('says that the run is still open after Ctrl-C while it waits for a job', asyn
   await scene.use('run', { killedOn: '"event":"waiting","node":"rabbit@mq3","state":"install"' });
   const [job] = [...firstOf(scene).jobs.values()].filter(({ state }) => state === 'running');
   expect(job).toBeDefined();
-  const { error } = await scene.use('abort', { interruptedAt: 1 });
+  const { error } = await scene.use('abort', { interruptedOn: '"event":"waiting"' });
   expect(error).toMatchObject({ message: 'interrupted: the run is still open' });
+  await expectAborted(scene);
+});
+
+it('says that the run is still open after Ctrl-C at its question', async () => {
+  const scene = open();
+  await scene.use('run', { killedIn: 'verify-drain' });
+  const answers = () => {
+    throw new Interrupted('interrupted');
+  };
+  expect((await scene.use('abort', { answers })).error?.message).toBe('interrupted: the run is still open');
   await expectAborted(scene);
 });

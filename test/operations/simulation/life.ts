@@ -22,6 +22,8 @@ export interface Fate {
   readonly meanwhile?: Readonly<Partial<Record<StateName, () => void>>>;
   /** Ctrl-C when the process enters this state. */
   readonly interruptedIn?: StateName;
+  /** Ctrl-C when any event contains this text. */
+  readonly interruptedOn?: string;
   /** Ctrl-C at this step. */
   readonly interruptedAt?: number;
   /** Loses its network at this step, for the given ms. */
@@ -107,10 +109,11 @@ export class Life {
 
   /** Receives the events that the process reports. */
   onEvent(event: string): void {
-    const { killedIn, killedOn, meanwhile } = this.#fate;
+    const { killedIn, killedOn, interruptedOn, meanwhile } = this.#fate;
     const state = /"event":"state",.*"state":"([^"]+)"/.exec(event)?.[1] as StateName | undefined;
     if (state !== undefined) meanwhile?.[state]?.();
     if (state !== undefined && state === this.#fate.interruptedIn) this.interrupt.abort(new Error('interrupted'));
+    if (interruptedOn !== undefined && event.includes(interruptedOn)) this.interrupt.abort(new Error('interrupted'));
     const announced = state !== undefined && state === killedIn;
     if (announced || (killedOn !== undefined && event.includes(killedOn))) this.die();
   }
