@@ -1,3 +1,5 @@
+import { DataError } from '../errors.js';
+import { ApiUnavailable } from './errors.js';
 import { type ManagementApi, path } from './management-api.js';
 import { asRecord, expectList, expectObject } from './shapes.js';
 import { explainUnencodableError, withPermissionHint } from './topology-errors.js';
@@ -66,9 +68,16 @@ export async function getMessages(
   const body = { ...options, encoding: 'auto' };
   const request = api.request('POST', path`queues/${vhost}/${queue}/get`, { body });
   const post = withPermissionHint(request, vhost, [{ right: 'read', kind: 'queue', name: queue }]);
-  const answer = explainUnencodableError(post, [vhost, queue], async () => {
-    const { type } = asRecord(await api.request('GET', path`queues/${vhost}/${queue}`, { query: { columns: 'type' } }));
-    return type === 'stream' ? `queue "${queue}" is a stream, which cannot be read this way` : undefined;
-  });
-  return expectList(api, await answer);
+  try {
+    return expectList(api, await post);
+  } catch (cause) {
+    // A stream's refusal closes the server's own AMQP connection, and now and then arrives as HTTP 500.
+    if (!(cause instanceof ApiUnavailable && cause.why === 'server')) throw cause;
+    const lookup = api.request('GET', path`queues/${vhost}/${queue}`, { query: { columns: 'type' } });
+    if (asRecord(await lookup.catch(() => Promise.reject(cause))).type !== 'stream') throw cause;
+    throw new DataError(`queue "${queue}" is a stream, and fetching is not supported by stream queues`, {
+      hint: 'Read it with a stream client, or with an AMQP consumer.',
+      cause,
+    });
+  }
 }

@@ -161,3 +161,13 @@ describe('messages', () => {
     expect(error).toMatchObject({ exitCode: 65, message: 'There is no queue "q" in virtual host "/"' });
   });
 });
+
+it.each([
+  ['stream', { type: 'stream' }, 65, 'queue "q" is a stream'],
+  ['quorum queue', { type: 'quorum' }, 69, 'HTTP 500'],
+  ['queue that cannot be looked up', new NotFound('Not Found'), 69, 'HTTP 500'],
+])('get_messages explains HTTP 500 for a %s', async (_, queue, exitCode, message) => {
+  const answers = { 'POST queues/%2F/q/get': crash, 'GET queues/%2F/q': queue };
+  const { error } = await runCommand(getMessages, { args: { queue: 'q' }, answers });
+  expect(error).toMatchObject({ exitCode, message: expect.stringContaining(message) });
+});

@@ -3,7 +3,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Lab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { type AsAdministrator, asAdministrator } from './as-administrator.js';
 import { Operator } from './operator.js';
@@ -219,8 +218,6 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await refused(64, 'cannot be combined', ...send, '--file', 'x');
     await refused(65, 'cannot be read: ENO', 'publish_message', '--file', '/dev/null/nothing');
     await refused(65, 'There is no queue "none"', 'get_messages', 'none');
-    // A new stream may have no leader yet, and the server then answers 500.
-    await until('the stream to answer', async () => (await run('get_messages', 'slow')).code === 65);
     await refused(65, 'not supported by stream queues', 'get_messages', 'slow');
     await refused(64, '--count must be at least 1', 'get_messages', 'none', '--count', '0');
   });
