@@ -40,6 +40,7 @@ export const sweepFiles = [
   'hosts/migrate-queues-crash.test.ts',
   'hosts/plugin-clients.test.ts',
   'hosts/second-broker.test.ts',
+  'hosts/sudo-pam.test.ts',
   'lab/local-brokers.test.ts',
   'upgrade-hosts/apt.test.ts',
   'upgrade-hosts/install.test.ts',

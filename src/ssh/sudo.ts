@@ -7,14 +7,27 @@ const sudoMarkPrefix = 'rabbitctl-sudo-mark-';
 
 /**
  * Shell functions for a sudo whose PAM modules print to stdout, which is inside the marks of the login (marks.ts).
- * `sudo_prints OPTIONS…` succeeds if PAM has such a module and sudo allows a shell. Other machines keep their plain sudo log.
- * `sudo_marked USER PROGRAM…` names a mark in the first line of stdout, and puts that mark around the program's output.
+ * - `sudo_prints OPTIONS…` succeeds if PAM has such a module and sudo allows a shell. Other machines keep their plain sudo log.
+ * - `sudo_marked USER PROGRAM…` names a mark in the first line of stdout, and puts that mark around the program's output.
+ * - `exec_sudo ARGUMENTS…` needs no shell. sudo writes PAM's messages to its controlling terminal if it has one, so
+ * `script` provides one and its text is discarded. The program keeps stdin, stdout and stderr. The arguments pass
+ * through variables, which need no quoting. kill.ts follows the program into that terminal's session.
  */
 export const sudoMarks = `
-sudo_prints() {
+pam_prints() {
   [ ! -t 1 ] &&
-    grep -qsE '^[^#]*pam_(echo|exec|lastlog|mail|motd|python|script)' /etc/pam.d/sudo /etc/pam.d/common-* /etc/pam.d/system-auth 2>/dev/null &&
-    sudo -n -l "$@" -- sh >/dev/null 2>&1
+    grep -qsE '^[^#]*pam_(echo|exec.*stdout|lastlog|mail|motd|python|script)' /etc/pam.d/sudo /etc/pam.d/common-* /etc/pam.d/system-auth 2>/dev/null
+}
+sudo_prints() { pam_prints && sudo -n -l "$@" -- sh >/dev/null 2>&1; }
+exec_sudo() {
+  pam_prints && SHELL=/bin/sh script -qec true /dev/null </dev/null >/dev/null 2>&1 || exec sudo -n "$@"
+  count=0 words= names=
+  for word; do
+    count=$((count + 1)); export "word$count=$word"
+    words="$words \\"\\$word$count\\"" names="$names word$count"
+  done
+  SHELL=/bin/sh; export SHELL
+  exec script -qec "set --$words; unset$names"'; exec sudo -n "$@" <&3 >&4 2>&5 3<&- 4>&- 5>&-' /dev/null 3<&0 4>&1 5>&2 </dev/null >/dev/null 2>&1
 }
 sudo_marked() {
   user=$1 mark=${sudoMarkPrefix}$$-$(date +%s%N); shift
@@ -102,7 +115,7 @@ PATH=$PATH:/usr/sbin:/sbin; export PATH
 command -v sudo >/dev/null 2>&1 || cannot sudo-missing
 said=$(sudo -n -l -- "$1" 2>&1 >/dev/null) || cannot "\${said:-sudo does not allow $1}"
 sudo_prints && sudo_marked root "$@"
-exec sudo -n -- "$@"
+exec_sudo -- "$@"
 `;
 
 function sudoError(host: string, errorLine: string, program: string): CliError {

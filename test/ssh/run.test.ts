@@ -108,6 +108,13 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
     expect(await eventually(() => processesWith('4711.2').length === 0)).toBe(true);
   });
 
+  it('ends a command below script, and a child of it that ignores TERM and HUP', async () => {
+    const command = "(trap '' TERM HUP; exec sleep 4711.8) & wait";
+    const running = host.run(['script', '-qec', command, '/dev/null'], { deadline: 1000 });
+    await expect(running).rejects.toThrow(TimedOut);
+    expect(await eventually(() => processesWith('4711.8').length === 0)).toBe(true);
+  });
+
   it('passes on an error from onOutput, and ends the remote command', async () => {
     const running = host.run(['sh', '-c', 'echo x; sleep 4711.3'], {
       onOutput: () => Promise.reject(new Error('EPIPE')),
