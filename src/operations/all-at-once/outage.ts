@@ -1,7 +1,5 @@
 import type { NodeState } from '../../cluster/lock/state-name.js';
 import { CheckFailed, CliError, Defect, Interrupted, Locked } from '../../errors.js';
-import { brokerUnit } from '../../ssh/broker-service.js';
-import { runAsRoot } from '../../ssh/sudo.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import { jobName, runJob } from '../engine/job.js';
@@ -14,7 +12,7 @@ import { isRetryableAfterStart } from '../engine/wait-until.js';
 import { backup } from '../rolling/backup-step.js';
 import { assertNoDowngrade } from '../rolling/health-gates.js';
 import { contextOf } from '../rolling/rollback.js';
-import { awaitBoot, start } from '../rolling/start.js';
+import { awaitBoot, start, unmaskPackageUnit } from '../rolling/start.js';
 import { checkBrokerDown, proveDown } from '../rolling/stop.js';
 import { install } from '../rolling/turn.js';
 import { startOrder } from '../start-cluster/start-order.js';
@@ -124,11 +122,7 @@ export async function endOutage(engine: Engine, nodes = engine.plan.nodes): Prom
     await pausingIn(context, async () => {
       await context.wait(move, { helps: (error) => isRetryableAfterStart(error) && !(error instanceof Locked) });
       await deleteStopRecord(member);
-      // The installation masks the package's unit, and only a start of that unit unmasks it.
-      if (engine.plan.options.packages === 'command' || (await member.service.probe()).unit === brokerUnit) return;
-      const argv = ['systemctl', 'unmask', '--runtime', brokerUnit];
-      const { code, stderr } = await runAsRoot(member.node.host, argv, { deadline: 60_000 });
-      if (code !== 0) context.warn(`${brokerUnit} stays masked until the next reboot: ${stderr.trim()}`);
+      await unmaskPackageUnit(context);
     });
   }
 }

@@ -15,7 +15,7 @@ import { type Member, memberNamed } from '../member.js';
 import { changesSeries, hasDataCopy, isDataKept, restoreData, restoreDataLines } from '../steps/data-copy.js';
 import { revive } from '../steps/drain.js';
 import { awaitRejoin } from './await-rejoin.js';
-import { awaitBoot, start } from './start.js';
+import { awaitBoot, start, unmaskPackageUnit } from './start.js';
 import { checkBrokerDown } from './stop.js';
 
 /** Plans the rollback that returns a half-done node to service as it was. */
@@ -23,8 +23,15 @@ export async function planRollingRollback(engine: Engine, node: NodePlan): Promi
   if (memberNamed(engine, node.name) === undefined) {
     return { words: `${node.name} is no longer a member and will be left as it is`, go: async () => {} };
   }
-  const action = await chooseRollback(engine, node);
-  return { words: describeRollback(node, action), go: () => rollBack(engine, node, action) };
+  const context = contextOf(engine, node, 'gate');
+  const facts = await awaitIdle(context);
+  const action = await chooseRollback(context, facts);
+  const go = async () => {
+    await rollBack(engine, node, action);
+    // The run may have ended between the start of this node and `await-boot`.
+    if (facts.phase === 'replaced' && engine.plan.options.kind === 'upgrade') await unmaskPackageUnit(context);
+  };
+  return { words: describeRollback(node, action), go };
 }
 
 function describeRollback({ name, packages }: NodePlan, action: RollbackAction): string | undefined {
@@ -69,13 +76,9 @@ export type RollbackAction = 'nothing' | 'revive' | 'start' | 'restore';
 
 type ThisRun = Pick<Engine, 'run' | 'plan'>;
 
-/**
- * Chooses the rollback action from the node's state once no job runs there. Throws Paused if that takes too long. Probe
- * errors propagate.
- */
-async function chooseRollback(engine: Engine, node: NodePlan): Promise<RollbackAction> {
-  const context = contextOf(engine, node, 'gate');
-  const facts = await awaitIdle(context);
+/** Chooses the rollback action from the state of a node on which no job runs. Probe errors propagate. */
+async function chooseRollback(context: NodeContext, facts: NodeFacts): Promise<RollbackAction> {
+  const { engine, plan: node } = context;
   if (facts.drained) return 'revive';
   if (facts.phase === 'untouched' || facts.phase === 'replaced') return 'nothing';
   if (!isUpgrade(engine.plan.options.kind) || node.standing === 'done') return 'start';

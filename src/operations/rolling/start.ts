@@ -5,6 +5,7 @@ import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { viewFrom } from '../../checks/views.js';
 import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';
+import { brokerUnit } from '../../ssh/broker-service.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { jobName, runJob } from '../engine/job.js';
 import type { NodeContext } from '../engine/node-context.js';
@@ -47,8 +48,17 @@ export const awaitBoot: Step = {
       { every: 1000, helps: isRetryableAfterStart },
     );
     if ((await noteUp(context)) && wantsDataCopy(context)) await dropDataCopy(context);
+    if (context.engine.plan.options.kind === 'upgrade') await unmaskPackageUnit(context);
   },
 };
+
+/** The installation masks the package's unit, and only a start of that unit unmasks it. A node may use another unit. */
+export async function unmaskPackageUnit({ member, engine, warn }: NodeContext): Promise<void> {
+  if (engine.plan.options.packages === 'command' || (await member.service.probe()).unit === brokerUnit) return;
+  const argv = ['systemctl', 'unmask', '--runtime', brokerUnit];
+  const { code, stderr } = await runAsRoot(member.node.host, argv, { deadline: 60_000 });
+  if (code !== 0) warn(`${brokerUnit} stays masked until the next reboot: ${stderr.trim()}`);
+}
 
 async function hasBooted({ member, engine, peers }: NodeContext): Promise<true | string> {
   const answer = await getOverview(member.node.api, identityColumns).catch(async (error: unknown) => {
