@@ -28,6 +28,8 @@ export interface BrokerProbe {
   readonly others?: readonly string[];
   /** epmd still knows the node's name. */
   readonly registered: boolean;
+  /** The broker counts as inactive only because its machine, HTTP and the node tool all say nothing about it. */
+  readonly unverified?: boolean;
 }
 
 /** Probes, stops and starts the broker on one machine. */

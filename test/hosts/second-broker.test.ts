@@ -20,6 +20,7 @@ import { expectDone } from '../upgrade-hosts/run-with-fault.js';
 import { withTraffic } from '../upgrade-hosts/traffic-through.js';
 import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
 import { asAdministrator } from './as-administrator.js';
+import { Operator } from './operator.js';
 import { ensureCluster, runningMembers, toolSays } from './states.js';
 
 withLab('trixie', 'a second broker on one machine', (lab) => twoBrokers(lab, false));
@@ -49,9 +50,9 @@ function twoBrokers(lab: () => Lab, asService: boolean): void {
     await Promise.all(lab().hosts.map((host) => host.reset()));
   });
 
-  const configEntry = (sshHost: LabHost) => `
+  const configEntry = (sshHost: LabHost, httpPort: number = secondPorts.management) => `
 [clusters.lab.node."${node}"]
-api = { url = "http://${two.address}:${secondPorts.management}" }
+api = { url = "http://${two.address}:${httpPort}" }
 ssh = { host = "${sshHost.address}" }
 `;
   const command = (...argv: readonly string[]) => operator.run('-n', one.node, ...argv);
@@ -116,6 +117,44 @@ ssh = { host = "${sshHost.address}" }
     }
     const start = JSON.stringify(['sudo', ...secondStartArgv]);
     expect(await command('start-node', node, '--start-command', start)).toMatchObject({ code: 0 });
+  });
+
+  test.runIf(!asService)('a broker that only the node tool sees does not count as stopped', async () => {
+    const withoutHttp = new Operator(lab(), { hosts: [one], api: { url: 'http://{host}:1' } });
+    try {
+      appendFileSync(withoutHttp.configFile, configEntry(one, 1));
+      const stop = ['stop-node', node, '--yes', '--allow-unavailable-queues'];
+      const argv = [...stop, '--stop-command', 'sudo rabbitmqctl -n {node} stop'];
+      expect(await withoutHttp.run(...argv)).toMatchObject({ code: 0, stdout: `${node}: stopped\n` });
+      expect(Object.keys(await brokers())).toEqual(['rabbit@']);
+      expect(await withoutHttp.run(...argv)).toEqual({ code: 0, stdout: `${node}: already stopped\n`, stderr: '' });
+    } finally {
+      withoutHttp.leave();
+    }
+    const start = JSON.stringify(['sudo', ...secondStartArgv]);
+    expect(await command('start-node', node, '--start-command', start)).toMatchObject({ code: 0 });
+  });
+
+  test.runIf(!asService)('a broker that nothing reports on is not called stopped', async () => {
+    // No host of the lab has this address.
+    const ghost = `rabbit@${one.address.replace(/\d+$/, '250')}`;
+    const blind = new Operator(`default = "lab"
+[clusters.lab]
+nodes = ["${ghost}"]
+api = { url = "http://${one.address}:1" }
+ssh = { host = "${one.address}", user = "ops", config_file = "${lab().sshConfigFile}" }
+`);
+    try {
+      const commands = ['--stop-command', 'true', '--start-command', 'true', '--version-command', 'echo 4.0.5'];
+      const refused = await blind.run('stop-cluster', '--yes', ...commands);
+      expect(refused.code, refused.stderr).toBe(69);
+      expect((refused.stdout + refused.stderr).replace(/\s+/g, ' ')).toContain('cannot check whether its broker runs');
+      const ran = await blind.run('stop-node', ghost, '--yes', '--stop-command', 'touch /tmp/stop-command-ran');
+      expect(ran).toMatchObject({ code: 0, stderr: expect.stringContaining('cannot check whether its broker runs') });
+      expect(await one.run(['rm', '/tmp/stop-command-ran'])).toMatchObject({ code: 0 });
+    } finally {
+      blind.leave();
+    }
   });
 
   test('stop-node and start-node leave the other broker running', async () => {

@@ -58,7 +58,7 @@ export async function openOutsiders(
 /**
  * A broker that custom commands stop and start. It is probed on its machine, because peers cannot report on a joining
  * or leaving node or a stopped cluster. The probe sees neither a stopped container nor a broker on another machine, so
- * HTTP tells the two apart.
+ * HTTP and the node tool tell the two apart.
  */
 function machineProbedService(node: Node, peers: readonly Node[], templates: CommandTemplates): BrokerService {
   const { host, name } = node;
@@ -67,22 +67,34 @@ function machineProbedService(node: Node, peers: readonly Node[], templates: Com
       const seen = await nodeBroker(host, name).probe();
       if (seen.service !== 'unknown') return seen;
       const witnesses = [node, ...peers.filter((peer) => peer.name !== name)];
-      const answers = await Promise.all(witnesses.map(({ address }) => seesRunning(address, name)));
-      return answers.includes(true) ? { ...seen, service: 'active', processes: 1 } : { ...seen, service: 'inactive' };
+      const answers = await Promise.all(witnesses.map(({ address }) => runsByApi(address, name).catch(noAnswer)));
+      // HTTP also reports a node as down if only its application is stopped, or if a partition hides it.
+      const runs = answers.includes(true) || (await runsByTool(node).catch(noAnswer));
+      if (runs === true) return { ...seen, service: 'active', processes: 1 };
+      const unverified = runs === undefined && !answers.includes(false);
+      return { ...seen, service: 'inactive', ...(unverified && { unverified }) };
     },
     stopArgv: fillTemplate(templates.stop, name),
     startArgv: fillTemplate(templates.start, name),
   };
 }
 
-/** False also if the API refuses the login or gives no answer, as in a stopped cluster. */
-async function seesRunning(api: ManagementApi, name: string): Promise<boolean> {
-  try {
-    return (await listNodes(api, ['name', 'running'])).some((node) => node.name === name && node.running === true);
-  } catch (error) {
-    if (error instanceof CliError && !(error instanceof Interrupted)) return false;
-    throw error;
-  }
+/** Undefined if the node is not a member of the cluster that answers. */
+async function runsByApi(api: ManagementApi, name: string): Promise<boolean | undefined> {
+  const row = (await listNodes(api, ['name', 'running'])).find((node) => node.name === name);
+  return row && row.running === true;
+}
+
+/** Whether the node's runtime is up; undefined if the tool cannot tell. epmd's report needs no matching cookie. */
+async function runsByTool(node: Node): Promise<boolean | undefined> {
+  const { code, stderr } = await node.tool('rabbitmq-diagnostics', ['is_running'], { quiet: true, deadline: 30_000 });
+  if (code === 0 || /epmd reports node .* uses port/.test(stderr)) return true;
+  return stderr.includes('not running at all') ? false : undefined;
+}
+
+/** A refused login, a stopped cluster and a missing tool say nothing about the broker. */
+function noAnswer(error: unknown): undefined {
+  if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
 }
 
 function packageMember(node: Node, { packages }: RunOptions): Member {

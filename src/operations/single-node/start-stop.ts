@@ -18,7 +18,7 @@ import type { Member } from '../member.js';
 import { isApplicationRunning } from '../membership/local-view.js';
 import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../operation-flags.js';
 import { brokerFindings } from '../preflight/reach.js';
-import { isDown } from '../stopping/is-down.js';
+import { isDown, isKnownDown, unverifiedMessage } from '../stopping/is-down.js';
 
 /** The input of the `start-node` and `stop-node` commands. */
 export interface BrokerCommandInput {
@@ -64,8 +64,9 @@ export async function startNode(input: BrokerCommandInput): Promise<Result> {
 /** Stops the broker of one node, member or not. Other brokers on its machine keep running. */
 export async function stopNode(input: BrokerCommandInput): Promise<Result> {
   const { member, probe } = await findBroker(input, 'stop');
-  if (isDown(probe)) return brokerResult(input, member, probe, 'stopped', 'already stopped');
-  if (input.flags['allow-unavailable-queues'] !== true) await assertNotQuorumCritical(member);
+  if (isKnownDown(probe)) return brokerResult(input, member, probe, 'stopped', 'already stopped');
+  if (probe.unverified) input.note(`${member.name}: ${unverifiedMessage}`);
+  else if (input.flags['allow-unavailable-queues'] !== true) await assertNotQuorumCritical(member);
   if (!(await input.confirm(`Stop ${member.name}, ${runnerOf(probe)} on ${member.node.host.name}?`))) {
     throw new Interrupted('not confirmed: nothing was stopped');
   }

@@ -1,3 +1,4 @@
+import { commandToType } from '../../advice.js';
 import { viewFrom } from '../../checks/views.js';
 import { thisOwner } from '../../cluster/lock/lock-record.js';
 import { CliError } from '../../errors.js';
@@ -14,9 +15,10 @@ import type { MemberSurvey, Survey } from '../engine/survey.js';
 import { withTimeLimit } from '../engine/wait-until.js';
 import { majorityOf } from '../membership/replicas.js';
 import { stopChecks } from '../preflight/stopping.js';
+import type { Verdict } from '../preflight/verdict.js';
 import { release } from '../steps/after-nodes.js';
 import { saveInitialDefinitions } from '../steps/before-nodes.js';
-import { checkBrokerDown, isDown } from '../stopping/is-down.js';
+import { checkBrokerDown, isDown, isKnownDown, unverifiedMessage } from '../stopping/is-down.js';
 import { stopEnd, stopRollback, stopStatus } from '../stopping/rollback.js';
 import { type StopRecord, writeStopRecord } from '../stopping/stopped-machine.js';
 
@@ -36,7 +38,7 @@ const stopTurn: Turn<StopFacts> = {
       perform: (context) => context.wait(() => checkNodeDown(context), { every: 1000 }),
     },
   ],
-  look: async ({ member }) => ({ down: isDown(await member.service.probe()) }),
+  look: async ({ member }) => ({ down: isKnownDown(await member.service.probe()) }),
   isBegun: ({ down }) => down,
   touchesIn: 'stop',
   stopped: async ({ context }) => nodeConditions[context.state],
@@ -93,7 +95,7 @@ export const stopCluster: Procedure = {
     let surveyed: Survey | undefined;
     const standing = (member: MemberSurvey, _: unknown, survey: Survey) => {
       surveyed = survey;
-      return member.probe !== undefined && isDown(member.probe) ? 'done' : 'to-do';
+      return member.probe !== undefined && isKnownDown(member.probe) ? 'done' : 'to-do';
     };
     const { plan, verdicts } = await makePlan(cluster, members, options, { checks: stopChecks, standing });
     const nodes = plan.nodes.map((node) => ({ ...node, from: node.standing === 'done' ? '' : node.from }));
@@ -104,7 +106,8 @@ export const stopCluster: Procedure = {
     const details = nothingToDo
       ? []
       : [`Down afterwards: ${plan.members.join(', ')}. No queue is available until the cluster starts.`];
-    return { plan: { ...plan, nodes: ordered, details }, verdicts: nothingToDo ? [] : verdicts };
+    const doubts = (surveyed?.members ?? []).filter(({ probe }) => probe?.unverified).map(unverifiedBlocker);
+    return { plan: { ...plan, nodes: ordered, details }, verdicts: nothingToDo ? [] : [...doubts, ...verdicts] };
   },
   before: async (engine) => {
     // A partly stopped cluster gives an incomplete export.
@@ -125,6 +128,11 @@ export const stopCluster: Procedure = {
   rollsBackInReverse: true,
   stateAfterAbort: stopEnd,
 };
+
+function unverifiedBlocker({ name }: MemberSurvey): Verdict {
+  const advice = commandToType('stop-node', [name], { 'stop-command': 'COMMAND' });
+  return { check: 'down', level: 'blocker', node: name, message: `${unverifiedMessage}. To stop it anyway: ${advice}` };
+}
 
 export const isRamNode = (name: string, survey: Survey | undefined): boolean =>
   survey?.members.some(({ view = [] }) => view.some((node) => node.name === name && node.type === 'ram')) === true;
