@@ -1,13 +1,13 @@
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { Client, errors } from 'undici';
 import { CliError } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import type { HttpConnectionSettings } from './api-settings.js';
 import { explainConnectError } from './connection-errors.js';
 import { type Endpoint, hostAndPort } from './endpoint.js';
 import { ApiUnavailable } from './errors.js';
-import { type HttpProxy, parseProxy, proxyUnreachableError } from './proxy.js';
-import { openProxyTunnel } from './proxy-tunnel.js';
+import { type HttpProxy, parseProxy, proxyRefusedError, proxyUnreachableError } from './proxy.js';
 import type { TlsUpgrade } from './tls.js';
 import { notHttpError } from './transport-errors.js';
 
@@ -143,4 +143,37 @@ function connectTimeoutError(endpoint: Endpoint, deadline: number): ApiUnavailab
     reached: false,
     hint: 'the machine is down, or a firewall drops the packets; --tunnel connects through SSH instead',
   });
+}
+
+/**
+ * Asks the proxy at the other end of `socket` to connect it to the target (RFC 9110, CONNECT). Throws ApiUnavailable when the
+ * proxy refuses. Unlike undici's ProxyAgent, this leaves deadline, TLS and error texts to the connector that all routes share.
+ */
+async function openProxyTunnel(
+  socket: Duplex,
+  { endpoint, authorization }: HttpProxy,
+  target: Endpoint,
+  signal: AbortSignal,
+): Promise<void> {
+  const where = hostAndPort(target);
+  const client = new Client(endpoint.origin, {
+    maxHeaderSize: 64 * 1024,
+    // undici expects a later callback, and asks again when the socket closes before the request has left.
+    connect: (_options, done) =>
+      queueMicrotask(() => {
+        if (socket.destroyed) done(new Error('the connection was closed'), null);
+        else done(null, socket as Socket);
+      }),
+  });
+  const headers = { host: where, ...(authorization && { 'proxy-authorization': authorization }) };
+  try {
+    const { statusCode } = await client.connect({ path: where, headers, signal });
+    if (statusCode < 200 || statusCode >= 300) throw proxyRefusedError(endpoint, where, statusCode);
+  } catch (error) {
+    if (error instanceof errors.HTTPParserError) throw proxyRefusedError(endpoint, where, undefined);
+    throw error instanceof errors.SocketError ? new Error('the connection was closed') : error;
+  } finally {
+    // After an answer the socket no longer belongs to the client, and stays open.
+    await client.destroy();
+  }
 }

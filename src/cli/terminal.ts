@@ -1,10 +1,11 @@
 import type { Writable } from 'node:stream';
 import { DataError, Interrupted, UsageError } from '../errors.js';
 import type { OutStream } from '../format/outlet.js';
+import { onAbort } from '../on-abort.js';
+import { decodeLines } from '../text-lines.js';
 import type { Screen } from './context.js';
 import type { FullScreen, FullScreenEvents } from './full-screen.js';
 import type { CliProcess } from './process.js';
-import { type NextLine, stdinLines } from './stdin-lines.js';
 
 /** Handles all user input, from prompts or a pipe. */
 export class Terminal {
@@ -167,4 +168,24 @@ async function* yieldOnce(data: Promise<Uint8Array>): AsyncGenerator<Uint8Array>
 export function screenOf({ stderr, env }: CliProcess): Screen | undefined {
   if (stderr.isTTY !== true || env.TERM === 'dumb') return undefined;
   return { columns: () => stderr.columns || 80, rows: () => stderr.rows || 24 };
+}
+
+/** Resolves to the next line, or to undefined at the end of stdin and after Ctrl-C. Rejects with DataError. */
+type NextLine = () => Promise<string | undefined>;
+
+/** Hands out the lines of stdin in the order of the calls. After an invalid line, every call fails with its error. */
+function stdinLines({ stdin, signal }: Pick<CliProcess, 'stdin' | 'signal'>): NextLine {
+  const lines = decodeLines(stdin, { name: 'stdin' });
+  const interrupted = new Promise<undefined>((resolve) => {
+    if (signal.aborted) resolve(undefined);
+    onAbort(signal, () => resolve(undefined));
+  });
+  const read = () => lines.next().then((next) => (next.done ? undefined : next.value));
+  let last: Promise<string | undefined> = Promise.resolve(undefined);
+  return () => {
+    last = last.then(() => Promise.race([interrupted, read()]));
+    // The password is requested early, and awaited only if the command logs in.
+    last.catch(() => {});
+    return last;
+  };
 }

@@ -6,10 +6,10 @@ import { checkPeerConnections, type InspectedNode } from '../checks/peer-connect
 import type { Cluster, Node } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import { CliError, Interrupted } from '../errors.js';
-import type { StreamColours } from '../format/colours.js';
+import { type Paint, painter, type StreamColours } from '../format/colours.js';
+import { folded } from '../format/prose.js';
 import type { Result } from '../format/result.js';
-import { visibleJson } from '../format/visible.js';
-import { treeText } from './tree-text.js';
+import { visible, visibleJson } from '../format/visible.js';
 
 /** The part of the command context that `doctor` uses. */
 export interface DoctorContext {
@@ -101,3 +101,35 @@ async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
     return cluster.nodes;
   }
 }
+
+/** Formats each node's tree of checks and its first failure as text. */
+export function treeText(nodes: readonly NodeDiagnosis[], colour: boolean): string {
+  const paint = painter(colour);
+  return nodes.map((node) => folded(treeOf(node, paint))).join('\n\n');
+}
+
+function treeOf(examined: NodeDiagnosis, paint: Paint): string {
+  const lines = examined.branches.flatMap(({ title, items }) => [
+    `  ${visible(title)}`,
+    ...items.flatMap((item) => itemLines(item, paint)),
+  ]);
+  const first = firstFailure(examined);
+  const verdict =
+    first === undefined
+      ? [paint('  No check failed.', 'good')]
+      : [paint(`  Fix first: ${visible(`${first.name}: ${first.message.split('\n')[0]}`)}`, 'bad')];
+  return [visible(examined.node), ...lines, ...verdict].join('\n');
+}
+
+function itemLines({ name, level, message, advice }: Diagnosis, paint: Paint): readonly string[] {
+  const [first = '', ...more] = message.split('\n');
+  const adviceLines = level === 'failed' || level === 'warning' ? (advice?.split('\n') ?? []) : [];
+  return [
+    `    ${paint(marks[level], tones[level])} ${visible(`${name}: ${first}`)}`,
+    ...more.map((line) => `        ${visible(line)}`),
+    ...adviceLines.map((line) => `        ${visible(line)}`),
+  ];
+}
+
+const marks = { ok: '✓', warning: '!', failed: '✗', skipped: '·' } as const;
+const tones = { ok: 'good', warning: 'active', failed: 'bad', skipped: 'faint' } as const;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { failure, ok } from '../../src/checks/diagnosis.js';
-import { treeText } from '../../src/doctor/tree-text.js';
+import { treeText } from '../../src/doctor/run-doctor.js';
 
 test('shows passed and failed checks and the first thing to fix', () => {
   const broken = {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { LazyList } from '../../src/cluster/definitions/lazy-list.js';
-import { longReportJson } from '../../src/output/long-report.js';
+import { longReportJson } from '../../src/output/print-output.js';
 import { convert, integer, object, objects, table, text } from '../../src/output/shape.js';
 import { openWriter } from '../../src/output/writers.js';
 
