@@ -30,10 +30,11 @@ export async function stopAll(engine: Engine, touch: (node: string) => void): Pr
       await assertNoDowngrade(context);
       await context.wait(() => checkNoRollback(context));
       const facts = await inspectNode(context);
-      const isPlannedProcess = (await context.member.service.probe()).instance === node.instance;
+      const { instance, unverified } = await context.member.service.probe();
+      const isPlannedProcess = instance === node.instance;
       touch(node.name);
       if (facts.onTarget && hasReachedPhase(facts, 'starting') && !isPlannedProcess) return;
-      if (facts.phase !== 'down') await performOnMachine(engine, node, stop);
+      if (facts.phase !== 'down' || unverified) await performOnMachine(engine, node, stop);
       else if ((await checkBrokerDown(context)) === true) return;
       await performOnMachine(engine, node, proveDown);
     });
