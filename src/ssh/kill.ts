@@ -5,7 +5,7 @@ import type { ProcessIds } from './marks.js';
  * $3.
  * Processes started by sudo belong to other users, so they are signalled through sudo, once per owner. They are listed
  * by pid, because `kill` of procps 4.0.7 (Debian 14) does not accept `-- -GROUP`.
- * A command below `script` (sudo.ts) has its own process groups. TERM goes only to these: `script` would exit at once and
+ * A command below `script` (sudo-output.ts) has its own process groups. TERM goes only to these: `script` would exit at once and
  * leave the command out of reach.
  * A starting Erlang VM ignores TERM, so TERM is repeated. Processes that outlive their leader are killed.
  */

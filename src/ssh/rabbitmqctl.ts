@@ -2,7 +2,7 @@ import { CheckFailed, type CliError, NotPermitted, Unavailable } from '../errors
 import type { PassThroughResult, Sink } from '../format/result.js';
 import type { Host, Output, RunOptions } from './host.js';
 import { commandName } from './redact.js';
-import { runPastSudo } from './sudo.js';
+import { runPastSudo } from './sudo-output.js';
 import { startErrorPattern, startFailureCode, startFailurePrefix, toolScript } from './tool-script.js';
 
 export interface ToolOptions extends RunOptions {
@@ -11,8 +11,9 @@ export interface ToolOptions extends RunOptions {
 }
 
 /** Returns the argv that runs a node tool on its machine in one round trip. */
-export function toolArgv(tool: string, args: readonly string[], sudo = true): string[] {
-  return ['sh', '-c', toolScript, 'rabbitctl', sudo ? 'sudo' : 'plain', tool, ...args];
+export function toolArgv(tool: string, args: readonly string[], sudo = true, use?: 'check' | 'terminal'): string[] {
+  const mode = sudo ? 'sudo' : 'plain';
+  return ['sh', '-c', toolScript, 'rabbitctl', use === undefined ? mode : `${use} ${mode}`, tool, ...args];
 }
 
 /**
@@ -46,7 +47,7 @@ export function passTool(
       const onOutput: Sink = (stream, chunk) => held.take(stream, chunk);
       if (rest.terminal) {
         await checkStart(host, tool, args, options);
-        return (await host.run(toolArgv(tool, args, sudo), rest)).code;
+        return (await host.run(toolArgv(tool, args, sudo, 'terminal'), rest)).code;
       }
       const { code } = await runPastSudo(host, toolArgv(tool, args, sudo), { ...rest, onOutput });
       const startError = findStartError(held.text, code);
@@ -67,8 +68,7 @@ async function checkStart(
   args: readonly string[],
   { sudo = true, signal, deadline, env }: ToolOptions,
 ): Promise<void> {
-  const argv = ['sh', '-c', toolScript, 'rabbitctl', `check ${sudo ? 'sudo' : 'plain'}`, tool, ...args];
-  const { stderr, code } = await host.run(argv, {
+  const { stderr, code } = await host.run(toolArgv(tool, args, sudo, 'check'), {
     ...(signal === undefined ? {} : { signal }),
     ...(deadline === undefined ? {} : { deadline }),
     ...(env === undefined ? {} : { env }),

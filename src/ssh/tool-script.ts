@@ -1,4 +1,5 @@
-import { becomeRabbitmq, sudoMarks } from './sudo.js';
+import { becomeRabbitmq } from './sudo.js';
+import { sudoMarks } from './sudo-output.js';
 
 /** Prefix of the script's stderr message if the tool cannot start. The exit code is then `startFailureCode`. */
 export const startFailurePrefix = 'rabbitctl-cannot:';
@@ -10,6 +11,7 @@ export const startFailureCode = 69;
  * - With `check sudo` or `check plain` as $1, it only tests whether the tool can start. A terminal has no separate
  * stderr, so this is the only way to tell sudo's messages from the tool's. If sudo needs a password for some commands
  * or does not list its permissions, only a short run of the tool is conclusive.
+ * - With `terminal sudo` or `terminal plain`, it adds nothing to stdout, because no filter reads a terminal.
  * - It calls the tool directly, because Debian's wrappers in /usr/sbin expand arguments a second time.
  * - The working directory must be readable by rabbitmq.
  * - LANG is set before sudo, which keeps it. rabbitctl parses sudo's messages, so they must be in English.
@@ -25,6 +27,7 @@ export const startFailureCode = 69;
 export const toolScript = `${becomeRabbitmq}${sudoMarks}
 mode=$1 tool=$2; shift 2
 check=; [ "$mode" = "\${mode#check }" ] || check=1; mode=\${mode#check }
+[ "$mode" = "\${mode#terminal }" ] || unfiltered=1; mode=\${mode#terminal }
 cannot() { echo "${startFailurePrefix} $*" >&2; exit ${startFailureCode}; }
 start() { [ -z "$check" ] || exit 0; exec "$@"; }
 is_rabbitctl() {
@@ -81,6 +84,7 @@ if [ -n "$check" ]; then
   exec sudo -n -u rabbitmq -- "$path" --version
 fi
 sudo_prints -u rabbitmq && sudo_marked rabbitmq env -u SUDO_COMMAND \${long:+RABBITMQ_USE_LONGNAME=true} \${node:+"RABBITMQ_NODENAME=$node"} "$path" "$@"
+sudo_sample rabbitmq "$path"
 [ -z "$long$node" ] || exec_sudo -u rabbitmq \${long:+RABBITMQ_USE_LONGNAME=true} \${node:+"RABBITMQ_NODENAME=$node"} "$path" "$@"
 if printf %s "$*" | LC_ALL=C grep -q "$(printf '[\\304-\\364]')" && readlink -f "$path" | grep -q 'rabbitmq_server-3\\.'; then
   { sudo -n -l -u rabbitmq -- "$path" "$@" && sudo -n -l -u rabbitmq -- env && sudo -n -u rabbitmq -- env true; } </dev/null >/dev/null 2>&1 &&

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -10,11 +10,10 @@ import { nginx } from '../../src/generate/nginx.js';
 import { prometheus } from '../../src/generate/prometheus.js';
 import { selectServices } from '../../src/generate/run-balancer.js';
 import { clusterOf, listenersOf, three } from '../generate/clusters.js';
-import { run, tryRun } from '../lab/child-process.js';
-import { installWithoutStarting } from '../lab/debian-packages.js';
+import { tryRun } from '../lab/child-process.js';
+import { installWithoutStarting, unpackedPackage } from '../lab/debian-packages.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
-import { labRoot } from '../lab/places.js';
 import { reportToStderr } from '../lab/report.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
@@ -35,7 +34,7 @@ withLab('trixie', 'generated configurations, checked by the tools that read them
     operator = new Operator(lab(), { hosts: [host] });
     await installWithoutStarting(['haproxy'], 'haproxy', reportToStderr);
     await installWithoutStarting(['nginx', 'libnginx-mod-stream'], 'nginx', reportToStderr);
-    promtool = await unpackedPromtool();
+    promtool = join(await unpackedPackage('prometheus'), 'usr/bin/promtool');
     await toolSays(host, 'set_permissions', lab().username, '.*', '.*', '.*');
     outputOf('plugins', await host.run(['rabbitmq-plugins', 'enable', ...plugins]));
   });
@@ -170,19 +169,3 @@ withLab('trixie', 'generated configurations, checked by the tools that read them
     }
   });
 });
-
-/** Returns the path of promtool. Unpacks its large package instead of installing it. */
-async function unpackedPromtool(): Promise<string> {
-  const directory = join(labRoot, 'prometheus');
-  const program = join(directory, 'usr/bin/promtool');
-  if (existsSync(program)) return program;
-  mkdirSync(directory, { recursive: true });
-  const download = () => tryRun(['sh', '-c', 'cd "$1" && exec apt-get download -q prometheus', 'sh', directory]);
-  if ((await download()).code !== 0) {
-    await run(['apt-get', 'update', '-q']);
-    await download();
-  }
-  const [archive = ''] = readdirSync(directory).filter((name) => name.endsWith('.deb'));
-  await run(['dpkg-deb', '-x', join(directory, archive), directory]);
-  return program;
-}

@@ -1,7 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readFileSync } from 'node:fs';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { toolArgv } from '../../src/ssh/rabbitmqctl.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import { asRootArgv, runAsRoot, runPastSudo } from '../../src/ssh/sudo.js';
+import { asRootArgv, runAsRoot } from '../../src/ssh/sudo.js';
+import { runPastSudo } from '../../src/ssh/sudo-output.js';
+import { run } from '../lab/child-process.js';
+import { unpackedPackage } from '../lab/debian-packages.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { printInLoginShells, quietLoginShells } from '../lab/printing-shell.js';
@@ -10,39 +15,101 @@ import { Operator } from './operator.js';
 import { untilGone, untilRunning, Watched } from './processes.js';
 import { ensureAlone, outputOf } from './states.js';
 
-const addUser = `
-useradd -m -s /bin/bash deploy; cp -r /home/ops/.ssh /home/deploy/; chown -R deploy: /home/deploy/.ssh
-echo 'deploy ALL=(rabbitmq) NOPASSWD: /usr/lib/rabbitmq/bin/*, /bin/kill
-deploy ALL=(root) NOPASSWD: /bin/cat, /usr/bin/printf' > /etc/sudoers.d/deploy`;
+const addUser =
+  'useradd -m -s /bin/bash deploy; cp -r /home/ops/.ssh /home/deploy/; chown -R deploy: /home/deploy/.ssh';
+const rootTools = 'deploy ALL=(root) NOPASSWD: /bin/cat, /usr/bin/printf, /bin/kill';
+const nodeTools = 'deploy ALL=(rabbitmq) NOPASSWD: /usr/lib/rabbitmq/bin/*';
+const usualRules = `${rootTools}\n${nodeTools}, /bin/kill`;
 
-// Each release has another sudo and another script. Debian 11 does not set use_pty.
-withLab('bullseye', 'a PAM module that prints, and a sudo that allows no shell', printingPam);
-withLab('bookworm', 'a PAM module that prints, and a sudo that allows no shell', printingPam);
-withLab('trixie', 'a PAM module that prints, and a sudo that allows no shell', printingPam);
+/** pam_script's programs write to the stdout of sudo, where pam_exec sends its text through PAM. */
+const addPamScript = `
+mkdir /opt/pam; base64 -d > /opt/pam/pam_script.so
+printf '#!/bin/sh\\necho "This session is recorded as $$"\\n' > /opt/pam/pam_script_ses_open
+printf '#!/bin/sh\\necho "Session $$ closed at $(date +%%T)"\\n' > /opt/pam/pam_script_ses_close
+chmod 755 /opt/pam/pam_script_*
+echo 'session optional /opt/pam/pam_script.so dir=/opt/pam' >> /etc/pam.d/sudo`;
 
-function printingPam(lab: () => Lab): void {
+// Each release has another sudo and another script. Debian 11 does not set use_pty, and Debian 14 has no script.
+withLab('bullseye', 'a PAM module that prints, and a sudo that allows no shell', printingModules);
+withLab('bookworm', 'a PAM module that prints, and a sudo that allows no shell', printingModules);
+withLab('trixie', 'a PAM module that prints, and a sudo that allows no shell', printingModules);
+withLab('forky', 'a PAM module that prints, and a sudo that allows no shell', printingModules);
+
+function printingModules(lab: () => Lab): void {
+  describe('pam_exec', () => printingPam(lab, false));
+  describe('pam_exec and pam_script', () => printingPam(lab, true));
+}
+
+function printingPam(lab: () => Lab, hasPamScript: boolean): void {
   let host: LabHost;
   let operator: Operator;
   let direct: ReturnType<typeof openHost>;
 
+  const onHost = async (script: string, input?: string) =>
+    outputOf(script, await host.run(['sh', '-ec', script], { input }));
+  const allow = (rules: string) => onHost('cat > /etc/sudoers.d/deploy', `${rules}\n`);
+  const nodeName = () => operator.run('-n', host.node, 'eval', 'node().');
+
   beforeAll(async () => {
     host = lab().hosts.at(-1) as LabHost;
     await ensureAlone(host);
-    outputOf('making the user', await host.run(['sh', '-ec', addUser]));
+    await onHost(addUser);
+    await allow(usualRules);
     await printInLoginShells([host]);
+    if (hasPamScript) {
+      const [module = ''] = (await run(['find', await unpackedPackage('libpam-script'), '-name', '*.so'])).split('\n');
+      await onHost(addPamScript, readFileSync(module, 'base64'));
+    }
     operator = new Operator(lab(), { hosts: [host], ssh: { user: 'deploy' } });
     direct = openHost({ host: host.address, user: 'deploy', configFile: lab().sshConfigFile });
-    expect((await direct.run(['sudo', '-n', 'cat', '/dev/null'])).stdout).toContain('This session is recorded');
+    const { stdout } = await direct.run(['sudo', '-n', 'cat', '/dev/null']);
+    expect(stdout).toMatch(hasPamScript ? /recorded as \d+\n.*closed at/s : /This session is recorded/);
   });
+  afterEach(() => allow(usualRules));
   afterAll(async () => {
     operator?.leave();
     await direct?.close();
     await quietLoginShells([host]);
-    await host.run(['sh', '-c', 'rm -f /etc/sudoers.d/deploy; userdel -rf deploy']);
+    await onHost('sed -i /pam_script/d /etc/pam.d/sudo; rm -rf /opt/pam /etc/sudoers.d/deploy');
+    await host.run(['userdel', '-rf', 'deploy']);
+  });
+
+  test.each([
+    ['allows no kill', nodeTools],
+    ['allows a shell only with a password', `deploy ALL=(ALL) ALL\n${nodeTools}`],
+  ])('stdout is exact if sudo %s', async (_, rules) => {
+    await allow(rules);
+    expect(await nodeName()).toEqual({ code: 0, stdout: `${host.node}\n`, stderr: '' });
+  });
+
+  test.runIf(hasPamScript)('a warning follows if sudo allows nothing that shows the text', async () => {
+    await allow('deploy ALL=(rabbitmq) NOPASSWD: /usr/lib/rabbitmq/bin/rabbitmqctl *eval*');
+    expect(await nodeName()).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining(host.node),
+      stderr: expect.stringMatching(/^warning: stdout may contain text from a PAM module/),
+    });
+  });
+
+  test.runIf(hasPamScript)('a warning follows if the words of the text change with each run', async () => {
+    const program = '/opt/pam/pam_script_ses_open';
+    await onHost(`cp ${program} /opt/pam/saved; echo 'mktemp -u XXXXXXXXXX | tr 0-9 a-j' >> ${program}`);
+    onTestFinished(async () => void (await onHost(`mv /opt/pam/saved ${program}`)));
+    expect(await nodeName()).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining(host.node),
+      stderr: expect.stringMatching(/^warning: stdout may contain text from a PAM module/),
+    });
+  });
+
+  test('a run for a terminal gets no mark and no sample, even if stdout is a pipe', async () => {
+    const { stdout } = await direct.run(toolArgv('rabbitmqctl', ['--version'], true, 'terminal'));
+    expect(stdout).toContain('recorded');
+    expect(stdout).not.toContain('rabbitctl');
   });
 
   test("a node tool's stdout and exit code are its own", async () => {
-    expect(await operator.run('-n', host.node, 'eval', 'node().')).toEqual({
+    expect(await nodeName()).toEqual({
       code: 0,
       stdout: `${host.node}\n`,
       stderr: '',

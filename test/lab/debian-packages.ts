@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run, tryRun } from './child-process.js';
 import { withLock } from './lock.js';
@@ -50,6 +50,21 @@ export async function installWithoutStarting(
     if (ours) rmSync(policy);
   }
   await tryRun(['systemctl', 'disable', service]);
+}
+
+/** Returns a directory with the files of a package, without installing it. */
+export async function unpackedPackage(name: string): Promise<string> {
+  const directory = join(labRoot, name);
+  await withLock(join(labRoot, 'apt.lock'), async () => {
+    if (existsSync(join(directory, 'usr'))) return;
+    mkdirSync(directory, { recursive: true });
+    const unpack = ['sh', '-ec', 'cd "$1"; apt-get download -q "$2"; dpkg-deb -x "$2"_*.deb .', 'sh', directory, name];
+    if ((await tryRun(unpack)).code === 0) return;
+    // Package lists may be absent or older than the mirror.
+    await run(['apt-get', 'update', '-q']);
+    await run(unpack);
+  });
+  return directory;
 }
 
 async function isInstalled(name: string): Promise<boolean> {

@@ -7,7 +7,8 @@ import { CheckFailed } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import { findBroker } from '../../ssh/broker-scripts.js';
-import { asRootArgv, runAsRoot, runPastSudo } from '../../ssh/sudo.js';
+import { asRootArgv, runAsRoot } from '../../ssh/sudo.js';
+import { runPastSudo } from '../../ssh/sudo-output.js';
 import type { QueryableMember } from '../member.js';
 import {
   type BackedUpNode,
