@@ -57,13 +57,15 @@ export class BrokerNode implements Node {
   }
 
   get name(): string {
-    return this.#name ?? this.address.url;
+    // With --retry, HTTP may come back during the attempt in which the name was guessed.
+    const corrected = this.#guessedIn !== undefined && this.#shared.retry ? this.api.answeringNode : undefined;
+    return corrected ?? this.#name ?? this.address.url;
   }
 
   /** Resolves the name of a node known only by address: over HTTP, then with the node tool, or else `rabbit@HOST`. */
   async learnName(): Promise<string> {
     const attempt = this.#shared.retry?.restarts ?? 0;
-    if (this.#name !== undefined && (this.#guessedIn ?? attempt) === attempt) return this.#name;
+    if (this.#name !== undefined && (this.#guessedIn ?? attempt) === attempt) return this.name;
     const name = await this.#answeringName();
     this.#guessedIn = name === undefined ? attempt : undefined;
     this.#name = name ?? `rabbit@${shortHost(new URL(this.address.url).hostname)}`;

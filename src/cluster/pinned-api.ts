@@ -31,6 +31,8 @@ interface PinnedTarget {
  * another node answers.
  */
 export class PinnedApi implements ManagementApi {
+  /** The name of the pinned node, once it has answered. */
+  answeringNode: string | undefined;
   readonly #options: PinnedOptions;
   #pinning: Promise<PinnedTarget> | undefined;
   #isCertain = false;
@@ -83,10 +85,16 @@ export class PinnedApi implements ManagementApi {
 
   #pinned(): Promise<PinnedTarget> {
     // After a failure the next request asks again: a node that was down may be back.
-    this.#pinning ??= this.#pin().catch((error: unknown) => {
-      this.#pinning = undefined;
-      throw error;
-    });
+    this.#pinning ??= this.#pin().then(
+      (target) => {
+        this.answeringNode = target.overview.node;
+        return target;
+      },
+      (error: unknown) => {
+        this.#pinning = undefined;
+        throw error;
+      },
+    );
     return this.#pinning;
   }
 

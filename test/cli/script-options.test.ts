@@ -35,6 +35,17 @@ describe('--retry', () => {
     });
   });
 
+  it('names the node that answers after its name had to be guessed', async () => {
+    const faults = [cut];
+    const overview = { node: 'rabbit@mq1', rabbitmq_version: '4.0.5', erlang_version: '27.2', listeners: [] };
+    const node = await broker({
+      'GET overview': (response: ServerResponse) => (faults.shift() ?? ((ok) => json(ok, overview)))(response),
+      ...{ 'GET nodes': [], 'GET feature-flags': [], 'GET health/checks/alarms': { status: 'ok' } },
+    });
+    const { stdout } = await run(['--url', node.url, '--ssh', 'ops@127.0.0.1:1', 'cluster_status', '--retry', '1h']);
+    expect(stdout).toContain('Cluster status of node rabbit@mq1 ...');
+  });
+
   it.each([cut, 503, 500])('never repeats a write that was sent: %s', async (fault) => {
     const ran = await overHttp(
       { 'DELETE policies/%2F/p': fault, 'PUT queues/%2F/q': fault },
