@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -141,6 +141,18 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
       expect(await parameters()).not.toContain('rabbitctl_');
     },
   );
+
+  test('restore: aborts although the backup directory is gone', async () => {
+    const copy = join(place, 'copy');
+    cpSync(backup(), copy, { recursive: true });
+    await ask('DELETE', 'policies/%2F/ttl');
+    const argv = ['-n', one.node, 'restore', copy, '--definitions', '--yes'];
+    await runAndAct(operator, argv, { event: 'state', state: 'export' }, async (child) => child.kill('SIGKILL'));
+    rmSync(copy, { recursive: true });
+    expect(last(await run('restore', 'abort', '--yes'))).toBe('76 aborted');
+    expect(await parameters()).not.toContain('rabbitctl_');
+    expect((await run('restore', backup(), '--definitions', '--yes')).code).toBe(0);
+  });
 
   test('restore: resumes after a kill while writing files, and is idempotent', async () => {
     await ask('DELETE', 'policies/%2F/ttl');

@@ -1,14 +1,18 @@
 // A federation link declares an exchange in its upstream virtual host, and replaces it each time it starts. An import
 // restarts the links, so it can neither restore these exchanges nor bind to them.
+
+import { asRecord } from '../../api/shapes.js';
 import { utf8Chunks } from '../../text-input.js';
 import type { DefinedObjects } from './defined-objects.js';
 import type { Fields } from './object-kinds.js';
 import { rewriteList } from './rewrite-list.js';
 import type { DefinitionsSource } from './source.js';
 
-/** True for the exchange of a link, and for a binding of that exchange. */
-export const belongsToLink = (kind: string, record: Fields): boolean =>
-  kind === 'exchanges' ? isLinkExchange(record) : kind === 'bindings' && isLinkBinding(record);
+/** True for the exchange of a link, for its bindings, and for its queue, which is briefly absent while the link restarts. */
+export function belongsToLink(kind: string, record: Fields): boolean {
+  if (kind === 'queues') return asRecord(record.arguments)['x-internal-purpose'] === 'federation';
+  return kind === 'exchanges' ? isLinkExchange(record) : kind === 'bindings' && isLinkBinding(record);
+}
 
 /** True if the definitions have the exchange of a link, or a binding of one. */
 export function hasLinkExchanges(objects: DefinedObjects): boolean {

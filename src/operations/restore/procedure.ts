@@ -1,4 +1,5 @@
-import { CliError, UsageError } from '../../errors.js';
+import { objectText } from '../../cluster/definitions/difference-report.js';
+import { CliError, DataError, FileError, UsageError } from '../../errors.js';
 import { type BackedUpNode, type Manifest, readManifest } from '../backup/manifest.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
@@ -87,8 +88,15 @@ export const restore: Procedure = {
   stateAfterAbort: async (engine, node) => {
     const member = engine.members.find(({ name }) => name === node.name);
     if (member === undefined) return { standing: 'to-do', inService: false };
-    const { imported, changedFiles } = await readRestoreFacts(nodeContext(engine, member, node, 'gate'));
-    return { standing: imported && changedFiles.length === 0 ? 'done' : 'to-do', inService: true };
+    try {
+      const { imported, changedFiles } = await readRestoreFacts(nodeContext(engine, member, node, 'gate'));
+      return { standing: imported && changedFiles.length === 0 ? 'done' : 'to-do', inService: true };
+    } catch (error) {
+      // The backup may be gone, damaged or on another machine. The run must still end.
+      if (!(error instanceof FileError || error instanceof DataError)) throw error;
+      engine.emit({ event: 'warning', message: `cannot compare ${node.name} with the backup: ${error.message}` });
+      return { standing: node.standing === 'done' ? 'done' : 'half-way', inService: true };
+    }
   },
 };
 
@@ -146,8 +154,7 @@ async function verifyRestored(engine: Engine): Promise<void> {
   for (const node of engine.plan.nodes) {
     const member = engine.members.find(({ name }) => name === node.name);
     if (member === undefined) continue;
-    const { imported, changedFiles } = await readRestoreFacts(nodeContext(engine, member, node, 'gate'));
-    if (!imported) throw new Paused('verify', 'some definitions still differ from the backup after the import');
+    const { changedFiles } = await readRestoreFacts(nodeContext(engine, member, node, 'gate'));
     if (changedFiles.length > 0)
       throw new Paused('verify', `files differ from the backup: ${changedFiles.join(', ')}`, { node: node.name });
   }
@@ -157,5 +164,10 @@ async function verifyRestored(engine: Engine): Promise<void> {
     engine.cluster,
     await readBackupDefinitions(backupDir, await readManifest(backupDir)),
   );
+  if (!isImported(preview)) {
+    const differing = [...preview.added.first(5), ...preview.changed.first(5).map(({ object }) => object)];
+    const examples = differing.map(objectText).join(', ');
+    throw new Paused('verify', `some definitions still differ from the backup after the import: ${examples}`);
+  }
   for (const message of keptObjectLines(preview)) engine.emit({ event: 'note', message });
 }

@@ -5,6 +5,7 @@ import { seriesOf } from '../../checks/tables/upgrade-path.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { isPassword } from '../../cluster/definitions/compare-definitions.js';
+import type { DefinedObjects } from '../../cluster/definitions/defined-objects.js';
 import { fieldsText, objectText } from '../../cluster/definitions/difference-report.js';
 import { findObstacles, obstacleText } from '../../cluster/definitions/import-obstacles.js';
 import { type ImportPreview, previewImport } from '../../cluster/definitions/import-preview.js';
@@ -101,10 +102,13 @@ export async function readBackupDefinitions(
   return hasLinkExchanges(whole.objects) ? read(withoutLinkExchanges(whole.source)) : whole;
 }
 
-/** Predicts the effect of an import. Throws if the export fails. */
+/** Predicts the effect of an import, without the objects of federation links. Throws if the export fails. */
 export async function previewRestoreImport({ api }: Cluster, { objects }: PlacedDefinitions): Promise<ImportPreview> {
-  return previewImport(await fetchImportTarget(api, objects, {}, readOptions), objects);
+  return previewWithoutLinks(await fetchImportTarget(api, objects, {}, readOptions), objects);
 }
+
+export const previewWithoutLinks = (current: DefinedObjects, saved: DefinedObjects): ImportPreview =>
+  previewImport(current, saved, (index) => belongsToLink(saved.at(index).kind, saved.at(index).record));
 
 /** Like `previewRestoreImport`, with warnings about objects that the server would refuse or skip. */
 export async function planRestoreImport(
@@ -121,7 +125,7 @@ export async function planRestoreImport(
       ),
     )
     .map((message): Verdict => ({ check: 'definitions', level: 'warning', message }));
-  return { preview: previewImport(current, objects), warnings };
+  return { preview: previewWithoutLinks(current, objects), warnings };
 }
 
 /** True if nothing is left to import. */

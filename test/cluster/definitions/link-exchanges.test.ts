@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { findImportMismatches, previewImport } from '../../../src/cluster/definitions/import-preview.js';
 import { parseDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
 import { findMissingDefinitions } from '../../../src/operations/create-cluster/definitions.js';
-import { keptObjectLines } from '../../../src/operations/restore/survey.js';
+import { isImported, keptObjectLines, previewWithoutLinks } from '../../../src/operations/restore/survey.js';
 
 /** The definitions of an upstream whose link uses this suffix, and one ordinary exchange. */
 function upstream(suffix: string, ordinary: string) {
@@ -33,4 +33,12 @@ it('restore does not list the new exchange of a link as absent from the backup',
   expect(keptObjectLines(previewImport(objects(current), objects(saved)))).toEqual([
     'Not in the backup, but kept in the cluster: exchange new in /.',
   ]);
+});
+
+it('no check misses the queue of a link that is restarting', () => {
+  const queue = { vhost: '/', name: 'federation: logs -> east', arguments: { 'x-internal-purpose': 'federation' } };
+  const [before, restarting] = [{ queues: [queue] }, { queues: [] }];
+  expect([...findImportMismatches(objects(restarting), objects(before))]).toEqual([]);
+  expect(findMissingDefinitions(before, restarting)).toEqual([]);
+  expect(isImported(previewWithoutLinks(objects(restarting), objects(before)))).toBe(true);
 });
