@@ -65,6 +65,19 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     expect((await run('backup', backup())).code).toBe(65);
   });
 
+  test.runIf(runsTier('all'))('backup: names the node that is down, and leaves no directory', async () => {
+    await two.stopBroker();
+    try {
+      expect(await run('backup', join(place, 'partial'))).toMatchObject({
+        code: 69,
+        stderr: expect.stringContaining(`${two.node} cannot be backed up`),
+      });
+      expect(existsSync(join(place, 'partial'))).toBe(false);
+    } finally {
+      await two.startBroker();
+    }
+  });
+
   test('diff-definitions: exits with 0 through any node, and with 1 after a change', async () => {
     expect(await run('diff-definitions', backup())).toMatchObject({ code: 0 });
     expect(await run('diff-definitions', backup(), two.node)).toMatchObject({ code: 0 });

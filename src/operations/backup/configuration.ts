@@ -1,9 +1,10 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { commandToType } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
-import { CheckFailed } from '../../errors.js';
+import { CheckFailed, Unavailable } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import { findBroker } from '../../ssh/broker-scripts.js';
@@ -48,7 +49,7 @@ export async function backUpConfiguration({
 async function backUpNode(member: QueryableMember, directory: string, withSecrets: boolean): Promise<BackedUpNode> {
   const { name, node } = member;
   const [overview, { files, leftOut }] = await Promise.all([
-    getOverview(node.api, identityColumns),
+    getOverview(node.api, identityColumns).catch(rethrowWithNode(name)),
     listFilesToBackUp(member, withSecrets),
   ]);
   const path = join('nodes', name, 'configuration.tar.gz');
@@ -70,9 +71,21 @@ async function backUpNode(member: QueryableMember, directory: string, withSecret
   };
 }
 
+/** An error of the API names only an address. */
+const rethrowWithNode =
+  (node: string) =>
+  (error: unknown): never => {
+    if (!(error instanceof Unavailable)) throw error;
+    const advice = `A backup needs every node. See which nodes run: ${commandToType('health')}`;
+    throw new Unavailable(`${node} cannot be backed up: ${error.message}`, {
+      ...{ node, cause: error, reached: error.reached },
+      hint: error.hint === undefined ? advice : `${advice}\n${error.hint}`,
+    });
+  };
+
 /** Lists the files that a backup and its plan include. Throws API errors and those of `listConfigurationFiles`. */
 export async function listFilesToBackUp(member: QueryableMember, withSecrets: boolean): Promise<NodeFiles> {
-  const nodes = await listNodes(member.node.api, ['name', 'config_files']);
+  const nodes = await listNodes(member.node.api, ['name', 'config_files']).catch(rethrowWithNode(member.name));
   const read = nodes.find(({ name }) => name === member.name)?.config_files ?? [];
   return listConfigurationFiles(member, { withSecrets, read });
 }
