@@ -19,6 +19,7 @@ export class SampledOutput {
   /** Buffered bytes, as Latin-1. */
   #held = '';
   #hasBegun = false;
+  #isAtLineStart = true;
 
   /** @param line the line that starts with `samplePrefix` */
   constructor(line: string) {
@@ -46,12 +47,16 @@ export class SampledOutput {
   rest(): Uint8Array {
     const end = this.#held.search(new RegExp(`${patternOf(this.#after)}$`));
     this.isExact &&= this.#hasBegun && end >= 0;
-    return this.#release(end < 0 ? this.#held.length : end);
+    const rest = this.#release(end < 0 ? this.#held.length : end);
+    // A longer first word would leave its start in the output.
+    if (this.#after.search(changingWord) === 0) this.isExact &&= this.#isAtLineStart;
+    return rest;
   }
 
   #release(length: number): Uint8Array {
     const released = this.#held.slice(0, length);
     this.#held = this.#held.slice(length);
+    if (released !== '') this.#isAtLineStart = released.endsWith('\n');
     return Buffer.from(released, 'latin1');
   }
 }
@@ -60,8 +65,11 @@ export class SampledOutput {
 function possibleStart(seen: string, text: string): number {
   if (text === '') return seen.length;
   const [fixed = ''] = text.split(changingWord);
+  const firstLine = new RegExp(`^${patternOf(text.slice(0, text.indexOf('\n') + 1))}`);
+  const mayBegin = (tail: string) =>
+    tail.includes('\n') ? text.includes('\n') && firstLine.test(tail) : fixed.startsWith(tail.slice(0, fixed.length));
   let at = Math.max(0, seen.length - text.length - slack);
-  while (!fixed.startsWith(seen.slice(at, at + fixed.length))) at++;
+  while (!mayBegin(seen.slice(at))) at++;
   return at;
 }
 

@@ -62,6 +62,7 @@ it.each([
   ['Hello\nKILL\nBye\n', 'Hi\nown\nBye\n', 'Hi\nown\n'],
   ['Hello\nKILL\nBye\n', 'Hello\nown\nCiao\n', 'own\nCiao\n'],
   ['Hello\nKILL\n', 'own\n', 'own\n'],
+  ['KILL\n9999 close\n', '[]\n10001 close\n', '[]\n1'],
   ['', 'Hello\nown\n', 'Hello\nown\n'],
 ])('with the sample %j, the stream %j loses no output and gets one warning', async (sample, rest, stdout) => {
   const host = printing(sampleLine(sample) + rest);
@@ -89,4 +90,11 @@ it('a line streams at once although the sample has text after the command', asyn
   const host = printing(`${sampleLine('KILL\nBye\n')}Streaming\nBye\n`, 1);
   await runPastSudo(host, [], { onOutput: (_, chunk) => void chunks.push(chunk) });
   expect(chunks.map(String)).toEqual([...'Streaming\n']);
+});
+
+it('a whole line streams at once although the text after the command starts with a date', async () => {
+  const chunks: Uint8Array[] = [];
+  const host = printing(`${sampleLine('KILL\n2026-01-01 close\n')}one\ntwo\n2026-01-02 close\n`, 1);
+  await runPastSudo(host, [], { onOutput: (_, chunk) => void chunks.push(chunk) });
+  expect(chunks.map(String)).toEqual(['one\n', 'two\n']);
 });
