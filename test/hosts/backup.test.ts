@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
@@ -155,14 +155,16 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     },
   );
 
-  test('restore: aborts although the backup directory is gone', async () => {
+  test('restore: aborts although the backup directory is gone and the login has no sudo', async () => {
+    const withoutSudo = new UpgradeOperator(lab(), 'nosudo');
+    onTestFinished(() => withoutSudo.leave());
     const copy = join(place, 'copy');
     cpSync(backup(), copy, { recursive: true });
     await ask('DELETE', 'policies/%2F/ttl');
     const argv = ['-n', one.node, 'restore', copy, '--definitions', '--yes'];
-    await runAndAct(operator, argv, { event: 'state', state: 'export' }, async (child) => child.kill('SIGKILL'));
+    await runAndAct(withoutSudo, argv, { event: 'state', state: 'export' }, async (child) => child.kill('SIGKILL'));
     rmSync(copy, { recursive: true });
-    expect(last(await run('restore', 'abort', '--yes'))).toBe('76 aborted');
+    expect(last(await withoutSudo.run('-n', one.node, 'restore', 'abort', '--yes'))).toBe('76 aborted');
     expect(await parameters()).not.toContain('rabbitctl_');
     expect((await run('restore', backup(), '--definitions', '--yes')).code).toBe(0);
   });

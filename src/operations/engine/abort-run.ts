@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
 import { commandOf, type RunKind } from '../../cluster/lock/run-kind.js';
 import { Interrupted, TimedOut, Unavailable } from '../../errors.js';
-import { maySkipNode, release } from '../steps/after-nodes.js';
+import { isMachineFailure, maySkipNode, release } from '../steps/after-nodes.js';
 import type { Engine, RunConsole } from './engine.js';
 import { exitCodeOf } from './execute.js';
 import { openEngine } from './open-engine.js';
@@ -63,7 +63,7 @@ async function planNodeRollbacks(engine: Engine, procedure: Procedure, takeOver:
   const { planRollback, rollsBackInReverse, stateAfterAbort } = procedure;
   const rollbacks = await Promise.all(
     (rollsBackInReverse === true ? plan.nodes.toReversed() : plan.nodes).map((node) =>
-      planRollback(engine, node).catch((error) => skipUnreachableNode(engine, node, error, takeOver)),
+      planRollback(engine, node).catch((error) => skipUncheckedNode(engine, node, error, takeOver)),
     ),
   );
   const go = async () => {
@@ -72,7 +72,7 @@ async function planNodeRollbacks(engine: Engine, procedure: Procedure, takeOver:
       plan.nodes.map(async (node) => ({
         name: node.name,
         ...(await stateAfterAbort(engine, node).catch((error: unknown): NodeAfterAbort => {
-          if (!maySkipNode(engine, error)) throw error;
+          if (!maySkipNode(engine, error)) throw withSkipAdvice(engine, node, error, takeOver);
           return { standing: 'half-way', inService: false };
         })),
       })),
@@ -102,20 +102,23 @@ async function rollBackAndRelease(engine: Engine, abort: Abort): Promise<number>
 }
 
 /**
- * With --allow-unreached-node, skips an unreachable node: its machine may be permanently gone. Otherwise throws,
- * suggesting that option.
+ * With --allow-unreached-node, skips a node that cannot be checked: its machine or its version command may be permanently
+ * gone. Otherwise throws, suggesting that option.
  */
-function skipUnreachableNode(engine: Engine, { name }: NodePlan, error: unknown, takeOver: boolean): Rollback {
-  if (maySkipNode(engine, error)) {
-    return { words: `${name} is unreachable and will be left as it is: ${error.message}`, go: async () => {} };
-  }
-  if (!(error instanceof Unavailable || error instanceof TimedOut)) throw error;
+function skipUncheckedNode(engine: Engine, node: NodePlan, error: unknown, takeOver: boolean): Rollback {
+  if (!maySkipNode(engine, error)) throw withSkipAdvice(engine, node, error, takeOver);
+  return { words: `${node.name} cannot be checked and will be left as it is: ${error.message}`, go: async () => {} };
+}
+
+function withSkipAdvice(engine: Engine, { name }: NodePlan, error: unknown, takeOver: boolean): unknown {
+  if (!isMachineFailure(error)) return error;
   const command = commandToType(commandOf[engine.plan.options.kind], ['abort'], {
     'take-over': takeOver,
     'allow-unreached-node': true,
   });
-  const abortHint = `If it does not come back, abort the run and leave ${name} as it is: ${command}`;
-  throw new Unavailable(`${name} could not be checked: ${error.message}`, {
+  const abortHint = `If you cannot fix this, abort the run and leave ${name} as it is: ${command}`;
+  return new Unavailable(`${name} could not be checked: ${error.message}`, {
     ...{ node: name, cause: error, hint: error.hint === undefined ? abortHint : `${error.hint}\n${abortHint}` },
+    ...(!(error instanceof TimedOut) && { exitCode: error.exitCode }),
   });
 }

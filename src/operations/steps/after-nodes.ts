@@ -3,7 +3,7 @@ import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js'
 import { path } from '../../api/management-api.js';
 import { listQueues } from '../../api/queues.js';
 import { isUpgrade } from '../../cluster/lock/run-kind.js';
-import { TimedOut, Unavailable } from '../../errors.js';
+import { CheckFailed, type CliError, ConfigError, NotPermitted, TimedOut, Unavailable } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import { jobName } from '../engine/job.js';
@@ -77,6 +77,8 @@ export async function release(engine: Engine): Promise<void> {
 
 async function cleanUpNode(engine: Engine, member: Member, node: NodePlan): Promise<void> {
   const { kind, hold } = engine.plan.options;
+  // A restore starts no jobs, and one of definitions needs no login to the machine.
+  if (kind === 'restore') return;
   // Renew existing holds too: dnf locks the exact installed version.
   if (isUpgrade(kind) && node.machineOf === undefined) await member.packages.hold(node.held || hold);
   await dropUnusedCopy(engine, member, node);
@@ -89,9 +91,13 @@ async function cleanUpNode(engine: Engine, member: Member, node: NodePlan): Prom
 const isUnreachable = (error: unknown): error is Unavailable | TimedOut =>
   error instanceof Unavailable || error instanceof TimedOut;
 
-/** True if the node's machine is unreachable and the operator allows skipping it. */
-export const maySkipNode = ({ plan }: Engine, error: unknown): error is Unavailable | TimedOut =>
-  isUnreachable(error) && plan.options.overrides.includes('unreached-node');
+/** True if the machine is unreachable, refuses the login or sudo, has another host key, or fails a command. */
+export const isMachineFailure = (error: unknown): error is CliError =>
+  isUnreachable(error) || [NotPermitted, ConfigError, CheckFailed].some((kind) => error instanceof kind);
+
+/** True if the node's machine fails and the operator allows skipping it. */
+export const maySkipNode = ({ plan }: Engine, error: unknown): error is CliError =>
+  isMachineFailure(error) && plan.options.overrides.includes('unreached-node');
 
 /** Removes the unused rollback copy of a running node. A node that is down keeps its copy, with a warning. */
 async function dropUnusedCopy(engine: Engine, member: Member, node: NodePlan): Promise<void> {

@@ -1,5 +1,6 @@
-import { afterEach, expect, it, vi } from 'vitest';
-import { CheckFailed, Interrupted } from '../../../src/errors.js';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
+import { CheckFailed, ConfigError, Interrupted, NotPermitted } from '../../../src/errors.js';
+import * as nodeFacts from '../../../src/operations/engine/node-facts.js';
 import { Paused } from '../../../src/operations/engine/paused.js';
 import { checkAborted } from '../simulation/final-checks.js';
 import { crash, powerOff } from '../simulation/machine.js';
@@ -130,6 +131,24 @@ it('can skip a permanently lost machine with the command that it suggests', asyn
   expect(await scene.use('abort --take-over', { changed }, scene.other)).toMatchObject({ code: 76 });
   expect(scene.world.parameters.size).toBe(0);
 });
+
+it.each([new CheckFailed('the version command failed'), new NotPermitted('no sudo'), new ConfigError('another key')])(
+  'can skip nodes that fail with %s',
+  async (failure) => {
+    const scene = open();
+    await scene.use('run', { killedIn: 'prove-down' });
+    const inspect = vi.spyOn(nodeFacts, 'inspectNode').mockRejectedValue(failure);
+    onTestFinished(() => inspect.mockRestore());
+    const { error } = await scene.use('abort');
+    expect(error).toMatchObject({
+      exitCode: failure.exitCode,
+      hint: expect.stringContaining('--allow-unreached-node abort'),
+    });
+    const changed = { timeouts: {}, overrides: ['unreached-node'] } as const;
+    expect(await scene.use('abort', { changed })).toMatchObject({ code: 76 });
+    expect(scene.world.parameters.size).toBe(0);
+  },
+);
 
 it('reports which nodes an aborted restart has restarted', async () => {
   const scene = open({ options: { kind: 'restart', canary: 1 } });
