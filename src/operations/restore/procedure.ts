@@ -13,8 +13,9 @@ import { withTimeLimit } from '../engine/wait-until.js';
 import type { Member } from '../member.js';
 import { applyOverrides } from '../preflight/preflight.js';
 import type { Verdict } from '../preflight/verdict.js';
+import { release } from '../steps/after-nodes.js';
 import { saveInitialDefinitions } from '../steps/before-nodes.js';
-import { readRestoreFacts, restoreTurn } from './steps.js';
+import { readChangedFiles, readRestoreFacts, restoreTurn } from './steps.js';
 import {
   backupVerdicts,
   definitionVerdicts,
@@ -75,12 +76,7 @@ export const restore: Procedure = {
   takeTurn: turnRunner(restoreTurn),
   after: async (engine) => {
     await runClusterState(engine, 'verify', () => verifyRestored(engine));
-    // There are no job units to clear, and restoring only definitions logs in to no machine.
-    const release = async () => {
-      await engine.lock.check();
-      await engine.lock.release();
-    };
-    await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release()));
+    await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
   },
   nodeStatus: async ({ node, done }) => ({ name: node.name, standing: done ? 'done' : node.standing }),
   // No rollback: the changes stay, and the previous state is saved on this machine.
@@ -154,7 +150,7 @@ async function verifyRestored(engine: Engine): Promise<void> {
   for (const node of engine.plan.nodes) {
     const member = engine.members.find(({ name }) => name === node.name);
     if (member === undefined) continue;
-    const { changedFiles } = await readRestoreFacts(nodeContext(engine, member, node, 'gate'));
+    const changedFiles = await readChangedFiles(nodeContext(engine, member, node, 'gate'));
     if (changedFiles.length > 0)
       throw new Paused('verify', `files differ from the backup: ${changedFiles.join(', ')}`, { node: node.name });
   }

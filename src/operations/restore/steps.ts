@@ -31,16 +31,22 @@ export const restoreTurn: Turn<RestoreFacts> = {
 
 /** Queries the cluster and the node's machine. Throws if either fails. */
 export async function readRestoreFacts(context: NodeContext): Promise<RestoreFacts> {
-  const { engine, member } = context;
+  const { engine } = context;
   const { backupDir = '' } = engine.plan.options;
   const manifest = await readManifest(backupDir);
-  const node = backedUpNodeFor(context, manifest.nodes);
   return {
     imported:
       !isImporter(context) ||
       isImported(await previewRestoreImport(engine.cluster, await readBackupDefinitions(backupDir, manifest))),
-    changedFiles: node === undefined ? [] : await findChangedFiles(member, node),
+    changedFiles: await readChangedFiles(context),
   };
+}
+
+/** Lists the files on the node's machine that differ from the backup. */
+export async function readChangedFiles(context: NodeContext): Promise<readonly string[]> {
+  const { nodes } = await readManifest(context.engine.plan.options.backupDir ?? '');
+  const node = backedUpNodeFor(context, nodes);
+  return node === undefined ? [] : findChangedFiles(context.member, node);
 }
 
 const restores = ({ engine }: NodeContext, part: RestorePart): boolean =>
