@@ -72,7 +72,7 @@ export const rollingFlags = {
   'allow-low-capacity': rabbitctlOnly(flag('continue even if the other nodes may be too small for the load')),
   'allow-small-disk': rabbitctlOnly(flag('continue even if the disk appears to be too small')),
   'allow-node-cleanup': rabbitctlOnly(flag('continue even if peer discovery may remove a stopped node')),
-  'allow-unreached-node': rabbitctlOnly(flag('with abort: skip a node whose machine is unreachable')),
+  'allow-unreached-node': rabbitctlOnly(flag('with abort: skip a node that is unreachable or cannot be checked')),
   'allow-missing-queues': rabbitctlOnly(flag('finish even if queues have disappeared during the run')),
 } as const;
 

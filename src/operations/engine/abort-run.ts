@@ -90,7 +90,7 @@ async function rollBackAndRelease(engine: Engine, abort: Abort): Promise<number>
   try {
     const { nodes = {}, ...words } = await abort.go();
     engine.emit({ event: 'state', state: 'release' });
-    await release(engine);
+    await release(engine, { isAbort: true });
     const { seconds, waited } = engine.stopwatch;
     const message = `the run was aborted; ${words.message}`;
     engine.emit({ event: 'ended', outcome: 'aborted', ...words, message, nodes, seconds, waited });

@@ -57,8 +57,11 @@ async function leadersByNode({ cluster }: Engine): Promise<ReadonlyMap<string, n
   return leaders;
 }
 
-/** Restores the package holds, clears the job units and releases the lock. */
-export async function release(engine: Engine): Promise<void> {
+/**
+ * Restores the package holds, clears the job units and releases the lock. With --allow-unreached-node, a run skips only
+ * an unreachable machine here; an abort skips any machine that fails.
+ */
+export async function release(engine: Engine, { isAbort = false } = {}): Promise<void> {
   const { plan } = engine;
   // If another process has taken over this run, the packages must stay as they are.
   await engine.lock.check();
@@ -67,7 +70,7 @@ export async function release(engine: Engine): Promise<void> {
       const member = memberNamed(engine, node.name);
       if (member === undefined) return;
       await cleanUpNode(engine, member, node).catch((error: unknown) => {
-        if (!maySkipNode(engine, error)) throw error;
+        if (!maySkipNode(engine, error) || !(isAbort || isUnreachable(error))) throw error;
         engine.emit({ event: 'warning', node: node.name, message: `left as it is: ${error.message}` });
       });
     }),
