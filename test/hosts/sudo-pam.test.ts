@@ -14,6 +14,7 @@ import { withLab } from '../lab/with-lab.js';
 import { Operator } from './operator.js';
 import { untilGone, untilRunning, Watched } from './processes.js';
 import { ensureAlone, outputOf } from './states.js';
+import { sudoersLines } from './sudoers-lines.js';
 
 const addUser =
   'useradd -m -s /bin/bash deploy; cp -r /home/ops/.ssh /home/deploy/; chown -R deploy: /home/deploy/.ssh';
@@ -80,6 +81,18 @@ function printingPam(lab: () => Lab, hasPamScript: boolean): void {
   ])('stdout is exact if sudo %s', async (_, rules) => {
     await allow(rules);
     expect(await nodeName()).toEqual({ code: 0, stdout: `${host.node}\n`, stderr: '' });
+  });
+
+  test.runIf(hasPamScript).for([
+    ['everything', ['eval', 'node().']],
+    ['plugins', ['plugins', 'is_enabled', 'rabbitmq_management']],
+    ['looking', ['tls_versions']],
+  ] as const)('stdout is exact with the sudoers line "%s" of the docs', async ([name, argv], { skip }) => {
+    skip(name === 'looking' && lab().suite === 'bullseye', 'sudo 1.9.5 has no regular expressions');
+    await allow(sudoersLines.get(name) ?? '');
+    const ran = await operator.run('-n', host.node, ...argv);
+    expect(ran).toMatchObject({ code: 0, stdout: expect.stringMatching(/\S/), stderr: '' });
+    expect(ran.stdout).not.toMatch(/session|rabbitctl-/i);
   });
 
   test.runIf(hasPamScript)('a warning follows if sudo allows nothing that shows the text', async () => {

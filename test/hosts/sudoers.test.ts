@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import type { Lab } from '../lab/lab.js';
@@ -7,12 +5,8 @@ import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
 import { Operator } from './operator.js';
 import { ensureAlone, outputOf } from './states.js';
+import { sudoersLines } from './sudoers-lines.js';
 import { lastHosts } from './two-hosts.js';
-
-const page = readFileSync(join(import.meta.dirname, '../../docs/ssh.md'), 'utf8');
-const lines = new Map(
-  [...page.matchAll(/^```sudoers (\S+)\n(.*)\n```$/gm)].map(([, name = '', line = '']) => [name, line]),
-);
 
 const may = {
   everything: [
@@ -91,11 +85,11 @@ withLab('trixie', 'sudoers lines of docs/ssh.md', (lab: () => Lab) => {
   const refused = /sudo on .* (does not allow|requires a password)/;
 
   test('the page has a line for each group', () => {
-    expect([...lines.keys()]).toEqual([...groups, 'rolling']);
+    expect([...sudoersLines.keys()]).toEqual([...groups, 'rolling']);
   });
 
   describe.each(groups)('%s', (group) => {
-    beforeAll(() => allow(lines.get(group) ?? ''));
+    beforeAll(() => allow(sudoersLines.get(group) ?? ''));
 
     test.each(may[group].map((argv) => [argv]))('runs %j', async (argv) => {
       const { stderr } = await on(...argv);
@@ -123,7 +117,7 @@ withLab('trixie', 'sudoers lines of docs/ssh.md', (lab: () => Lab) => {
   });
 
   test('the rolling line allows rolling-restart plan', async () => {
-    await allow(lines.get('rolling') ?? '');
+    await allow(sudoersLines.get('rolling') ?? '');
     const { code, stdout } = await on('rolling-restart', 'plan');
     expect({ code, stdout }).toMatchObject({ code: 0 });
   });
