@@ -89,10 +89,12 @@ function printingPam(lab: () => Lab, hasPamScript: boolean): void {
     ['looking', ['tls_versions']],
   ] as const)('stdout is exact with the sudoers line "%s" of the docs', async ([name, argv], { skip }) => {
     skip(name === 'looking' && lab().suite === 'bullseye', 'sudo 1.9.5 has no regular expressions');
+    await allow('deploy ALL=(ALL) NOPASSWD: ALL');
+    const marked = await operator.run('-n', host.node, ...argv);
+    expect(marked).toMatchObject({ code: 0, stdout: expect.stringMatching(/\S/), stderr: '' });
+    expect(marked.stdout).not.toMatch(/session/i);
     await allow(sudoersLines.get(name) ?? '');
-    const ran = await operator.run('-n', host.node, ...argv);
-    expect(ran).toMatchObject({ code: 0, stdout: expect.stringMatching(/\S/), stderr: '' });
-    expect(ran.stdout).not.toMatch(/session|rabbitctl-/i);
+    expect(await operator.run('-n', host.node, ...argv)).toEqual(marked);
   });
 
   test.runIf(hasPamScript)('a warning follows if sudo allows nothing that shows the text', async () => {

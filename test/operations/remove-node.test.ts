@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { StateName } from '../../src/cluster/lock/state-name.js';
+import { ConfigError, NotPermitted } from '../../src/errors.js';
 import type { RunOptions } from '../../src/operations/engine/run-options.js';
 import { expectRefused } from './simulation/expect-refused.js';
 import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
@@ -117,6 +118,43 @@ describe('a dead node', () => {
     await expectRefused(scene);
     expect(await scene.useWith('run', { overrides: ['unreached-node'] })).toMatchObject({ code: 0 });
     expectGone(scene);
+  });
+
+  it.each([new NotPermitted('the login is refused'), new ConfigError('another host key')])(
+    'finishes with that override if its machine was rebuilt: %s',
+    async (loginError) => {
+      const scene = open();
+      scene.world.queues.splice(1, 1);
+      Object.assign(fourth(scene), { broker: undefined, service: 'inactive', registered: false, loginError });
+      scene.world.changed();
+      await expectRefused(scene);
+      expect(await scene.useWith('run', { overrides: ['unreached-node'] })).toMatchObject({ code: 0 });
+      expectGone(scene);
+    },
+  );
+});
+
+describe('if the machine refuses the login after the node has left', () => {
+  const changed = { timeouts: {}, overrides: ['unreached-node'] } as const;
+  async function killedBeforeCleanup(): Promise<Scene> {
+    const scene = open();
+    await scene.use('run', { killedIn: 'verify' });
+    fourth(scene).loginError = new NotPermitted('the login is refused');
+    return scene;
+  }
+
+  it('resume finishes with the override', async () => {
+    const scene = await killedBeforeCleanup();
+    expect(await scene.use('resume', { changed })).toMatchObject({ code: 0 });
+    expectGone(scene);
+  });
+
+  it('abort advises the override, which ends the run', async () => {
+    const scene = await killedBeforeCleanup();
+    const { error } = await scene.use('abort');
+    expect(error).toMatchObject({ exitCode: 77, hint: expect.stringContaining('--allow-unreached-node abort') });
+    expect(await scene.use('abort', { changed })).toMatchObject({ code: 76 });
+    expect(scene.world.parameters.size).toBe(0);
   });
 });
 

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { StateName } from '../../src/cluster/lock/state-name.js';
+import { ConfigError } from '../../src/errors.js';
 import type { RunOptions } from '../../src/operations/engine/run-options.js';
 import { expectRefused } from './simulation/expect-refused.js';
 import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
@@ -95,6 +96,18 @@ it('also replaces a dead node', async () => {
   expect(await scene.useWith('run', { overrides: ['unreached-node'] })).toMatchObject({ code: 0 });
   expectReplaced(scene);
   expect(statesOf(scene)).not.toContain('drain');
+});
+
+it('replaces a dead node whose rebuilt machine has another host key', async () => {
+  const scene = open();
+  scene.world.queues.splice(1, 1);
+  scene.world.queues.splice(3, 1);
+  const loginError = new ConfigError('another host key');
+  Object.assign(scene.world.node(mq3), { broker: undefined, service: 'inactive', registered: false, loginError });
+  scene.world.changed();
+  await expectRefused(scene);
+  expect(await scene.useWith('run', { overrides: ['unreached-node'] })).toMatchObject({ code: 0 });
+  expectReplaced(scene);
 });
 
 describe('is refused without changes', () => {

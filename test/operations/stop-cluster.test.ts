@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { StateName } from '../../src/cluster/lock/state-name.js';
+import { ConfigError, NotPermitted } from '../../src/errors.js';
 import type { RunOptions } from '../../src/operations/engine/run-options.js';
 import { powerOff } from './simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions } from './simulation/scene.js';
@@ -127,11 +128,15 @@ describe('a start', () => {
     expect(JSON.stringify(verdicts)).toContain('Do not use force_boot');
   });
 
-  it('skips another node if the operator allows it', async () => {
+  it.each([
+    ['is unreachable', { sshCut: true }],
+    ['refuses the login', { loginError: new NotPermitted('the login is refused') }],
+    ['has another host key', { loginError: new ConfigError('another host key') }],
+  ])('skips another node that %s if the operator allows it', async (_, fault) => {
     const scene = open('stop-cluster');
     await scene.use('run');
     const [first = ''] = moments(scene, /(\S+) is stopped$/);
-    scene.world.node(first).sshCut = true;
+    Object.assign(scene.world.node(first), fault);
     expect(await scene.useWith('run', start)).toMatchObject({ code: 69 });
     expect(await scene.useWith('run', { ...start, overrides: ['unreached-node'] })).toMatchObject({ code: 0 });
     expect(scene.world.nodes.filter((node) => !serves(node)).map(({ name }) => name)).toEqual([first]);

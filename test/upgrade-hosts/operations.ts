@@ -167,9 +167,10 @@ function operations(lab: () => Lab, release: string): void {
     if (keepsDeadReplica) await asAdministrator(lab(), one)('DELETE', 'queues/%2F/kept-stream');
   });
 
-  test('remove-node: removes a dead node, resuming after a kill', async () => {
+  test('remove-node: removes a dead node whose machine refuses the login, resuming after a kill', async () => {
     const [one, two, three] = hosts;
-    await three.powerOff();
+    const rebuild = 'systemctl stop rabbitmq-server; rm /home/ops/.ssh/authorized_keys';
+    expect(await three.run(['sh', '-ec', rebuild])).toMatchObject({ code: 0 });
     await seenDown(one, three);
     const refused = await command('remove-node', three.node, '--yes');
     expect(refused.code).toBe(69);

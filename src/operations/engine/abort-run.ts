@@ -1,9 +1,10 @@
 import { commandToType } from '../../advice.js';
 import { commandOf, type RunKind } from '../../cluster/lock/run-kind.js';
-import { Interrupted, TimedOut, Unavailable } from '../../errors.js';
-import { isMachineFailure, maySkipNode, release } from '../steps/after-nodes.js';
+import { type CliError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
+import { release } from '../steps/after-nodes.js';
 import type { Engine, RunConsole } from './engine.js';
 import { exitCodeOf } from './execute.js';
+import { allowsUnreachedNode, isMachineFailure } from './machine-failure.js';
 import { openEngine } from './open-engine.js';
 import { openRunNodes } from './open-run-nodes.js';
 import type { NodePlan, Plan } from './plan.js';
@@ -37,7 +38,7 @@ export async function abortRun(
       }
       await engine.lock.take(plan);
       notePrograms(engine, found);
-      return await rollBackAndRelease(engine, abort);
+      return await rollBackAndRelease(engine, abort, takeOver);
     } catch (error) {
       // At a prompt, Ctrl-C raises no signal.
       if (engine.signal.aborted || error instanceof Interrupted)
@@ -72,7 +73,7 @@ async function planNodeRollbacks(engine: Engine, procedure: Procedure, takeOver:
       plan.nodes.map(async (node) => ({
         name: node.name,
         ...(await stateAfterAbort(engine, node).catch((error: unknown): NodeAfterAbort => {
-          if (!maySkipNode(engine, error)) throw withSkipAdvice(engine, node, error, takeOver);
+          skipOrAdvise(engine, node, error, takeOver);
           return { standing: 'half-way', inService: false };
         })),
       })),
@@ -86,11 +87,11 @@ async function planNodeRollbacks(engine: Engine, procedure: Procedure, takeOver:
   return { lines: [...rollbacks.flatMap(({ words }) => words ?? []), 'Nodes that are done stay as they are.'], go };
 }
 
-async function rollBackAndRelease(engine: Engine, abort: Abort): Promise<number> {
+async function rollBackAndRelease(engine: Engine, abort: Abort, takeOver: boolean): Promise<number> {
   try {
     const { nodes = {}, ...words } = await abort.go();
     engine.emit({ event: 'state', state: 'release' });
-    await release(engine, { isAbort: true });
+    await release(engine, (_, node, error) => skipOrAdvise(engine, node, error, takeOver));
     const { seconds, waited } = engine.stopwatch;
     const message = `the run was aborted; ${words.message}`;
     engine.emit({ event: 'ended', outcome: 'aborted', ...words, message, nodes, seconds, waited });
@@ -101,23 +102,24 @@ async function rollBackAndRelease(engine: Engine, abort: Abort): Promise<number>
   }
 }
 
-/**
- * With --allow-unreached-node, skips a node that cannot be checked: its machine or its version command may be permanently
- * gone. Otherwise throws, suggesting that option.
- */
 function skipUncheckedNode(engine: Engine, node: NodePlan, error: unknown, takeOver: boolean): Rollback {
-  if (!maySkipNode(engine, error)) throw withSkipAdvice(engine, node, error, takeOver);
-  return { words: `${node.name} cannot be checked and will be left as it is: ${error.message}`, go: async () => {} };
+  const { message } = skipOrAdvise(engine, node, error, takeOver);
+  return { words: `${node.name} cannot be checked and will be left as it is: ${message}`, go: async () => {} };
 }
 
-function withSkipAdvice(engine: Engine, { name }: NodePlan, error: unknown, takeOver: boolean): unknown {
-  if (!isMachineFailure(error)) return error;
+/**
+ * With --allow-unreached-node, returns the failure of a node that cannot be checked: its machine or its version command
+ * may be permanently gone. Otherwise throws, suggesting that option.
+ */
+function skipOrAdvise(engine: Engine, { name }: NodePlan, error: unknown, takeOver: boolean): CliError {
+  if (!isMachineFailure(error)) throw error;
+  if (allowsUnreachedNode(engine)) return error;
   const command = commandToType(commandOf[engine.plan.options.kind], ['abort'], {
     'take-over': takeOver,
     'allow-unreached-node': true,
   });
   const abortHint = `If you cannot fix this, abort the run and leave ${name} as it is: ${command}`;
-  return new Unavailable(`${name} could not be checked: ${error.message}`, {
+  throw new Unavailable(`${name} could not be checked: ${error.message}`, {
     ...{ node: name, cause: error, hint: error.hint === undefined ? abortHint : `${error.hint}\n${abortHint}` },
     ...(!(error instanceof TimedOut) && { exitCode: error.exitCode }),
   });

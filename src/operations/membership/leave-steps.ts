@@ -1,6 +1,7 @@
 import { isDrained, viewFrom } from '../../checks/views.js';
-import { CheckFailed, TimedOut, Unavailable } from '../../errors.js';
+import { CheckFailed } from '../../errors.js';
 import { runJob } from '../engine/job.js';
+import { mayBeGone } from '../engine/machine-failure.js';
 import type { NodeContext } from '../engine/node-context.js';
 import type { Step } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
@@ -144,7 +145,7 @@ const stopApp: Step<LeaveFacts> = {
 const leave: Step<LeaveFacts> = {
   state: 'leave',
   isDone: ({ isMember: listed }) => !listed,
-  applies: async ({ member }) => (await probeIfReachable(member))?.service === 'active',
+  applies: async (context) => (await probeIfReachable(context))?.service === 'active',
   perform: async (context) => {
     const { engine, member } = context;
     await engine.lock.check();
@@ -186,7 +187,7 @@ const stop: Step<LeaveFacts> = {
   isDone: () => false,
   perform: async (context) => {
     const { member } = context;
-    const probe = await probeIfReachable(member);
+    const probe = await probeIfReachable(context);
     if (probe === undefined) {
       context.warn('its machine is unreachable: do not start its broker again with its current data');
       return;
@@ -207,12 +208,12 @@ const stop: Step<LeaveFacts> = {
   },
 };
 
-/** Returns undefined if the machine is unreachable: it may be permanently gone. */
-export async function probeIfReachable(member: NodeContext['member']) {
+/** Returns undefined if the machine may be permanently gone. */
+export async function probeIfReachable({ engine, member }: NodeContext) {
   try {
     return await member.service.probe();
   } catch (error) {
-    if (error instanceof Unavailable || error instanceof TimedOut) return undefined;
+    if (mayBeGone(engine, error)) return undefined;
     throw error;
   }
 }

@@ -3,10 +3,11 @@ import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js'
 import { path } from '../../api/management-api.js';
 import { listQueues } from '../../api/queues.js';
 import { isUpgrade } from '../../cluster/lock/run-kind.js';
-import { CheckFailed, type CliError, ConfigError, NotPermitted, TimedOut, Unavailable } from '../../errors.js';
+import { type CliError, TimedOut } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import { jobName } from '../engine/job.js';
+import { allowsUnreachedNode, isUnreachable, mayBeGone } from '../engine/machine-failure.js';
 import { nodeContext } from '../engine/node-context.js';
 import type { NodePlan } from '../engine/plan.js';
 import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
@@ -57,11 +58,16 @@ async function leadersByNode({ cluster }: Engine): Promise<ReadonlyMap<string, n
   return leaders;
 }
 
-/**
- * Restores the package holds, clears the job units and releases the lock. With --allow-unreached-node, a run skips only
- * an unreachable machine here; an abort skips any machine that fails.
- */
-export async function release(engine: Engine, { isAbort = false } = {}): Promise<void> {
+/** Returns the failure of a node's cleanup if the node may be skipped, and throws otherwise. */
+type SkipOrThrow = (engine: Engine, node: NodePlan, error: unknown) => CliError;
+
+const skipUnreachable: SkipOrThrow = (engine, _node, error) => {
+  if (isUnreachable(error) && allowsUnreachedNode(engine)) return error;
+  throw error;
+};
+
+/** Restores the package holds, clears the job units and releases the lock. */
+export async function release(engine: Engine, skipOrThrow = skipUnreachable): Promise<void> {
   const { plan } = engine;
   // If another process has taken over this run, the packages must stay as they are.
   await engine.lock.check();
@@ -70,8 +76,8 @@ export async function release(engine: Engine, { isAbort = false } = {}): Promise
       const member = memberNamed(engine, node.name);
       if (member === undefined) return;
       await cleanUpNode(engine, member, node).catch((error: unknown) => {
-        if (!maySkipNode(engine, error) || !(isAbort || isUnreachable(error))) throw error;
-        engine.emit({ event: 'warning', node: node.name, message: `left as it is: ${error.message}` });
+        const { message } = skipOrThrow(engine, node, error);
+        engine.emit({ event: 'warning', node: node.name, message: `left as it is: ${message}` });
       });
     }),
   );
@@ -86,21 +92,9 @@ async function cleanUpNode(engine: Engine, member: Member, node: NodePlan): Prom
   if (isUpgrade(kind) && node.machineOf === undefined) await member.packages.hold(node.held || hold);
   await dropUnusedCopy(engine, member, node);
   await clearJobUnits(member, engine).catch((error: unknown) => {
-    // The machine of a former member may be permanently gone.
-    if (!isUnreachable(error) || !engine.outsiders.includes(member)) throw error;
+    if (!engine.outsiders.includes(member) || !mayBeGone(engine, error)) throw error;
   });
 }
-
-const isUnreachable = (error: unknown): error is Unavailable | TimedOut =>
-  error instanceof Unavailable || error instanceof TimedOut;
-
-/** True if the machine is unreachable, refuses the login or sudo, has another host key, or fails a command. */
-export const isMachineFailure = (error: unknown): error is CliError =>
-  isUnreachable(error) || [NotPermitted, ConfigError, CheckFailed].some((kind) => error instanceof kind);
-
-/** True if the node's machine fails and the operator allows skipping it. */
-export const maySkipNode = ({ plan }: Engine, error: unknown): error is CliError =>
-  isMachineFailure(error) && plan.options.overrides.includes('unreached-node');
 
 /** Removes the unused rollback copy of a running node. A node that is down keeps its copy, with a warning. */
 async function dropUnusedCopy(engine: Engine, member: Member, node: NodePlan): Promise<void> {

@@ -139,6 +139,7 @@ it.each([new CheckFailed('the version command failed'), new NotPermitted('no sud
     await scene.use('run', { killedIn: 'prove-down' });
     const inspect = vi.spyOn(nodeFacts, 'inspectNode').mockRejectedValue(failure);
     onTestFinished(() => inspect.mockRestore());
+    firstOf(scene).loginError = failure;
     const { error } = await scene.use('abort');
     expect(error).toMatchObject({
       exitCode: failure.exitCode,

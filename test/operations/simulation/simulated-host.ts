@@ -17,6 +17,7 @@ export function simulatedHost(world: World, node: SimulatedNode, life: Life): Ho
     const gone = since !== undefined && node.life !== since;
     if (!node.on || node.sshCut || gone)
       throw new Unavailable(`${name} is not reached`, { reached: since !== undefined });
+    if (node.loginError !== undefined) throw node.loginError;
   };
   return {
     name,

@@ -51,6 +51,8 @@ export interface SimulatedNode {
   readonly jobs: Map<string, SimulatedJob>;
   /** SSH connections to the machine fail. */
   sshCut: boolean;
+  /** The machine answers, but every login fails with this error. */
+  loginError?: Error;
   /** How its API fails. */
   api: 'well' | 'fails' | 'hangs' | 'refuses';
   /** The broker crashed independently of rabbitctl, and systemd will not restart it. */

@@ -18,7 +18,7 @@ const failing = [new NotPermitted('no sudo'), new ConfigError('another key'), ne
 
 it.each([...unreachable, ...failing])('keeps the lock after %s without the option', async (failure) => {
   const { engine, lock } = upgradeFailingWith(failure, []);
-  await expect(release(engine, { isAbort: true })).rejects.toBe(failure);
+  await expect(release(engine)).rejects.toBe(failure);
   expect(lock.release).not.toHaveBeenCalled();
 });
 
@@ -28,15 +28,9 @@ it.each(failing)('does not finish a run after %s, even with the option', async (
   expect(lock.release).not.toHaveBeenCalled();
 });
 
-it.each([
-  ...unreachable.map((failure) => ({ failure, isAbort: false })),
-  ...[...unreachable, ...failing].map((failure) => ({ failure, isAbort: true })),
-])(
-  'warns of $failure.message with the option, and releases the lock (abort: $isAbort)',
-  async ({ failure, isAbort }) => {
-    const { engine, lock, emit } = upgradeFailingWith(failure, ['unreached-node']);
-    await release(engine, { isAbort });
-    expect(emit).toHaveBeenCalledWith(expect.objectContaining({ message: `left as it is: ${failure.message}` }));
-    expect(lock.release).toHaveBeenCalledOnce();
-  },
-);
+it.each(unreachable)('warns of %s with the option, and releases the lock', async (failure) => {
+  const { engine, lock, emit } = upgradeFailingWith(failure, ['unreached-node']);
+  await release(engine);
+  expect(emit).toHaveBeenCalledWith(expect.objectContaining({ message: `left as it is: ${failure.message}` }));
+  expect(lock.release).toHaveBeenCalledOnce();
+});
