@@ -6,7 +6,7 @@ import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
 import { writeConfig } from './config-file.js';
 import { pluginBench, publishKey, takeAll } from './plugin-bench.js';
-import { outputOf } from './states.js';
+import { ensureAlone, outputOf } from './states.js';
 
 const password = 'SEC p@ss:/?#%"\\$&+é€ RET';
 /** Matches parts of the password, as text or as a list of bytes. */
@@ -14,6 +14,8 @@ const leak = /SEC|RET|83,\s*69,\s*67/;
 
 for (const suite of runsTier('all') ? ['bullseye', 'bookworm', 'trixie', 'forky'] : ['trixie'])
   withLab(suite, 'shovels and upstreams', (lab) => {
+    // A backup needs every member, and the operator knows only the first host.
+    beforeAll(() => ensureAlone(...lab().hosts.slice(0, 1)));
     const bench = pluginBench(lab, () => ['rabbitmq_shovel', 'rabbitmq_federation'], ['near', 'far']);
     const far = () => `amqp://mover@${bench.host.address}/far`;
     const run = async (line: string, input = '', ...more: string[]) => {
