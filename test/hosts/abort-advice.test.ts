@@ -49,7 +49,7 @@ withLab('trixie', 'abort, when a node cannot be checked', (lab) => {
     const aborted = await operator.run(...(advice?.split(' ') ?? []), '--yes');
     expect(aborted.code, toldBy(aborted)).toBe(76);
     expect(aborted.events.at(-1)).toMatchObject({ outcome: 'aborted', message: expect.stringContaining(two.node) });
-    expect(JSON.parse((await operator.run(...restart('status'))).stdout)).toMatchObject({ standing: 'over' });
+    expect(JSON.parse((await operator.run(...restart('status'))).stdout)).toMatchObject({ run: null });
     expect(await touchesOf(two)).toEqual(before);
   });
 });
