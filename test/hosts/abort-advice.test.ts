@@ -6,10 +6,10 @@ import { toldBy, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
 import { ensureCluster, outputOf } from './states.js';
 
 const versionFile = '/tmp/installed-version';
-const commands = [
-  ...['--stop-command', 'sudo systemctl stop rabbitmq-server'],
-  ...['--start-command', 'sudo systemctl start rabbitmq-server'],
-  ...['--version-command', `cat ${versionFile}`],
+/** Only an upgrade runs the version command. The run is killed before it needs the other commands. */
+const upgradeOptions = [
+  ...['--to', '4.0.99', '--packages', 'command', '--version-command', `cat ${versionFile}`],
+  ...['install', 'stop', 'start'].flatMap((name) => [`--${name}-command`, 'false']),
 ];
 
 withLab('trixie', 'abort, when a node cannot be checked', (lab) => {
@@ -21,7 +21,7 @@ withLab('trixie', 'abort, when a node cannot be checked', (lab) => {
     [one, two] = lab().hosts as [LabHost, LabHost];
     await ensureCluster(one, two);
     operator = new UpgradeOperator(lab());
-    for (const host of [one, two]) await on(host, `dpkg-query -W -f '\${Version}' rabbitmq-server > ${versionFile}`);
+    for (const host of [one, two]) await on(host, `echo ${lab().version} > ${versionFile}`);
   });
   afterAll(async () => {
     operator?.leave();
@@ -29,27 +29,27 @@ withLab('trixie', 'abort, when a node cannot be checked', (lab) => {
   });
 
   test.each([
-    ['refuses the login', '/home/ops/.ssh/authorized_keys', []],
-    ['refuses sudo', '/etc/sudoers.d/ops', []],
-    ['fails the version command', versionFile, commands],
-  ])('the advised command ends the run if the machine %s', async (_, file, options) => {
-    const restart = (...argv: readonly string[]) => ['-n', one.node, 'rolling-restart', ...argv];
+    ['refuses the login', '/home/ops/.ssh/authorized_keys', 'rolling-restart', []],
+    ['refuses sudo', '/etc/sudoers.d/ops', 'rolling-restart', []],
+    ['fails the version command', versionFile, 'rolling-upgrade', upgradeOptions],
+  ])('the advised command ends the run if the machine %s', async (_, file, command, options) => {
+    const line = (...argv: readonly string[]) => ['-n', one.node, command, ...argv];
     const selection = ['--nodes', two.node, '--allow-unavailable-queues', ...options];
-    await operator.awaitUnblocked(...restart('plan', ...selection));
+    await operator.awaitUnblocked(...line('plan', ...selection));
     const before = await touchesOf(two);
-    await runAndAct(operator, restart(...selection, '--yes'), { event: 'state', state: 'gate' }, async (child) =>
+    await runAndAct(operator, line(...selection, '--yes'), { event: 'state', state: 'gate' }, async (child) =>
       child.kill('SIGKILL'),
     );
     await on(two, `mv ${file} /root/moved`);
     onTestFinished(async () => void (await on(two, `mv /root/moved ${file}`)));
 
-    const refused = await operator.run(...restart('abort', '--yes'));
+    const refused = await operator.run(...line('abort', '--yes'));
     const advice = /rabbitctl ([^"\n]*--allow-unreached-node abort)/.exec(refused.stdout + refused.stderr)?.[1];
     expect(advice, toldBy(refused)).toBeDefined();
     const aborted = await operator.run(...(advice?.split(' ') ?? []), '--yes');
     expect(aborted.code, toldBy(aborted)).toBe(76);
     expect(aborted.events.at(-1)).toMatchObject({ outcome: 'aborted', message: expect.stringContaining(two.node) });
-    expect(JSON.parse((await operator.run(...restart('status'))).stdout)).toMatchObject({ run: null });
+    expect(JSON.parse((await operator.run(...line('status'))).stdout)).toMatchObject({ run: null });
     expect(await touchesOf(two)).toEqual(before);
   });
 });
