@@ -1,6 +1,5 @@
 import { rmSync } from 'node:fs';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { CliError, NotPermitted } from '../../src/errors.js';
 import { recordedRuns } from '../../src/operations/engine/journal.js';
 import { runsTier } from '../tiers.js';
 import { crash, powerOff, powerOn } from './simulation/machine.js';
@@ -189,23 +188,6 @@ describe('a take-over without a journal', () => {
     await abortSkipping(scene);
     expect(scene.world.nodes.map(({ disk }) => disk.version)).toEqual([patch.new, patch.new, patch.new]);
     expect(JSON.stringify(scene.events)).toContain('No node is rolled back');
-  });
-
-  it('ends the run although one machine refuses the login', async () => {
-    const scene = open(patch);
-    await scene.useWith('run', skipping, { killedIn: 'prove-down' });
-    for (const node of stopOrder(scene).slice(0, 1)) node.loginError = new NotPermitted('the login is refused');
-    expect(await abortSkipping(scene)).toMatchObject({ code: 76 });
-    expect(scene.world.parameters.size).toBe(0);
-  });
-
-  it('changes nothing if every machine refuses the login', async () => {
-    const scene = open(patch);
-    await scene.useWith('run', skipping, { killedIn: 'prove-down' });
-    for (const node of scene.world.nodes) node.loginError = new NotPermitted('the login is refused');
-    const before = scene.world.revision;
-    expect((await abortSkipping(scene)).error).toBeInstanceOf(CliError);
-    expect(scene.world.revision).toBe(before);
   });
 
   it('ends the run although a skipped machine keeps its lock', async () => {

@@ -5,7 +5,6 @@ import { heartbeatIntervalMs, type LockRecord, lockRecordOf } from '../../cluste
 import type { StateName } from '../../cluster/lock/state-name.js';
 import { CheckFailed, CliError, Locked } from '../../errors.js';
 import { runAsRoot } from '../../ssh/sudo.js';
-import { isMachineFailure } from '../engine/machine-failure.js';
 import type { Plan } from '../engine/plan.js';
 import { type ClusterLock, lockedBy } from '../engine/run-lock.js';
 import type { QueryableMember } from '../member.js';
@@ -172,15 +171,9 @@ export async function readOutagePlan(members: readonly QueryableMember[], run: s
   return stored.find((one) => one.run === run)?.plan as Plan | undefined;
 }
 
-/** A machine that fails yields an empty text. A refused login is thrown only if no machine answers. */
-async function readEach(members: readonly QueryableMember[], action: 'read' | 'plan'): Promise<string[]> {
-  const results = await Promise.allSettled(members.map((member) => runScript(member, [action])));
-  const hasAnswer = results.some(({ status }) => status === 'fulfilled');
-  return results.map((result) => {
-    if (result.status === 'fulfilled') return result.value.stdout;
-    return hasAnswer && isMachineFailure(result.reason) ? '' : ifUnreachable('')(result.reason);
-  });
-}
+/** An unreachable machine yields an empty text. */
+const readEach = (members: readonly QueryableMember[], action: 'read' | 'plan'): Promise<string[]> =>
+  Promise.all(members.map((member) => runScript(member, [action]).then(({ stdout }) => stdout, ifUnreachable(''))));
 
 async function changeFile(
   member: QueryableMember,
