@@ -130,11 +130,12 @@ describe('a dead node', () => {
       await expectRefused(scene);
       expect(await scene.useWith('run', { overrides: ['unreached-node'] })).toMatchObject({ code: 0 });
       expectGone(scene);
+      expect(JSON.stringify(scene.events)).toContain(`its broker is not stopped: ${loginError.message}`);
     },
   );
 });
 
-describe('if the machine refuses the login after the node has left', () => {
+describe('if the machine refuses the login during the run', () => {
   const changed = { timeouts: {}, overrides: ['unreached-node'] } as const;
   async function killedBeforeCleanup(): Promise<Scene> {
     const scene = open();
@@ -147,6 +148,15 @@ describe('if the machine refuses the login after the node has left', () => {
     const scene = await killedBeforeCleanup();
     expect(await scene.use('resume', { changed })).toMatchObject({ code: 0 });
     expectGone(scene);
+  });
+
+  it('an abort before the node has left reports it as out of service', async () => {
+    const scene = open();
+    await scene.use('run', { killedIn: 'leave' });
+    fourth(scene).loginError = new NotPermitted('the login is refused');
+    expect((await scene.use('abort')).error).toMatchObject({ hint: expect.stringContaining('--allow-unreached-node') });
+    expect(await scene.use('abort', { changed })).toMatchObject({ code: 76 });
+    expect(endedOf(scene)).toContain(`not in service: ${mq4}`);
   });
 
   it('abort advises the override, which ends the run', async () => {

@@ -13,7 +13,3 @@ export const allowsUnreachedNode = ({ plan }: Engine): boolean => plan.options.o
 /** True if the node's machine fails and the operator allows skipping it. */
 export const maySkipNode = (engine: Engine, error: unknown): error is CliError =>
   isMachineFailure(error) && allowsUnreachedNode(engine);
-
-/** True if a leaving node's machine may be permanently gone. A rebuilt machine counts with --allow-unreached-node. */
-export const mayBeGone = (engine: Engine, error: unknown): boolean =>
-  isUnreachable(error) || maySkipNode(engine, error);

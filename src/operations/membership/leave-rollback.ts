@@ -28,7 +28,7 @@ export async function leaveRollback(engine: Engine, node: NodePlan): Promise<Rol
     };
   }
   // A running runtime means that this run stopped the node. If it was stopped earlier, the runtime is down too.
-  if (isMember && !runs && (await probeIfReachable(context))?.service === 'active') {
+  if (isMember && !runs && (await probeIfReachable(context.member))?.service === 'active') {
     return {
       words: `${name} is stopped and will be started; ${replicasHint}`,
       go: () => runInState(context, 'start-app', startAgain),

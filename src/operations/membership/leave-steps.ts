@@ -1,7 +1,7 @@
 import { isDrained, viewFrom } from '../../checks/views.js';
 import { CheckFailed } from '../../errors.js';
 import { runJob } from '../engine/job.js';
-import { mayBeGone } from '../engine/machine-failure.js';
+import { isUnreachable, maySkipNode } from '../engine/machine-failure.js';
 import type { NodeContext } from '../engine/node-context.js';
 import type { Step } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
@@ -145,7 +145,7 @@ const stopApp: Step<LeaveFacts> = {
 const leave: Step<LeaveFacts> = {
   state: 'leave',
   isDone: ({ isMember: listed }) => !listed,
-  applies: async (context) => (await probeIfReachable(context))?.service === 'active',
+  applies: async (context) => (await probeOrSkip(context, 'its data is not deleted'))?.service === 'active',
   perform: async (context) => {
     const { engine, member } = context;
     await engine.lock.check();
@@ -187,9 +187,11 @@ const stop: Step<LeaveFacts> = {
   isDone: () => false,
   perform: async (context) => {
     const { member } = context;
-    const probe = await probeIfReachable(context);
+    const probe = await probeOrSkip(context, 'its broker is not stopped');
     if (probe === undefined) {
-      context.warn('its machine is unreachable: do not start its broker again with its current data');
+      context.warn(
+        'its machine cannot be checked: make sure that its broker is down, and do not start it with its current data',
+      );
       return;
     }
     const managesService = context.engine.plan.options.packages !== 'command';
@@ -208,15 +210,23 @@ const stop: Step<LeaveFacts> = {
   },
 };
 
-/** Returns undefined if the machine may be permanently gone. */
-export async function probeIfReachable({ engine, member }: NodeContext) {
+/** Returns undefined if the machine is unreachable: it may be permanently gone. */
+export async function probeIfReachable(member: NodeContext['member']) {
   try {
     return await member.service.probe();
   } catch (error) {
-    if (mayBeGone(engine, error)) return undefined;
+    if (isUnreachable(error)) return undefined;
     throw error;
   }
 }
+
+/** With --allow-unreached-node, also returns undefined for a machine that fails otherwise, such as a rebuilt one. */
+const probeOrSkip = (context: NodeContext, consequence: string) =>
+  probeIfReachable(context.member).catch((error: unknown) => {
+    if (!maySkipNode(context.engine, error)) throw error;
+    context.warn(`${consequence}: ${error.message}`);
+    return undefined;
+  });
 
 /** The steps that remove a member, whether it is running or down. */
 export const leaveSteps: readonly Step<LeaveFacts>[] = [

@@ -7,7 +7,7 @@ import { type CliError, TimedOut } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import { jobName } from '../engine/job.js';
-import { allowsUnreachedNode, isUnreachable, mayBeGone } from '../engine/machine-failure.js';
+import { allowsUnreachedNode, isUnreachable, maySkipNode } from '../engine/machine-failure.js';
 import { nodeContext } from '../engine/node-context.js';
 import type { NodePlan } from '../engine/plan.js';
 import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
@@ -92,7 +92,11 @@ async function cleanUpNode(engine: Engine, member: Member, node: NodePlan): Prom
   if (isUpgrade(kind) && node.machineOf === undefined) await member.packages.hold(node.held || hold);
   await dropUnusedCopy(engine, member, node);
   await clearJobUnits(member, engine).catch((error: unknown) => {
-    if (!engine.outsiders.includes(member) || !mayBeGone(engine, error)) throw error;
+    if (!engine.outsiders.includes(member)) throw error;
+    // The machine of a former member may be permanently gone, or rebuilt.
+    if (isUnreachable(error)) return;
+    if (!maySkipNode(engine, error)) throw error;
+    engine.emit({ event: 'warning', node: node.name, message: `its job units are not cleared: ${error.message}` });
   });
 }
 
