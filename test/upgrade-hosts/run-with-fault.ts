@@ -72,8 +72,9 @@ export function pausedIn(ran: Ran, reason: string, host?: LabHost): Extract<RunE
 
 export function expectDone(ran: Ran): void {
   const last = ran.events.at(-1);
-  // Adds the run's message to a failure, because the comparison omits it.
-  const why = last?.event === 'ended' ? `${last.message} ` : '';
+  // Adds the run's message, hint and last wait to a failure, because the comparison omits them.
+  const wait = ran.events.findLast((event) => event.event === 'waiting');
+  const why = last?.event === 'ended' ? [last.message, last.hint, wait?.reason].filter(Boolean).join('\n') : '';
   const blockers = blockersOf(ran).map((blocker) => JSON.stringify(blocker));
   expect(last, [why, ...blockers, ran.stderr].join('\n')).toMatchObject({ event: 'ended', outcome: 'done' });
   expect(ran.code).toBe(0);

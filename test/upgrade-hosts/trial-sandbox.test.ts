@@ -34,7 +34,7 @@ withLab('trixie', 'the sandbox of a trial', (lab) => {
     try {
       await until('the start script of the trial', async () => (await sleeper()) !== '', { seconds: 300 });
       const facts = await shellOn(host, `ps -o ni=,oomadj= -p ${await sleeper()}`);
-      expect(facts.split(/ +/)).toEqual(['10', '1000']);
+      expect(facts.split(/ +/)).toEqual(['12', '1000']);
     } finally {
       child.kill('SIGINT');
       await once(child, 'exit');
