@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -113,12 +113,22 @@ function coldBackup(lab: () => Lab, withSecrets: boolean): void {
     await ask('PUT', 'queues/%2F/later', { durable: true });
     const argv = ['restore', join(place, 'cold'), '--data', '--yes'];
     expect((await operator.run(...argv)).code).toBe(69);
-    await Promise.all(hosts.map((host) => host.run(['systemctl', 'stop', 'rabbitmq-server'])));
+    // Its record describes the queues that the restore discards.
+    expectDone(await operator.run('stop-cluster', '--yes'));
+    for (const host of hosts) outputOf('truncate', await host.run(['truncate', '-s0', logOf(host)]));
     await runAndAct(operator, argv, { event: 'node-done' }, async (child) => child.kill('SIGKILL'));
     const { code, events } = await operator.run(...argv);
     expect({ code, last: events.at(-1) }).toMatchObject({ code: 0, last: { event: 'ended', outcome: 'done' } });
     // The restored data contains the lock of the backup run. start-cluster removes it.
-    expectDone(await operator.run('start-cluster', '--yes'));
+    const started = await operator.run('start-cluster', '--yes');
+    expectDone(started);
+    const copiedAt = (node: string) => statSync(join(place, 'cold', 'nodes', node, 'data.tar.gz')).mtimeMs;
+    expect(started.events.flatMap((event) => (event.event === 'node-done' ? [event.node] : []))).toEqual(
+      hosts.map(({ node }) => node).toSorted((one, other) => copiedAt(other) - copiedAt(one)),
+    );
+    expect(started.events.filter(({ event }) => event === 'warning')).toEqual([]);
+    for (const host of hosts)
+      expect(outputOf('cat', await host.run(['cat', logOf(host)]))).not.toMatch(/State machine .* terminating/);
     expect(await ask('GET', 'global-parameters')).not.toContainEqual(
       expect.objectContaining({ name: expect.stringMatching(/^rabbitctl_/) }),
     );
@@ -130,5 +140,6 @@ function coldBackup(lab: () => Lab, withSecrets: boolean): void {
   });
 }
 
+const logOf = ({ node }: LabHost) => `/var/log/rabbitmq/${node}.log`;
 const key = '/etc/rabbitmq/tls.key';
 const makeKey = `openssl genpkey -algorithm ed25519 -out ${key} && chown rabbitmq ${key} && chmod 600 ${key} && cp ${key} /root/tls.key`;

@@ -48,7 +48,7 @@ runs() {
 /** Prints how many bytes of archive $2 have arrived. */
 export const uploadedBytesScript = 'stat -c %s -- "$1/rabbitctl-$2.tar.gz" 2>/dev/null || echo 0';
 
-/** Unpacks the archive next to the existing data, with a marker file that holds the node's name. */
+/** Unpacks the archive next to the existing data. A marker file holds the node's name and the time of its last write. */
 const unpack = wrapAsRabbitmq(`
 home=$1 sum=$3 file=$1/rabbitctl-$2.tar.gz new=$1/rabbitctl-$2.new
 cd "$home" || exit
@@ -59,7 +59,8 @@ needs=$(( $(gzip -dc -- "$file" | wc -c) / 1024 )) free=$(df -Pk . | awk 'NR==2 
 mkdir -m 700 -- "$new" && tar -C "$new" -xzpf "$file" || { rm -rf -- "$new"; exit 1; }
 data=$new/var/lib/rabbitmq/mnesia
 [ -d "$data" ] || { rm -rf -- "$new"; echo 'the archive contains no data directory' >&2; exit 1; }
-echo "$4" > "$data/rabbitctl-restored-$sum" && sync
+written=$(find "$data/$4" -type f -printf '%T@\\n' | sort -n | tail -1)
+printf '%s\\nwritten %s\\n' "$4" "$written" > "$data/rabbitctl-restored-$sum" && sync
 `);
 
 /** The shell function `marks_node FILE` says whether a marker file is about `$node`. The markers of 0.1.0 are empty. */

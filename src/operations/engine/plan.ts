@@ -51,6 +51,8 @@ export interface Plan {
   readonly sharded?: ShardLayout;
   /** For start-cluster: the nodes wait for each other, so they start in parallel. */
   readonly together?: boolean;
+  /** For start-cluster after `restore --data`. */
+  readonly restored?: RestoredStart;
   /** The steps of a run without node turns. For create-cluster: those that remain after all nodes have joined. */
   readonly toDo?: readonly ClusterState[];
   /** For membership changes: the resulting members and fault tolerance. */
@@ -70,3 +72,11 @@ export const installsFirstNode = ({ options, nodes, members }: Plan): boolean =>
 /** True if all work in the plan is already done. */
 export const nothingToDo = ({ nodes, toDo = [] }: Plan): boolean =>
   toDo.length === 0 && nodes.every(({ standing }) => standing === 'done');
+
+/** How a cluster starts from the copies of a cold backup. */
+export interface RestoredStart {
+  /** With Khepri: the nodes that start in parallel to form a majority. The others follow one at a time. */
+  readonly majority: readonly string[];
+  /** With Mnesia: the node that boots without waiting for the others. */
+  readonly forced?: string;
+}

@@ -46,7 +46,8 @@ function lastDown(nodes: readonly StartingNode[], { khepri, last }: StartOrder):
   return [{ level: 'warning', message: `${message}. ${forceBootWarning(others)}` }];
 }
 
-function orderText({ khepri, together, last, by }: StartOrder): string {
+function orderText({ khepri, together, last, by, restored }: StartOrder): string {
+  if (restored !== undefined) return 'the data was restored: the node with the newest copy starts first';
   if (khepri) return 'metadata is in Khepri: the nodes start in parallel, because each waits for a majority';
   if (together)
     return 'no node stopped last, as after a power cut: the nodes start in parallel, because each waits for the others';

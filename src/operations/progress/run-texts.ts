@@ -185,8 +185,7 @@ const missingReplicaHints = (closing: MembershipSummary | undefined): readonly s
 
 const startText = (): string => `To start it again, from any machine: ${commandToType('start-cluster')}`;
 
-const noForceText =
-  'Do not use force_boot: start-cluster begins with the node that stopped last and never forces a boot.';
+const noForceText = 'Do not use force_boot: start-cluster begins with the node that stopped last.';
 
 /** Describes the setup of a new cluster after its nodes have joined. */
 function setupText({ clusterName, definitions, admin, guest = 'keep' }: RunOptions): string {

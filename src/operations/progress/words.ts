@@ -51,7 +51,7 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   'block-publish': 'blocking all publishers',
   'await-empty': 'waiting until consumers have emptied the queues',
   remember: 'recording the stop order on every machine',
-  'start-all': 'starting all nodes in parallel',
+  'start-all': 'starting nodes in parallel',
   flags: 'enabling feature flags',
   rebalance: 'rebalancing leaders',
   name: 'naming the cluster',

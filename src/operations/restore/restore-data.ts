@@ -114,7 +114,7 @@ async function restoreNodes(
       console.print(`${node.name}: data restored from the backup; ${before}\n`);
     }
     const message = 'the data of all nodes was restored from the backup';
-    const hint = `Start all nodes in quick succession: ${commandToType('start-cluster')}`;
+    const hint = `The node with the newest copy must start first, so start the cluster with: ${commandToType('start-cluster')}`;
     emit({ event: 'ended', outcome: 'done', message, hint, ...runSummary(progressByNode, startedAt, clock.now()) });
     console.print(`${message}\n${hint}\n`);
     return 0;

@@ -16,6 +16,7 @@ import { verify } from '../steps/verify.js';
 import { isRestoredLock } from '../stopping/lock.js';
 import { launchStartJobs, startRollback, stopEnd, stopStatus } from '../stopping/rollback.js';
 import { deleteRestoreMarkers, deleteStopRecord } from '../stopping/stopped-machine.js';
+import { restoredDetails, restoredOrder } from './after-restore.js';
 import { type StartingNode, startOrder, surveyStartingNode } from './start-order.js';
 import { checkViewsAgree, startTurn } from './steps.js';
 
@@ -23,23 +24,26 @@ import { checkViewsAgree, startTurn } from './steps.js';
 export const startCluster: Procedure = {
   plan: async (cluster, { members }, options) => {
     const starting = await Promise.all(members.map(surveyStartingNode));
-    const order = startOrder(starting);
+    const order = restoredOrder(starting) ?? startOrder(starting);
     const nodes = order.order.flatMap((name) => nodePlan(starting.find((node) => node.name === name)));
     const nothingToDo =
       nodes.every(({ standing }) => standing === 'done') && starting.every(({ problem }) => problem === undefined);
     const survey = { members: [], flags: undefined, queues: undefined, user: undefined, problems: [] };
     const verdicts = nothingToDo ? [] : await preflight(survey, options, startChecks(starting, order));
-    const { record } = order;
-    // The baseline is invalid if any part of the cluster has run since the stop.
-    const allShareRecord = starting.every(({ machine }) => machine?.record?.run === record?.run);
+    const { record, restored } = order;
+    // The baseline is invalid if any part of the cluster has run or was restored since the stop.
+    const isAsStopped = starting.every(({ machine }) => machine?.record?.run === record?.run && !machine?.restored);
     const plan: Plan = {
       ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name), together: order.together },
-      ...(record?.baseline !== undefined && allShareRecord && { baseline: record.baseline }),
+      ...(record?.baseline !== undefined && isAsStopped && { baseline: record.baseline }),
+      ...(restored !== undefined && { restored, details: restoredDetails(restored) }),
     };
     return { plan, verdicts };
   },
   before: async (engine) => {
-    if (engine.plan.together) await runClusterState(engine, 'start-all', () => launchStartJobs(engine));
+    const { together, restored, nodes } = engine.plan;
+    const parallel = together ? nodes : nodes.filter(({ name }) => restored?.majority.includes(name));
+    if (parallel.length > 0) await runClusterState(engine, 'start-all', () => launchStartJobs(engine, parallel));
   },
   takeTurn: turnRunner(startTurn),
   after: async (engine) => {

@@ -1,5 +1,6 @@
 import { CliError } from '../../errors.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
+import type { RestoredStart } from '../engine/plan.js';
 import type { Member } from '../member.js';
 import { isApplicationRunning } from '../membership/local-view.js';
 import { readStoppedMachine, type StoppedMachine, type StopRecord } from '../stopping/stopped-machine.js';
@@ -24,6 +25,8 @@ export interface StartOrder {
   readonly by: 'data' | 'record' | 'nobody';
   /** The record of the last stop-cluster. */
   readonly record: StopRecord | undefined;
+  /** Set if the order follows the age of restored copies. */
+  readonly restored?: RestoredStart;
 }
 
 /**

@@ -10,6 +10,7 @@ import { nodeConditions } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
 import { isApplicationRunning, readLocalView } from '../membership/local-view.js';
 import { ifUnreachable } from '../stopping/unreachable.js';
+import { allowBootAlone, awaitElections } from './after-restore.js';
 
 /** A node's progress in start-cluster. It comes from the node tools, because the other nodes may be down. */
 export interface StartFacts {
@@ -25,14 +26,22 @@ export const startTurn: Turn<StartFacts> = {
       isDone: () => false,
       perform: (context) => context.wait(() => hasBooted(context), { every: 1000, helps: isRetryableAfterStart }),
     },
+    {
+      state: 'await-catchup',
+      applies: ({ engine }) => engine.plan.restored !== undefined,
+      isDone: () => false,
+      perform: awaitElections,
+    },
   ],
   look: async ({ member }) => ({
     runs: (await member.service.probe()).service === 'active' && (await isApplicationRunning(member)),
   }),
   isBegun: ({ runs }) => runs,
   touchesIn: 'start',
-  stopped: async ({ context }) => nodeConditions[context.state],
+  stopped: async ({ context, error }) => nodeConditions[error instanceof BootFailed ? 'prove-down' : context.state],
 };
+
+class BootFailed extends CheckFailed {}
 
 const hasBooted = async ({ member }: NodeContext): Promise<true | string> =>
   (await isApplicationRunning(member)) || 'RabbitMQ is starting';
@@ -57,6 +66,7 @@ async function start(context: NodeContext): Promise<void> {
       });
     return;
   }
+  await allowBootAlone(context);
   try {
     await runJob(context, 'start', member.service.startArgv);
   } catch (error) {
@@ -73,7 +83,7 @@ async function handleBootFailure({ member, plan, engine }: NodeContext, error: C
   const reason = reasonInLog(log);
   const others = engine.plan.nodes.filter(({ name }) => name !== plan.name).map(({ name }) => name);
   const paused = await findPausedNodes(engine.members.filter((other) => other !== member));
-  return new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
+  return new BootFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
     ...{ node: member.name, cause: error },
     hint: `${log.trim().split('\n').slice(-12).join('\n')}\nThe broker is now stopped. ${paused.map(pausedNodeHint).join('')}${forceBootWarning(others)}`,
   });

@@ -16,6 +16,15 @@ export interface StoppedMachine {
   readonly record: StopRecord | undefined;
   /** True if the data was restored and no start-cluster has finished since. Any run that it records dates from the backup. */
   readonly restored: boolean;
+  /** Set if the data was restored and no broker has changed it since. */
+  readonly copy?: RestoredCopy;
+}
+
+export interface RestoredCopy {
+  readonly directory: string;
+  /** The node's last write before it was copied, in seconds since 1970. */
+  readonly writtenAt: number;
+  readonly isRamNode: boolean;
 }
 
 /** Inspects a node's data over SSH; the broker need not run. Throws the errors of `runAsRoot`. */
@@ -35,13 +44,16 @@ export async function readStoppedMachine({ name, node }: QueryableMember): Promi
   const record = storedRecord?.order.includes(name) ? storedRecord : undefined;
   // The second list holds the disc nodes. A RAM node has no schema file either, and streams also use `coordination`.
   const discNodes = namesIn(line('members')?.split(']')[1]);
-  const hasNoMnesia = line('mnesia') === 'none' && (discNodes.length === 0 || discNodes.includes(name));
+  const isRamNode = discNodes.length > 0 && !discNodes.includes(name);
+  const hasNoMnesia = line('mnesia') === 'none' && !isRamNode;
+  const writtenAt = Number.parseFloat(line('written') ?? '');
   return {
     members: namesIn(line('members')),
     ranWith: namesIn(line('ran')),
     khepri: /\bkhepri_db\b/.test(flags) || hasNoMnesia ? true : flags === '' ? undefined : false,
     record: record?.done === true && line('started') !== undefined ? undefined : record,
     restored: line('restored') !== undefined,
+    ...(Number.isFinite(writtenAt) && { copy: { directory: line('directory') ?? '', writtenAt, isRamNode } }),
   };
 }
 
@@ -71,8 +83,12 @@ report flags "$data-feature_flags"
 if [ -r "$2" ] && [ -n "$(find "$data" -type f -newer "$2" -print 2>/dev/null | head -1)" ]; then echo 'started since'; fi
 report record "$2"
 for mark in /var/lib/rabbitmq/mnesia/rabbitctl-restored-*; do
-  if [ -e "$mark" ]; then echo 'restored yes'; break; fi
+  [ -e "$mark" ] || continue
+  echo 'restored yes'
+  grep -qxF -- "$node" "$mark" && [ -d "$data" ] || continue
+  [ -n "$(find "$data" -type f ! -name force_load -newer "$mark" -print -quit)" ] || grep '^written ' "$mark"
 done
+printf 'directory %s\\n' "$data"
 exit 0
 `;
 

@@ -22,6 +22,7 @@ export function dataOf(world: World, node: SimulatedNode): string {
     ...lines,
     ...(node.stopRecord === undefined ? [] : [`record ${node.stopRecord}`]),
     ...(node.restored ? ['restored yes'] : []),
+    ...(node.writtenAt === undefined ? [] : [`written ${node.writtenAt}`, 'directory /data']),
     ...(node.startedSince ? ['started since'] : []),
     '',
   ].join('\n');

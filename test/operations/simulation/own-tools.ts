@@ -28,6 +28,8 @@ export function runOwnTool(
       return json(clusterStatus(world, node));
     case 'check_running':
       return json({ result: 'ok' });
+    case 'eval':
+      return { stdout: `${node.leaderless ?? 0}\n` };
     case 'export_definitions':
       return json({ queues: node.ownQueues.map((name) => ({ name, vhost: '/' })), users: [{ name: 'guest' }] });
     case 'check_if_node_is_quorum_critical':
@@ -85,7 +87,15 @@ const commands = new Set([
   ...['check_if_node_is_quorum_critical', 'check_if_node_is_mirror_sync_critical'],
   'check_if_new_quorum_queue_replicas_have_finished_initial_sync',
   ...['list_users', 'authenticate_user', 'delete_user', 'change_password'],
-  ...['check_running', 'export_definitions', 'list_queues', 'quorum_status', 'stream_status', ...membershipCommands],
+  ...[
+    'eval',
+    'check_running',
+    'export_definitions',
+    'list_queues',
+    'quorum_status',
+    'stream_status',
+    ...membershipCommands,
+  ],
 ]);
 
 function clusterStatus(world: World, node: SimulatedNode) {

@@ -117,6 +117,13 @@ const scripts: readonly (readonly [string, Program])[] = [
       return done;
     },
   ],
+  [
+    'touch -- "$1/force_load"',
+    (_world, node) => {
+      node.isForced = true;
+      return done;
+    },
+  ],
   ['nodes_running_at_shutdown', (world, node) => ({ stdout: dataOf(world, node) })],
   [
     'sync "$new"',

@@ -92,6 +92,12 @@ export interface SimulatedNode {
   endedOutages?: string;
   /** Its data was restored from a backup. */
   restored: boolean;
+  /** The age of a restored copy that no broker has changed, as the time of its last write. */
+  writtenAt?: number | undefined;
+  /** It has the file that force_boot writes. */
+  isForced?: boolean;
+  /** How many of its replicas know no leader. */
+  leaderless?: number;
   /** The broker has run since the stop record was written. */
   startedSince: boolean;
 }

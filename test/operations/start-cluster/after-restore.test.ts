@@ -1,0 +1,114 @@
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { restoredOrder } from '../../../src/operations/start-cluster/after-restore.js';
+import { openScene, type Scene } from '../simulation/scene.js';
+import { serves } from '../simulation/world.js';
+
+vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
+vi.mock('../../../src/operations/engine/open-members.js', async () => {
+  const cluster = await import('../simulation/simulated-cluster.js');
+  return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
+});
+vi.mock('../../../src/cluster/lock/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/lock/lock-record.js')>()),
+  thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
+}));
+
+const [mq1, mq2, mq3, mq4, mq5] = [1, 2, 3, 4, 5].map((number) => `rabbit@mq${number}`);
+
+describe('the start order', () => {
+  /** Without `writtenAt`, a broker has changed the data since the restore. */
+  const node = (name, writtenAt?, { khepri = false, isRamNode = false, runs = false } = {}) => ({
+    ...{ name, runs },
+    machine: {
+      ...{ restored: true, members: [], ranWith: [mq1, mq2, mq3], khepri, record: undefined },
+      ...(writtenAt !== undefined && { copy: { directory: '/data', writtenAt, isRamNode } }),
+    },
+  });
+  const khepri = { khepri: true };
+
+  it.each([
+    ['forces the newest Mnesia copy', [node(mq1, 20), node(mq2, 30), node(mq3, 10)], [mq2, mq1, mq3], [], mq2],
+    [
+      'never forces a RAM node',
+      [node(mq1, 20), node(mq2, 30, { isRamNode: true }), node(mq3, 10)],
+      [mq1, mq2, mq3],
+      [],
+      mq1,
+    ],
+    [
+      'forces nothing beside a running node',
+      [node(mq1, 10), node(mq2, undefined, { runs: true }), node(mq3, 20)],
+      [mq2, mq3, mq1],
+      [],
+      undefined,
+    ],
+    [
+      'starts the newest majority of Khepri in parallel',
+      [10, 50, 20, 40, 30].map((time, index) => node(`rabbit@mq${index + 1}`, time, khepri)),
+      [mq2, mq4, mq5, mq3, mq1],
+      [mq2, mq4, mq5],
+      undefined,
+    ],
+    [
+      'leaves an unreachable node out of that majority',
+      [{ name: mq1, runs: false, machine: undefined }, node(mq2, 10, khepri), node(mq3, 20, khepri)],
+      [mq1, mq3, mq2],
+      [mq3, mq2],
+      undefined,
+    ],
+  ])('%s', (_, nodes, order, majority, forced) => {
+    const found = restoredOrder(nodes);
+    expect([found?.order, found?.together, found?.restored]).toEqual([order, false, { majority, forced }]);
+  });
+
+  it.each([
+    ['no data was restored', [node(mq1), node(mq2), node(mq3)]],
+    ['a stopped Mnesia node has run since', [node(mq1, 30), node(mq2), node(mq3, 10)]],
+    ['a Mnesia node is unreachable', [node(mq1, 30), { name: mq2, runs: false, machine: undefined }]],
+  ])('is the usual one if %s', (_, nodes) => {
+    expect(restoredOrder(nodes)).toBeUndefined();
+  });
+});
+
+describe('start-cluster', () => {
+  const start = { kind: 'start-cluster' } as const;
+  let scene: Scene;
+  afterEach(() => scene.end());
+
+  /** Each copy lists all nodes as running. That of mq2 is the newest, that of mq1 the oldest. */
+  async function restore() {
+    scene = openScene({ options: { kind: 'stop-cluster', overrides: [] } });
+    await scene.use('run');
+    for (const [index, name] of [mq1, mq3, mq2].entries())
+      Object.assign(scene.world.node(name), { restored: true, writtenAt: index + 1, ranWith: [mq1, mq2, mq3] });
+    scene.world.story.length = 0;
+  }
+  const started = () => scene.world.story.flatMap((line) => /(\S+) is up$/.exec(line)?.[1] ?? []);
+  const forced = () => scene.world.nodes.filter(({ isForced }) => isForced).map(({ name }) => name);
+
+  it.each(['start', 'await-boot', 'await-catchup'] as const)('keeps the order after a kill in %s', async (state) => {
+    await restore();
+    expect(await scene.useWith('run', start, { killedIn: state })).toMatchObject({ killed: true });
+    expect(await scene.useWith('resume', start)).toMatchObject({ code: 0 });
+    expect([started(), forced(), scene.world.violations]).toEqual([[mq2, mq3, mq1], [mq2], []]);
+  });
+
+  it('forces nothing on resume if another node has run since', async () => {
+    await restore();
+    await scene.useWith('run', start, { killedIn: 'start' });
+    scene.world.node(mq1).writtenAt = undefined;
+    scene.world.node(mq2).ranWith = [mq2];
+    expect(await scene.useWith('resume', start)).toMatchObject({ code: 0 });
+    expect(forced()).toEqual([]);
+  });
+
+  it('warns about replicas that find no leader, and starts the other nodes', async () => {
+    await restore();
+    scene.world.node(mq3).leaderless = 2;
+    expect(await scene.useWith('run', start)).toMatchObject({ code: 0 });
+    expect(scene.events.filter(({ event }) => event === 'warning')).toMatchObject([
+      { node: mq3, message: expect.stringContaining('replicas without a leader: 2') },
+    ]);
+    expect(scene.world.nodes.every(serves)).toBe(true);
+  });
+});
