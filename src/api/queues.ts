@@ -40,8 +40,35 @@ export interface Queue {
  * absent if there is none. Other columns are up to 5 s old, and absent for a new queue. Throws NotFound if the virtual
  * host does not exist.
  */
-export const listQueues = (...args: Parameters<typeof queueItems>): Promise<readonly Queue[]> =>
-  collectItems(queueItems(...args));
+export async function listQueues(
+  api: ManagementApi,
+  vhost: string | undefined,
+  columns?: readonly string[],
+): Promise<readonly Queue[]> {
+  const queues = await collectItems(queueItems(api, vhost, columns));
+  if (!columns?.includes('members') || !queues.some(({ members }) => Array.isArray(members))) return queues;
+  const placement = ['node', 'leader', 'members', 'online'].filter((column) => columns.includes(column));
+  const query = { columns: columnList(['vhost', 'name', ...placement]), disable_stats: true };
+  const stored = await collectItems(streamItems<Queue>(api, queuesPath(vhost), query));
+  const storedByKey = new Map(stored.map((queue) => [keyOf(queue), queue]));
+  return queues.map((queue) => withCurrentPlacement(queue, storedByKey.get(keyOf(queue))));
+}
+
+/**
+ * Replaces an outdated placement with that of the queue's record. The statistics of all nodes are merged, so a former
+ * leader's entry can hide the current one for minutes (rabbit_mgmt_db:merge_data/3). Current statistics are better than
+ * the record: their `online` lists running replicas, not running nodes.
+ */
+function withCurrentPlacement(queue: Queue, stored: Queue | undefined): Queue {
+  if (!Array.isArray(stored?.members) || !Array.isArray(queue.members)) return queue;
+  const hasOtherMembers = stored.members.toSorted().join() !== queue.members.toSorted().join();
+  const hasOtherLeader = Boolean(stored.leader) && Boolean(queue.leader) && stored.leader !== queue.leader;
+  return hasOtherMembers || hasOtherLeader ? { ...queue, ...stored } : queue;
+}
+
+const keyOf = ({ vhost, name }: Queue): string => JSON.stringify([vhost, name]);
+
+const queuesPath = (vhost: string | undefined) => (vhost === undefined ? path`queues` : path`queues/${vhost}`);
 
 /**
  * Like `listQueues` for cheap columns that include counts or `state`. The server omits a queue from such a list while it
@@ -54,16 +81,16 @@ export async function listEveryQueue(
 ): Promise<readonly Queue[]> {
   const defined = columns.filter((column) => definitionColumns.has(column));
   const lists = await Promise.all([listQueues(api, vhost, ['name', ...defined]), listQueues(api, vhost, columns)]);
-  return [...new Map(lists.flat().map((queue) => [JSON.stringify([queue.vhost, queue.name]), queue])).values()];
+  return [...new Map(lists.flat().map((queue) => [keyOf(queue), queue])).values()];
 }
 
-/** Streaming version of `listQueues`. */
+/** Streaming version of `listQueues`, with the placement that the statistics report. */
 export function queueItems(api: ManagementApi, vhost: string | undefined, columns?: readonly string[]): Items<Queue> {
   const query = {
     columns: columnList(columns && [...new Set(['vhost', 'name', ...columns])]),
     ...cheapestQuery(columns),
   };
-  return streamItems(api, vhost === undefined ? path`queues` : path`queues/${vhost}`, query);
+  return streamItems(api, queuesPath(vhost), query);
 }
 
 /**

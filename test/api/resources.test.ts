@@ -145,6 +145,24 @@ describe('listQueues', () => {
     expect(seen.map(sent)).toEqual([sent(['GET', 'queues/%2F', { query }])]);
   });
 
+  const placed = (leader: string, members: string, online = members) => ({
+    ...{ vhost: '/', name: 'q', leader, members: [...members], online: [...online] },
+  });
+  test.each([
+    ['lack a new member', placed('a', 'abc'), placed('a', 'abcd'), placed('a', 'abcd')],
+    ['name a former leader', placed('c', 'abc', 'bc'), placed('a', 'abc'), placed('a', 'abc')],
+    ['are current', placed('a', 'cab', 'ab'), placed('a', 'abc'), placed('a', 'cab', 'ab')],
+    ['know a leader that the record lacks', placed('a', 'abc', 'ab'), placed('', 'abc'), placed('a', 'abc', 'ab')],
+    ['are the only source', placed('a', 'abc'), { vhost: '/', name: 'q' }, placed('a', 'abc')],
+  ])('reports the placement if the statistics %s', async (_, statistics, stored, expected) => {
+    const items = itemsByRequest(async (_method, _path, options) => [
+      options?.query?.disable_stats ? stored : { ...statistics, messages: 3 },
+    ]);
+    const api = { ...answering([]).api, items };
+    const queues = await listQueues(api, '/', ['leader', 'members', 'online', 'messages']);
+    expect(queues).toEqual([{ ...expected, messages: 3 }]);
+  });
+
   test('of every virtual host', async () => {
     const { api, seen } = answering([]);
     await listQueues(api, undefined);

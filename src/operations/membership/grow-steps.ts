@@ -40,7 +40,7 @@ export async function addReplicas(context: NodeContext, wanted: ReplicaFilter): 
     lastError = (await changeReplicas(context, 'add', missing))[0]?.message ?? lastError;
     return `${missing.length} replica${missing.length === 1 ? '' : 's'} to add${lastError === '' ? '' : `: ${lastError}`}`;
   };
-  // Queue members reported over HTTP are up to 5 s old.
+  // A peer may learn of a new queue a moment later.
   await context.wait(poll, { every: 3000, times: 2 });
 }
 

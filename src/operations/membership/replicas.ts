@@ -39,9 +39,9 @@ export async function listAllCopies(via: QueryableMember): Promise<readonly Queu
 type Placement = Pick<QueueCopies, 'members' | 'online'>;
 
 /**
- * Asks the node tool where the replicas are, by queue name. Before 3.13, HTTP takes a stream's replicas from the
- * statistics of all nodes, and a former leader's outdated entry can hide the current one for minutes
- * (rabbit_mgmt_db:merge_data/3). Returns no entry if the tool does not answer: the statistics then remain the best source.
+ * Asks the node tool where the replicas are, by queue name. Before 3.13, HTTP reports a stream's replicas only in the
+ * statistics, which can be minutes old (see `listQueues`). Returns no entry if the tool does not answer: the statistics
+ * then remain the best source.
  */
 async function readPlacements(vhost: string, { node }: QueryableMember): Promise<ReadonlyMap<string, Placement>> {
   const placements = new Map<string, Placement>();
