@@ -98,6 +98,37 @@ it('also replaces a dead node', async () => {
   expect(statesOf(scene)).not.toContain('drain');
 });
 
+describe('with a stream in use that has a replica on the dead node', () => {
+  function openDead(release?: string): Scene {
+    const scene = open({ overrides: ['unreached-node'] }, release);
+    scene.world.queues.splice(1);
+    scene.world.queues.push({ name: 'events', type: 'stream', members: [mq3, mq2, mq1], leader: mq2, isInUse: true });
+    powerOff(scene.world, scene.world.node(mq3));
+    return scene;
+  }
+
+  it('deletes that replica first', async () => {
+    const scene = openDead();
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
+    expectReplaced(scene);
+  });
+
+  it('adds the new replica after a kill between the two changes', async () => {
+    const scene = openDead();
+    expect(await scene.use('run', { killedIn: 'grow' })).toMatchObject({ killed: true });
+    for (const queue of scene.world.queues) if (queue.type === 'stream') queue.members = [mq2, mq1];
+    expect(await scene.use('resume')).toMatchObject({ code: 0 });
+    expectReplaced(scene);
+  });
+
+  it('warns if RabbitMQ keeps that replica', async () => {
+    const scene = openDead('3.10.8-1');
+    expect(await scene.use('run')).toMatchObject({ code: 0 });
+    expect(JSON.stringify(scene.events)).toMatch(/"warning".*these streams get no replica on the node[^"]*: events/);
+    expect(scene.world.queues.map(({ members }) => members.includes(mq4))).toEqual([true, false]);
+  });
+});
+
 it('replaces a dead node whose rebuilt machine has another host key', async () => {
   const scene = open();
   scene.world.queues.splice(1, 1);

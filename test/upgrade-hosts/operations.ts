@@ -144,6 +144,9 @@ function operations(lab: () => Lab, release: string): void {
     await fresh(three);
     await four.powerOff();
     await seenDown(one, four);
+    // A stream refuses a new replica while the dead one lags.
+    const broker = { address: one.address, username: lab().username, password: lab().password };
+    for (const type of replicated) await publishAll(broker, `kept-${type}`, 10);
     const refused = await command('replace-node', four.node, three.node, '--yes');
     expect(refused.code).toBe(69);
     expect(refused.events).toContainEqual(expect.objectContaining({ check: 'leaver', override: 'unreached-node' }));
@@ -163,7 +166,11 @@ function operations(lab: () => Lab, release: string): void {
     const keepsDeadReplica = release === '3.10.8';
     expect(left.map(([name]) => name)).toEqual(keepsDeadReplica ? ['kept-stream'] : []);
     expect(warnings.some((text) => text.includes('as a replica of kept-stream'))).toBe(keepsDeadReplica);
-    // One of the stream's four replicas is dead, so it would lose its majority when the next test stops a node.
+    expect(warnings.some((text) => text.includes('get no replica on the node'))).toBe(keepsDeadReplica);
+    const places = await replicas(one);
+    for (const type of replicated)
+      expect(places[`kept-${type}`]?.includes(three.node)).toBe(type !== 'stream' || !keepsDeadReplica);
+    // One of the stream's replicas is dead, so it would lose its majority when the next test stops a node.
     if (keepsDeadReplica) await asAdministrator(lab(), one)('DELETE', 'queues/%2F/kept-stream');
   });
 

@@ -49,6 +49,8 @@ export interface Plan {
   readonly members: readonly string[];
   readonly baseline?: Baseline;
   readonly sharded?: ShardLayout;
+  /** For replace-node: the streams with a replica on the leaving node, as `VHOST\0NAME`. */
+  readonly streams?: readonly string[];
   /** For start-cluster: the nodes wait for each other, so they start in parallel. */
   readonly together?: boolean;
   /** For start-cluster after `restore --data`. */

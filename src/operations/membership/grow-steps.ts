@@ -12,7 +12,8 @@ import type { Step } from '../engine/node-turn.js';
 import type { Member, QueryableMember } from '../member.js';
 import { changeReplicas } from './change-replicas.js';
 import type { JoinFacts } from './join-steps.js';
-import { isReplicated, listAllCopies, listCopiesOn, type QueueCopies } from './replicas.js';
+import { isReplicated, listAllCopies, listCopiesOn, type QueueCopies, queueKey } from './replicas.js';
+import { deleteStaleReplicas } from './stale-replicas.js';
 
 /** Selects the quorum queues and streams that need a replica on a node. */
 export type ReplicaFilter = (queue: QueueCopies) => boolean;
@@ -23,21 +24,18 @@ export const growSteps = (wanted: (engine: Engine) => ReplicaFilter): readonly S
   { state: 'await-sync', isDone: () => false, perform: awaitSync },
 ];
 
-/** Selects the queues with a replica on the node. */
-export const hasReplicaOn =
-  (node: string): ReplicaFilter =>
-  ({ members }) =>
-    members.includes(node);
-
 /** Adds replicas to the node until none is missing: a queue may be declared at any time. */
 export async function addReplicas(context: NodeContext, wanted: ReplicaFilter): Promise<void> {
   const { engine } = context;
   let lastError = '';
+  const skipped = new Set<string>();
   await engine.lock.check();
   const poll = async (): Promise<true | string> => {
-    const missing = await findMissingReplicas(context, wanted);
+    const missing = await findMissingReplicas(context, (queue) => wanted(queue) && !skipped.has(queueKey(queue)));
     if (missing.length === 0) return true;
-    lastError = (await changeReplicas(context, 'add', missing))[0]?.message ?? lastError;
+    const failures = await changeReplicas(context, 'add', missing);
+    lastError = failures[0]?.message ?? lastError;
+    for (const stream of await deleteStaleReplicas(context, failures)) skipped.add(queueKey(stream));
     return `${missing.length} replica${missing.length === 1 ? '' : 's'} to add${lastError === '' ? '' : `: ${lastError}`}`;
   };
   // A peer may learn of a new queue a moment later.
@@ -114,7 +112,7 @@ class ReplicaLag {
     if (await initialSyncPending(this.#member)) return 'quorum queue replicas are still synchronising';
     const reportsInitialSync = await runsAtLeast(this.#member, '3.13.0');
     for (const queue of copies.filter(({ type }) => type === 'stream' || !reportsInitialSync)) {
-      const key = `${queue.vhost}\0${queue.name}`;
+      const key = queueKey(queue);
       if (this.#reached.has(key)) continue;
       const { goal, own } = parseLogPositions(await fetchReplicaStatus(queue, via), this.#member.name);
       if (goal === undefined) return `${queue.name} has no leader`;

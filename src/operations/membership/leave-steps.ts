@@ -50,7 +50,7 @@ const gate: Step<LeaveFacts> = {
 };
 
 /** True if the queue has no majority without this node, as with two replicas. It could then no longer remove a replica. */
-const needsNodeForMajority = ({ members, online }: QueueCopies, node: string): boolean =>
+export const needsNodeForMajority = ({ members, online }: QueueCopies, node: string): boolean =>
   members.length > 1 && online.filter((name) => name !== node).length < majorityOf(members.length);
 
 /** Before the drain, removes only the replicas that could not be removed after it. */
@@ -89,7 +89,7 @@ async function removeReplicas(
     toolError = failures.find((failure) => !isDeferredUntilForget(failure))?.message ?? toolError;
     return `${remaining.length} replica${remaining.length === 1 ? '' : 's'} to remove${toolError === '' ? '' : `: ${toolError}`}`;
   };
-  // Queue members reported over HTTP are up to 5 s old.
+  // A peer may learn of a new queue a moment later.
   await context.wait(poll, { every: 3000, times: 2 });
   if (deferred.size > 0)
     context.warn(
@@ -101,7 +101,7 @@ async function removeReplicas(
  * A stream replica cannot be removed from a node that is down (observed on 3.10.8). RabbitMQ removes it once the node
  * is no longer a member.
  */
-const isDeferredUntilForget = ({ queue: of, message: said }: ReplicaChangeFailure): boolean =>
+export const isDeferredUntilForget = ({ queue: of, message: said }: ReplicaChangeFailure): boolean =>
   of.type === 'stream' && said.includes('node_not_running');
 
 const drain: Step<LeaveFacts> = {

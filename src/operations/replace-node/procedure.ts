@@ -19,14 +19,20 @@ import {
   predictFaultTolerance,
   recordMembershipSummary,
 } from '../membership/fault-tolerance.js';
-import { addReplicas, awaitSync, findMissingReplicas, growSteps, hasReplicaOn } from '../membership/grow-steps.js';
+import {
+  addReplicas,
+  awaitSync,
+  findMissingReplicas,
+  growSteps,
+  type ReplicaFilter,
+} from '../membership/grow-steps.js';
 import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../membership/join-rollback.js';
 import { type JoinFacts, joinSteps, readJoinFacts } from '../membership/join-steps.js';
 import { type JoiningNode, surveyJoiningNodes } from '../membership/join-survey.js';
 import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../membership/leave-rollback.js';
 import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
 import { type LeavingNode, surveyLeavingNode } from '../membership/leave-survey.js';
-import { isReplicated } from '../membership/replicas.js';
+import { isReplicated, queueKey } from '../membership/replicas.js';
 import { membership, metadataStore, vhosts } from '../preflight/cluster-health.js';
 import { newcomerChecks } from '../preflight/joining-node.js';
 import { replacedChecks, withUnmovableCopies } from '../preflight/leaving-node.js';
@@ -40,9 +46,15 @@ import { release } from '../steps/after-nodes.js';
 import { saveInitialDefinitions } from '../steps/before-nodes.js';
 import { verify } from '../steps/verify.js';
 
+/** Selects the queues with a replica on the leaving node, and the streams that had one when the run was planned. */
+function replicasToMove({ plan }: Engine): ReplicaFilter {
+  const streams = new Set(plan.streams);
+  return (queue) => queue.members.includes(replacedNode(plan.options) ?? '') || streams.has(queueKey(queue));
+}
+
 /** The new node joins and gets replicas of the leaving node's queues. */
 const newNodeTurn = (): Turn<JoinFacts> => ({
-  steps: [...joinSteps, ...growSteps(({ plan }) => hasReplicaOn(replacedNode(plan.options) ?? ''))],
+  steps: [...joinSteps, ...growSteps(replicasToMove)],
   look: readJoinFacts,
   isBegun: ({ isMember: listed }) => listed,
   touchesIn: 'reset',
@@ -68,7 +80,7 @@ const recheckReplacement: Step<LeaveFacts> = {
     if (newNode === undefined) return;
     await context.wait(() => checkNewNodeRunning(engine, context, newNode.name));
     const newNodeContext = joiningNodeContext(engine, newNode, 'grow');
-    const wanted = hasReplicaOn(member.name);
+    const wanted = replicasToMove(engine);
     if ((await findMissingReplicas(newNodeContext, wanted)).length === 0) return;
     await addReplicas(newNodeContext, wanted);
     await awaitSync(newNodeContext);
@@ -122,6 +134,7 @@ export const replaceNode: Procedure = {
     const verdicts = leavingNode.listed ? await preflight(survey, options, checks) : [];
     const plan = {
       ...{ cluster: cluster.name, options, nodes, members: names, afterwards: predictFaultTolerance(survey, change) },
+      streams: (leavingNode.copies ?? []).filter(({ type }) => type === 'stream').map(queueKey),
       ...(baseline !== undefined && { baseline: withoutLostQueues(baseline, [withUnmovableCopies(leavingNode)]) }),
     };
     return { plan, verdicts };

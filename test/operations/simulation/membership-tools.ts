@@ -45,7 +45,8 @@ export function changeMembership(world: World, node: SimulatedNode, words: reado
       const kind = command === 'delete_member' ? 'quorum' : 'stream';
       const from = words[at + 2] ?? '';
       // RabbitMQ 3.10.8 cannot delete a stream replica on a stopped node.
-      if (kind === 'stream' && !serves(world.node(from))) return { code: 69, stderr: 'Error:\nnode_not_running' };
+      if (kind === 'stream' && !serves(world.node(from)) && world.shape.old.startsWith('3.'))
+        return { code: 69, stderr: 'Error:\nnode_not_running' };
       return after(500, () => shrink(world, kind, from, words[at + 1]));
     }
     default:
@@ -130,6 +131,8 @@ function grow(world: World, on: string, name: string | undefined): Partial<Outpu
     return { code: 69, stderr: 'Error: no' };
   const up = queue.members.filter((member) => world.node(member).outSince === undefined).length;
   if (up < majorityOf(queue.members.length)) return { code: 69, stderr: 'Error: timeout' };
+  if (queue.isInUse && up < queue.members.length)
+    return { code: 69, stderr: 'Error:\n{:disallowed, :out_of_sync_replica}' };
   if (!queue.members.includes(on)) queue.members = [...queue.members, on];
   world.node(on).caughtUpAt = world.timeline.now() + 7000;
   world.log(`${name} has a replica on ${on}`);

@@ -132,6 +132,8 @@ export interface SimulatedQueue {
   /** For a classic queue with manually synchronised mirrors: the members that are in sync. */
   synchronised?: readonly string[];
   isBeingFilled?: boolean;
+  /** For a stream: it receives messages, so a replica that is down lags. */
+  isInUse?: boolean;
 }
 
 /** The initial state of the cluster. */

@@ -13,11 +13,11 @@ vi.mock('../../../src/cluster/lock/lock-record.js', async (original) => ({
   thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
 }));
 
-const [mq1, mq2, mq3, mq4, mq5] = [1, 2, 3, 4, 5].map((number) => `rabbit@mq${number}`);
+const [mq1, mq2, mq3, mq4, mq5] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4', 'rabbit@mq5'] as const;
 
 describe('the start order', () => {
   /** Without `writtenAt`, a broker has changed the data since the restore. */
-  const node = (name, writtenAt?, { khepri = false, isRamNode = false, runs = false } = {}) => ({
+  const node = (name: string, writtenAt?: number, { khepri = false, isRamNode = false, runs = false } = {}) => ({
     ...{ name, runs },
     machine: {
       ...{ restored: true, members: [], ranWith: [mq1, mq2, mq3], khepri, record: undefined },

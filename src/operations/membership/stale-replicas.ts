@@ -1,0 +1,45 @@
+import { commandToType } from '../../advice.js';
+import { viewFrom } from '../../checks/views.js';
+import type { NodeContext } from '../engine/node-context.js';
+import { replacedNode } from '../engine/run-options.js';
+import { changeReplicas, type ReplicaChangeFailure } from './change-replicas.js';
+import { leavingNodeContext } from './leave-rollback.js';
+import { isDeferredUntilForget, needsNodeForMajority } from './leave-steps.js';
+import { type QueueCopies, queueKey, queueTitle } from './replicas.js';
+
+/**
+ * Deletes the replicas of a dead, replaced node that keep their streams from growing. A stream refuses a new replica
+ * while another one lags by more than 10 s (rabbit_stream_coordinator:add_replica/2). Only the streams that the plan
+ * lists qualify, because a resumed run must still know that they need a new replica.
+ *
+ * Returns the streams that cannot grow: before 3.12, RabbitMQ does not delete the replica of a node that is down.
+ * Throws if no peer answers.
+ */
+export async function deleteStaleReplicas(
+  context: NodeContext,
+  failures: readonly ReplicaChangeFailure[],
+): Promise<readonly QueueCopies[]> {
+  const { engine, member } = context;
+  const { options, nodes, streams = [] } = engine.plan;
+  const old = nodes.find(({ name }) => name === replacedNode(options));
+  if (old === undefined) return [];
+  const blocked = failures
+    .filter(({ queue, message }) => message.includes('out_of_sync_replica') && streams.includes(queueKey(queue)))
+    .map(({ queue }) => queue)
+    .filter((queue) => queue.members.includes(old.name) && !needsNodeForMajority(queue, old.name));
+  if (blocked.length === 0) return [];
+  const views = await engine.fromPeers(member, viewFrom);
+  if (views.some(({ name, running }) => name === old.name && running === true)) return [];
+  await engine.lock.check();
+  const refusals = await changeReplicas(leavingNodeContext(engine, old, 'grow'), 'delete', blocked);
+  const deleted = blocked.filter((stream) => !refusals.some(({ queue }) => queue === stream));
+  if (deleted.length > 0)
+    context.note(`deleted the outdated replicas on ${old.name} first: ${deleted.map(queueTitle).join(', ')}`);
+  const stuck = refusals.filter(isDeferredUntilForget).map(({ queue }) => queue);
+  if (stuck.length > 0) {
+    context.warn(
+      `these streams get no replica on the node, because RabbitMQ before 3.12 keeps their outdated replica on ${old.name}: ${stuck.map(queueTitle).join(', ')}. To see their replicas: ${commandToType('stream_status', ['NAME'])}`,
+    );
+  }
+  return stuck;
+}
