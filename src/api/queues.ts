@@ -34,7 +34,7 @@ export interface Queue {
 }
 
 /**
- * Lists the queues of one virtual host, or of all visible to the user, in one request. `columns` are HTTP field names;
+ * Lists the queues of one virtual host, or of all visible to the user. `columns` are HTTP field names;
  * name and vhost are always included. Requesting only cheap columns bypasses the statistics, which is faster and
  * current. Then streams have no message counts, `exclusive` is null for quorum queues and streams, and `policy` is
  * absent if there is none. Other columns are up to 5 s old, and absent for a new queue. Throws NotFound if the virtual

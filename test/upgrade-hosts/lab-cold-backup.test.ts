@@ -17,11 +17,14 @@ import { expectWhole } from './whole-cluster.js';
 /** Backs up a cluster's data one node at a time while it serves, and restores the data while it is stopped. */
 withLab('trixie', 'a cold backup', (lab) => coldBackup(lab, false));
 for (const [suite, release] of [
+  ['bullseye', '3.8.9'],
   ['bookworm', '3.10.8'],
   ['forky', '4.3.6'],
 ] as const) {
-  withOwnLab({ suite, hosts: 3, prefix: `cb${suite[0]}` }, `a cold backup with secrets, RabbitMQ ${release}`, (lab) =>
-    coldBackup(lab, true),
+  withOwnLab(
+    { suite, hosts: 3, prefix: `c${suite.slice(0, 2)}` },
+    `a cold backup with secrets, RabbitMQ ${release}`,
+    (lab) => coldBackup(lab, true),
   );
 }
 

@@ -68,6 +68,12 @@ const marksNode = `
 marks_node() { [ -e "$1" ] && { [ ! -s "$1" ] || grep -qxF -- "$node" "$1"; }; }
 `;
 
+/** Deletes the marker files of node $2. */
+export const deleteMarkersScript = `${marksNode}
+node=$2
+for mark in "$1"/mnesia/rabbitctl-restored-*; do ! marks_node "$mark" || rm -f -- "$mark" || exit; done
+`;
+
 // If another node shares the data directory, or $5 names a custom one, moves only the entries named after this node.
 const move = wrapAsRabbitmq(`${belongsToNode}${marksNode}
 node=$4 new=$1/rabbitctl-$2.new others=$5
@@ -75,6 +81,9 @@ data=\${5:-mnesia} marks=\${5:+${dataHome}/}mnesia
 cd "$1" || exit
 for path in mnesia/*@*; do
   [ ! -e "$path" ] || belongs_to_node "$path" || others=yes
+done
+for path in mnesia/rabbitctl-restored-*; do
+  [ ! -e "$path" ] || marks_node "$path" || others=yes
 done
 count=1; while [ -e "rabbitctl-$2.before-$count" ]; do count=$((count + 1)); done
 before=rabbitctl-$2.before-$count new=$new/var/lib/rabbitmq/mnesia

@@ -145,9 +145,9 @@ export const nodeConditions: Readonly<Record<NodeState, string>> = {
   reset: 'the node is not a member; it is stopped, and may have lost its data',
   join: 'the node is reset and stopped; it may or may not have joined the cluster',
   'start-app': 'the node is a member, but may not be running',
-  grow: 'the new node is a member, and has some of the replicas; the old node still has all of its replicas',
+  grow: 'the new node is a member, and has some of the replicas; a running old node still has all of its replicas',
   'await-sync':
-    'the new node is a member, and its replicas are synchronising in the background; the old node still has all of its replicas',
+    'the new node is a member, and its replicas are synchronising in the background; a running old node still has all of its replicas',
   shrink: 'the node is a member and in service; some replicas may have been removed from it',
   'stop-app': 'the node is a member, and drained or stopped; replicas were removed from it',
   leave: 'the node is stopped, and may have left the cluster and been reset',

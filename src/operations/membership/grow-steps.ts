@@ -28,14 +28,16 @@ export const growSteps = (wanted: (engine: Engine) => ReplicaFilter): readonly S
 export async function addReplicas(context: NodeContext, wanted: ReplicaFilter): Promise<void> {
   const { engine } = context;
   let lastError = '';
-  const skipped = new Set<string>();
+  // Streams whose outdated replica was deleted still need a new one; those that cannot grow are skipped.
+  const overruled = new Map<string, boolean>();
   await engine.lock.check();
   const poll = async (): Promise<true | string> => {
-    const missing = await findMissingReplicas(context, (queue) => wanted(queue) && !skipped.has(queueKey(queue)));
+    const missing = await findMissingReplicas(context, (queue) => overruled.get(queueKey(queue)) ?? wanted(queue));
     if (missing.length === 0) return true;
     const failures = await changeReplicas(context, 'add', missing);
     lastError = failures[0]?.message ?? lastError;
-    for (const stream of await deleteStaleReplicas(context, failures)) skipped.add(queueKey(stream));
+    const { deleted = [], stuck = [] } = await deleteStaleReplicas(context, failures);
+    for (const stream of [...deleted, ...stuck]) overruled.set(queueKey(stream), deleted.includes(stream));
     return `${missing.length} replica${missing.length === 1 ? '' : 's'} to add${lastError === '' ? '' : `: ${lastError}`}`;
   };
   // A peer may learn of a new queue a moment later.

@@ -14,7 +14,7 @@ export const startChecks = (nodes: readonly StartingNode[], order: StartOrder): 
       nodes.flatMap((node) => reach(node, options)),
       'every machine is reachable over SSH, with root access',
     ),
-  'last-down': () => toVerdicts('last-down', lastDown(nodes, order), orderText(order)),
+  'last-down': () => toVerdicts('last-down', [...lastDown(nodes, order), ...copyAges(nodes, order)], orderText(order)),
   members: () => toVerdicts('members', unknownMembers(nodes), 'the members are known'),
   'stop-cluster': () => toVerdicts('stop-cluster', unfinished(nodes, order), 'no stop-cluster run is unfinished'),
 });
@@ -46,8 +46,20 @@ function lastDown(nodes: readonly StartingNode[], { khepri, last }: StartOrder):
   return [{ level: 'warning', message: `${message}. ${forceBootWarning(others)}` }];
 }
 
+/** Warns if restored copies cannot start from the newest to the oldest. */
+function copyAges(nodes: readonly StartingNode[], { restored }: StartOrder): readonly RunFinding[] {
+  if (nodes.length === 1 || !nodes.some(({ machine }) => machine?.copy?.isUnchanged)) return [];
+  const silent = nodes.filter(({ machine }) => machine === undefined).map(({ name }) => name);
+  if (restored !== undefined && silent.length === 0) return [];
+  const message =
+    silent.length > 0
+      ? `the newest restored copy may be on an unreachable node: ${silent.join(', ')}. If the others start without it, replace that node instead of starting it`
+      : 'a node was not restored or was started since, so the newest copy cannot start first, and replicas may crash or diverge. To be safe, stop all nodes and restore the data again';
+  return [{ level: 'warning', message }];
+}
+
 function orderText({ khepri, together, last, by, restored }: StartOrder): string {
-  if (restored !== undefined) return 'the data was restored: the node with the newest copy starts first';
+  if (restored !== undefined) return 'the data was restored: newer copies start before older ones';
   if (khepri) return 'metadata is in Khepri: the nodes start in parallel, because each waits for a majority';
   if (together)
     return 'no node stopped last, as after a power cut: the nodes start in parallel, because each waits for the others';

@@ -143,7 +143,7 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
       `Replace ${plan.nodes[1]?.name} of ${plan.cluster} with ${plan.nodes[0]?.name}, and delete all data on ${joinsFirst(plan) ? 'both' : plan.nodes[1]?.name}?`,
     nothing: (plan) => `${plan.nodes[0]?.name} is already a member, and ${plan.nodes[1]?.name} has already left`,
     done: (plan) => ({
-      message: `${plan.nodes[0]?.name} is a member with the replicas that ${plan.nodes[1]?.name} had, and no other node refers to the old node`,
+      message: `${plan.nodes[0]?.name} has replaced ${plan.nodes[1]?.name}, and no other node refers to the old node`,
       hint: 'Point your clients to the new node, and update any settings on the other nodes that name the old one',
     }),
   },

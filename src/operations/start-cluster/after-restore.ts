@@ -1,9 +1,14 @@
-import { CheckFailed, TimedOut } from '../../errors.js';
+import { commandToType } from '../../advice.js';
+import { joinNames } from '../../checks/message-parts.js';
+import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { runAsRabbitmq } from '../../ssh/sudo.js';
+import type { Engine } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-context.js';
 import type { RestoredStart } from '../engine/plan.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { type Member, memberNamed } from '../member.js';
 import { majorityOf } from '../membership/replicas.js';
+import { isDown } from '../stopping/is-down.js';
 import { readStoppedMachine } from '../stopping/stopped-machine.js';
 import { type StartOrder, type StoppedNode, startOrder } from './start-order.js';
 
@@ -19,9 +24,9 @@ export function restoredOrder(nodes: readonly StoppedNode[]): StartOrder | undef
   const copies = nodes
     .flatMap(({ name, runs, machine }) => (runs || machine?.copy === undefined ? [] : [{ name, ...machine.copy }]))
     .toSorted((one, other) => other.writtenAt - one.writtenAt);
-  if (copies.length === 0 || nodes.length === 1) return undefined;
-  const newestFirst = copies.map(({ name }) => name);
-  const order = [...usual.order.filter((name) => !newestFirst.includes(name)), ...newestFirst];
+  const unchanged = copies.filter(({ isUnchanged }) => isUnchanged).map(({ name }) => name);
+  if (unchanged.length === 0 || nodes.length === 1) return undefined;
+  const order = [...usual.order.filter((name) => !unchanged.includes(name)), ...unchanged];
   const running = nodes.filter(({ runs }) => runs).length;
   const sequential = { ...usual, together: false, last: [] };
   if (usual.khepri) {
@@ -29,71 +34,97 @@ export function restoredOrder(nodes: readonly StoppedNode[]): StartOrder | undef
     return { ...sequential, order, restored: { majority: reachable.slice(running, majorityOf(nodes.length)) } };
   }
   if (running > 0) return { ...sequential, order, restored: { majority: [] } };
-  // Every Mnesia copy waits for all the others. Forcing one is safe only if no node can have newer data.
+  // Every Mnesia copy waits for all the others. Forcing one is safe only if no other node can have newer data.
   const forced = copies.find(({ isRamNode }) => !isRamNode)?.name;
-  if (forced === undefined || copies.length < nodes.length) return undefined;
-  return {
-    ...{ ...sequential, order: [forced, ...order.filter((name) => name !== forced)], last: [forced] },
-    restored: { majority: [], forced },
-  };
+  const others = order.filter((name) => name !== forced);
+  if (forced === undefined || others.some((name) => !unchanged.includes(name))) return undefined;
+  return { ...sequential, order: [forced, ...others], last: [forced], restored: { majority: [], forced } };
 }
 
 /** The lines that explain the order in the plan. */
 export const restoredDetails = ({ majority, forced }: RestoredStart): readonly string[] => [
-  'The data was restored from a cold backup, so the nodes start from the newest copy to the oldest.',
-  ...(majority.length > 1 ? [`${majority.join(' and ')} start in parallel, because Khepri needs a majority.`] : []),
+  'The data was restored from a cold backup, so newer copies start before older ones.',
+  ...(majority.length > 1 ? [`Because Khepri needs a majority, these start in parallel: ${joinNames(majority)}.`] : []),
   ...(forced === undefined ? [] : [`${forced} boots without waiting for the others, as after force_boot.`]),
 ];
 
 /**
- * Does what `force_boot` does, on the node that the plan names. Does nothing if another node has run since the restore:
- * the run may be resumed much later. Throws CheckFailed and the errors of `runAsRabbitmq`.
+ * Does what `force_boot` does, on the node that the plan names. Checks the other nodes again, because the run may be
+ * resumed much later. Throws CheckFailed and the errors of `runAsRabbitmq`.
  */
-export async function allowBootAlone({ member, engine, note }: NodeContext): Promise<void> {
+export async function allowBootAlone({ member, peers, engine, note }: NodeContext): Promise<void> {
   if (engine.plan.restored?.forced !== member.name) return;
-  const copies = await Promise.all(engine.members.map(async (each) => (await readStoppedMachine(each)).copy));
-  const own = copies[engine.members.indexOf(member)];
-  if (own === undefined || copies.includes(undefined)) return;
-  const argv = ['sh', '-c', 'touch -- "$1/force_load"', 'rabbitctl', own.directory];
-  const { code, stderr } = await runAsRabbitmq(member.node.host, argv, { deadline: 60_000 });
-  if (code !== 0) {
-    throw new CheckFailed(`${own.directory}/force_load cannot be written on the machine of ${member.name}`, {
+  // A boot in progress may have consumed the file already. A second one would force the next boot.
+  if (!isDown(await member.service.probe())) return;
+  for (const peer of peers) {
+    if ((await readStoppedMachine(peer)).copy?.isUnchanged === true) continue;
+    throw new CheckFailed(`${peer.name} was started after the restore, so ${member.name} must not boot alone`, {
       node: member.name,
-      hint: stderr.trim(),
+      hint: `Abort this run and plan a new one:\n  ${commandToType('start-cluster', ['abort'])}\n  ${commandToType('start-cluster')}`,
     });
   }
-  note('it has the newest copy, so it boots without waiting for the other nodes');
+  await changeForceFile(member, 'touch -- "$1/force_load"');
+  note('it boots without waiting for the other nodes, whose copies are unchanged');
 }
 
-/** In seconds. */
+/** Undoes `allowBootAlone` if the node is down, so that no later boot is forced. Warns on failure. */
+export async function revokeBootAlone(engine: Engine, node: string): Promise<void> {
+  const member = memberNamed(engine, node);
+  if (member === undefined || engine.plan.restored?.forced !== node) return;
+  try {
+    if (isDown(await member.service.probe())) await changeForceFile(member, 'rm -f -- "$1/force_load"');
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    const message = `delete the file force_load in its data directory, or its next boot is forced: ${error.message}`;
+    engine.emit({ event: 'warning', node, message });
+  }
+}
+
+async function changeForceFile(member: Member, script: string): Promise<void> {
+  const { copy } = await readStoppedMachine(member);
+  const { name: node } = member;
+  if (copy === undefined) throw new CheckFailed(`${node} no longer has the restored data`, { node });
+  const argv = ['sh', '-c', script, 'rabbitctl', copy.directory];
+  const { code, stderr } = await runAsRabbitmq(member.node.host, argv, { deadline: 60_000 });
+  if (code === 0) return;
+  throw new CheckFailed(`${copy.directory} cannot be written on the machine of ${node}`, { node, hint: stderr.trim() });
+}
+
+/** In seconds, unless the operator sets a limit for the state. */
 const electionTimeout = 120;
 
 /**
- * Waits until each Raft group on the node has a leader, if a majority of its members is up. Only warns after the
- * timeout, because the group may need a node that starts later.
+ * Waits until each replica on the node knows its leader, if a majority of its members is up. Only warns after the
+ * timeout, because the election may need a node that starts later.
  */
 export async function awaitElections(context: NodeContext): Promise<void> {
+  const { members, options } = context.engine.plan;
   const { name, node } = context.member;
+  const argv = ['eval', countReplicasWithoutLeader(members.length)];
   const poll = async (): Promise<true | string> => {
-    const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', countGroupsWithoutLeader], {
-      quiet: true,
-      deadline: 120_000,
-    });
+    const { code, stdout, stderr } = await node.tool('rabbitmqctl', argv, { quiet: true, deadline: 120_000 });
     if (code !== 0) return `${name} does not report its leaders: ${stderr.trim().split('\n').at(-1)}`;
     return stdout.trim() === '0' || `replicas without a leader: ${stdout.trim()}`;
   };
+  const timeout = options.timeouts[context.state] ?? electionTimeout;
   try {
-    await context.wait(poll, { every: 1000, timeout: electionTimeout, helps: isRetryableAfterStart });
+    await context.wait(poll, { every: 1000, timeout, helps: isRetryableAfterStart });
   } catch (error) {
     if (!(error instanceof TimedOut)) throw error;
     context.warn(`${error.message}. The run continues, and an older copy may become their leader`);
   }
 }
 
-// `ra_state` has a row for each local replica: quorum queues, the stream coordinator and Khepri.
-const countGroupsWithoutLeader = `
-length([Name ||
-  Row <- ets:tab2list(ra_state), Name <- [element(1, Row)],
-  ra_leaderboard:lookup_leader(Name) =:= undefined,
-  {ok, Members, _} <- [ra:members({local, {Name, node()}}, 5000)],
-  2 * length([Node || {_, Node} <- Members, lists:member(Node, [node() | nodes()])]) > length(Members)]).`;
+/**
+ * Covers quorum queues and the stream coordinator; a node with Khepri boots only once Khepri has a leader. Does not ask
+ * the replicas, because they do not answer while they replay their logs. Since 4.3, `nodes` is a map.
+ */
+const countReplicasWithoutLeader = (clusterSize: number): string => `
+Up = [node() | nodes()],
+Queues = [element(1, amqqueue:get_pid(Q)) ||
+  Q <- rabbit_amqqueue:list(), amqqueue:get_type(Q) =:= rabbit_quorum_queue,
+  Stored <- [maps:get(nodes, amqqueue:get_type_state(Q))],
+  Nodes <- [if is_map(Stored) -> maps:keys(Stored); true -> Stored end],
+  lists:member(node(), Nodes), 2 * length(Nodes -- Up) < length(Nodes)],
+Coordinator = [rabbit_stream_coordinator || is_pid(whereis(rabbit_stream_coordinator)), 2 * length(Up) > ${clusterSize}],
+length([Name || Name <- Queues ++ Coordinator, ra_leaderboard:lookup_leader(Name) =:= undefined]).`;

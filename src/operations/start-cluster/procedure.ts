@@ -14,9 +14,9 @@ import { startChecks } from '../preflight/starting.js';
 import { release } from '../steps/after-nodes.js';
 import { verify } from '../steps/verify.js';
 import { isRestoredLock } from '../stopping/lock.js';
-import { launchStartJobs, startRollback, stopEnd, stopStatus } from '../stopping/rollback.js';
+import { launchStartJobs, stopEnd, stopStatus } from '../stopping/rollback.js';
 import { deleteRestoreMarkers, deleteStopRecord } from '../stopping/stopped-machine.js';
-import { restoredDetails, restoredOrder } from './after-restore.js';
+import { restoredDetails, restoredOrder, revokeBootAlone } from './after-restore.js';
 import { type StartingNode, startOrder, surveyStartingNode } from './start-order.js';
 import { checkViewsAgree, startTurn } from './steps.js';
 
@@ -32,7 +32,9 @@ export const startCluster: Procedure = {
     const verdicts = nothingToDo ? [] : await preflight(survey, options, startChecks(starting, order));
     const { record, restored } = order;
     // The baseline is invalid if any part of the cluster has run or was restored since the stop.
-    const isAsStopped = starting.every(({ machine }) => machine?.record?.run === record?.run && !machine?.restored);
+    const isAsStopped = starting.every(
+      ({ machine }) => machine?.record?.run === record?.run && !machine?.copy?.isUnchanged,
+    );
     const plan: Plan = {
       ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name), together: order.together },
       ...(record?.baseline !== undefined && isAsStopped && { baseline: record.baseline }),
@@ -51,7 +53,8 @@ export const startCluster: Procedure = {
     await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, cleanUp(engine)));
   },
   nodeStatus: stopStatus,
-  planRollback: startRollback,
+  // An abort stops no node.
+  planRollback: async (engine, { name }) => ({ words: undefined, go: () => revokeBootAlone(engine, name) }),
   stateAfterAbort: stopEnd,
 };
 

@@ -10,7 +10,7 @@ import { nodeConditions } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
 import { isApplicationRunning, readLocalView } from '../membership/local-view.js';
 import { ifUnreachable } from '../stopping/unreachable.js';
-import { allowBootAlone, awaitElections } from './after-restore.js';
+import { allowBootAlone, awaitElections, revokeBootAlone } from './after-restore.js';
 
 /** A node's progress in start-cluster. It comes from the node tools, because the other nodes may be down. */
 export interface StartFacts {
@@ -80,6 +80,7 @@ async function start(context: NodeContext): Promise<void> {
 async function handleBootFailure({ member, plan, engine }: NodeContext, error: CheckFailed): Promise<CheckFailed> {
   const log = await readLogTail(member.node);
   await runAsRoot(member.node.host, [...member.service.stopArgv], { deadline: 120_000 });
+  await revokeBootAlone(engine, member.name);
   const reason = reasonInLog(log);
   const others = engine.plan.nodes.filter(({ name }) => name !== plan.name).map(({ name }) => name);
   const paused = await findPausedNodes(engine.members.filter((other) => other !== member));

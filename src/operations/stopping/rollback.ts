@@ -43,9 +43,6 @@ export async function stopRollback(engine: Engine, node: NodePlan): Promise<Roll
 /** Whether the node was down before the run. */
 const wasDown = ({ standing, from }: NodePlan): boolean => standing === 'done' && from === '';
 
-/** Aborting start-cluster stops no node. */
-export const startRollback = async (): Promise<Rollback> => ({ words: undefined, go: async () => {} });
-
 /** A node is done if it is down (stop-cluster) or running (start-cluster). */
 export async function stopEnd(engine: Engine, node: NodePlan): Promise<NodeAfterAbort> {
   const { member } = startContext(engine, node);

@@ -1,6 +1,7 @@
 import { CheckFailed } from '../../errors.js';
 import { findBroker } from '../../ssh/broker-scripts.js';
 import { runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
+import { dataHome, deleteMarkersScript } from '../backup/node-data-scripts.js';
 import type { Baseline } from '../engine/baseline.js';
 import type { Member, QueryableMember } from '../member.js';
 
@@ -16,7 +17,7 @@ export interface StoppedMachine {
   readonly record: StopRecord | undefined;
   /** True if the data was restored and no start-cluster has finished since. Any run that it records dates from the backup. */
   readonly restored: boolean;
-  /** Set if the data was restored and no broker has changed it since. */
+  /** Set if this node's data was restored and no start-cluster has finished since. */
   readonly copy?: RestoredCopy;
 }
 
@@ -24,6 +25,8 @@ export interface RestoredCopy {
   readonly directory: string;
   /** The node's last write before it was copied, in seconds since 1970. */
   readonly writtenAt: number;
+  /** No broker has changed the data since the restore. */
+  readonly isUnchanged: boolean;
   readonly isRamNode: boolean;
 }
 
@@ -47,13 +50,14 @@ export async function readStoppedMachine({ name, node }: QueryableMember): Promi
   const isRamNode = discNodes.length > 0 && !discNodes.includes(name);
   const hasNoMnesia = line('mnesia') === 'none' && !isRamNode;
   const writtenAt = Number.parseFloat(line('written') ?? '');
+  const copy = { directory: line('directory') ?? '', writtenAt, isUnchanged: line('changed') === undefined, isRamNode };
   return {
     members: namesIn(line('members')),
     ranWith: namesIn(line('ran')),
     khepri: /\bkhepri_db\b/.test(flags) || hasNoMnesia ? true : flags === '' ? undefined : false,
     record: record?.done === true && line('started') !== undefined ? undefined : record,
     restored: line('restored') !== undefined,
-    ...(Number.isFinite(writtenAt) && { copy: { directory: line('directory') ?? '', writtenAt, isRamNode } }),
+    ...(Number.isFinite(writtenAt) && { copy }),
   };
 }
 
@@ -86,15 +90,16 @@ for mark in /var/lib/rabbitmq/mnesia/rabbitctl-restored-*; do
   [ -e "$mark" ] || continue
   echo 'restored yes'
   grep -qxF -- "$node" "$mark" && [ -d "$data" ] || continue
-  [ -n "$(find "$data" -type f ! -name force_load -newer "$mark" -print -quit)" ] || grep '^written ' "$mark"
+  grep '^written ' "$mark"
+  [ -z "$(find "$data" -type f ! -name force_load -newer "$mark" -print -quit)" ] || echo 'changed since'
 done
 printf 'directory %s\\n' "$data"
 exit 0
 `;
 
-/** Deletes the restore marker files. Throws CheckFailed and the errors of `runAsRabbitmq`. */
+/** Deletes the node's restore marker files. Throws CheckFailed and the errors of `runAsRabbitmq`. */
 export async function deleteRestoreMarkers({ name, node }: QueryableMember): Promise<void> {
-  const argv = ['sh', '-c', 'rm -f -- /var/lib/rabbitmq/mnesia/rabbitctl-restored-*', 'rabbitctl'];
+  const argv = ['sh', '-c', deleteMarkersScript, 'rabbitctl', dataHome, name];
   const { stderr, code } = await runAsRabbitmq(node.host, argv, { deadline: 60_000 });
   if (code !== 0) throw new CheckFailed(`the data of ${name} cannot be written`, { node: name, hint: stderr.trim() });
 }

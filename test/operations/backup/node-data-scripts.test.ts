@@ -17,6 +17,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import {
   appendScript,
   dataLocationScript,
+  deleteMarkersScript,
   isRestoredScript,
   replaceDataScript,
 } from '../../../src/operations/backup/node-data-scripts.js';
@@ -158,6 +159,21 @@ it('counts only the latest backup of each node as restored', () => {
   mkdirSync(join(home, 'mnesia', node));
   const restored = [restore(neighbour, 'A'), restore(node, 'A'), restore(node, 'B'), [sum, neighbour]];
   expect(restored.map((words) => run(isRestoredScript, words).status)).toEqual([0, 1, 0, 1]);
+});
+
+it('records the last write of the copy, and leaves the markers of other nodes alone', () => {
+  const file = join(place, 'then/var/lib/rabbitmq/mnesia', node, 'wal');
+  execFileSync('touch', ['-d', '@1700000000', file]);
+  archive = execFileSync('tar', ['-C', join(place, 'then'), '-czf', '-', 'var']);
+  sum = createHash('sha256').update(archive).digest('hex');
+  writeFileSync(join(home, 'mnesia/rabbitctl-restored-other'), 'rabbit_2@here\n');
+  send();
+  expect(put().status).toBe(0);
+  expect(readFileSync(join(home, `mnesia/rabbitctl-restored-${sum}`), 'utf8')).toMatch(/^written 1700000000\b/m);
+  expect(run(deleteMarkersScript, [node]).status).toBe(0);
+  expect(readdirSync(join(home, 'mnesia')).filter((name) => name.startsWith('rabbitctl-'))).toEqual([
+    'rabbitctl-restored-other',
+  ]);
 });
 
 it('accepts the empty marker of 0.1.0, but no marker without data', () => {

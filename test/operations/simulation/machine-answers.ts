@@ -23,6 +23,7 @@ export function dataOf(world: World, node: SimulatedNode): string {
     ...(node.stopRecord === undefined ? [] : [`record ${node.stopRecord}`]),
     ...(node.restored ? ['restored yes'] : []),
     ...(node.writtenAt === undefined ? [] : [`written ${node.writtenAt}`, 'directory /data']),
+    ...(node.isChanged ? ['changed since'] : []),
     ...(node.startedSince ? ['started since'] : []),
     '',
   ].join('\n');

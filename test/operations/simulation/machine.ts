@@ -68,7 +68,7 @@ function booted(world: World, node: SimulatedNode, instance: string, ended: (cod
   const others = node.ranWith.filter((name) => name !== node.name);
   const waits =
     !world.shape.khepri && others.length > 0 && !others.some((name) => world.node(name).broker !== undefined);
-  node.writtenAt = undefined;
+  node.isChanged = true;
   if (world.mayStop && waits && !node.isForced) {
     world.violated(`${node.name} is started, and nobody is there who ran on after it`);
     return;

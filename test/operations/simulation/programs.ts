@@ -111,9 +111,10 @@ const scripts: readonly (readonly [string, Program])[] = [
     },
   ],
   [
-    'rm -f -- /var/lib/rabbitmq/mnesia/rabbitctl-restored-',
+    'rm -f -- "$mark"',
     (_world, node) => {
       node.restored = false;
+      node.writtenAt = undefined;
       return done;
     },
   ],
@@ -121,6 +122,13 @@ const scripts: readonly (readonly [string, Program])[] = [
     'touch -- "$1/force_load"',
     (_world, node) => {
       node.isForced = true;
+      return done;
+    },
+  ],
+  [
+    'rm -f -- "$1/force_load"',
+    (_world, node) => {
+      node.isForced = false;
       return done;
     },
   ],

@@ -92,8 +92,10 @@ export interface SimulatedNode {
   endedOutages?: string;
   /** Its data was restored from a backup. */
   restored: boolean;
-  /** The age of a restored copy that no broker has changed, as the time of its last write. */
+  /** The age of a restored copy, as the time of its last write. */
   writtenAt?: number | undefined;
+  /** A broker has changed that copy. */
+  isChanged?: boolean;
   /** It has the file that force_boot writes. */
   isForced?: boolean;
   /** How many of its replicas know no leader. */

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { restoredOrder } from '../../../src/operations/start-cluster/after-restore.js';
-import { openScene, type Scene } from '../simulation/scene.js';
+import { endedOf, openScene, type Scene } from '../simulation/scene.js';
 import { serves } from '../simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
@@ -16,12 +16,16 @@ vi.mock('../../../src/cluster/lock/lock-record.js', async (original) => ({
 const [mq1, mq2, mq3, mq4, mq5] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4', 'rabbit@mq5'] as const;
 
 describe('the start order', () => {
-  /** Without `writtenAt`, a broker has changed the data since the restore. */
-  const node = (name: string, writtenAt?: number, { khepri = false, isRamNode = false, runs = false } = {}) => ({
+  /** Without `writtenAt`, the data was not restored. */
+  const node = (
+    name: string,
+    writtenAt?: number,
+    { khepri = false, isRamNode = false, runs = false, isUnchanged = true } = {},
+  ) => ({
     ...{ name, runs },
     machine: {
       ...{ restored: true, members: [], ranWith: [mq1, mq2, mq3], khepri, record: undefined },
-      ...(writtenAt !== undefined && { copy: { directory: '/data', writtenAt, isRamNode } }),
+      ...(writtenAt !== undefined && { copy: { directory: '/data', writtenAt, isRamNode, isUnchanged } }),
     },
   });
   const khepri = { khepri: true };
@@ -63,7 +67,8 @@ describe('the start order', () => {
 
   it.each([
     ['no data was restored', [node(mq1), node(mq2), node(mq3)]],
-    ['a stopped Mnesia node has run since', [node(mq1, 30), node(mq2), node(mq3, 10)]],
+    ['a Mnesia node was not restored', [node(mq1, 30), node(mq2), node(mq3, 10)]],
+    ['an older Mnesia copy was started since', [node(mq1, 30), node(mq2, 20, { isUnchanged: false }), node(mq3, 10)]],
     ['a Mnesia node is unreachable', [node(mq1, 30), { name: mq2, runs: false, machine: undefined }]],
   ])('is the usual one if %s', (_, nodes) => {
     expect(restoredOrder(nodes)).toBeUndefined();
@@ -80,7 +85,12 @@ describe('start-cluster', () => {
     scene = openScene({ options: { kind: 'stop-cluster', overrides: [] } });
     await scene.use('run');
     for (const [index, name] of [mq1, mq3, mq2].entries())
-      Object.assign(scene.world.node(name), { restored: true, writtenAt: index + 1, ranWith: [mq1, mq2, mq3] });
+      Object.assign(scene.world.node(name), {
+        restored: true,
+        writtenAt: index + 1,
+        isChanged: false,
+        ranWith: [mq1, mq2, mq3],
+      });
     scene.world.story.length = 0;
   }
   const started = () => scene.world.story.flatMap((line) => /(\S+) is up$/.exec(line)?.[1] ?? []);
@@ -93,12 +103,39 @@ describe('start-cluster', () => {
     expect([started(), forced(), scene.world.violations]).toEqual([[mq2, mq3, mq1], [mq2], []]);
   });
 
-  it('forces nothing on resume if another node has run since', async () => {
+  it('pauses on resume if another node was started since, and a new run warns', async () => {
     await restore();
     await scene.useWith('run', start, { killedIn: 'start' });
-    scene.world.node(mq1).writtenAt = undefined;
-    scene.world.node(mq2).ranWith = [mq2];
-    expect(await scene.useWith('resume', start)).toMatchObject({ code: 0 });
+    scene.world.node(mq1).isChanged = true;
+    expect(await scene.useWith('resume', start)).toMatchObject({ code: 75 });
+    expect(endedOf(scene)).toMatch(/mq1 was started after the restore.*start-cluster abort/);
+    expect(await scene.useWith('abort', start)).toMatchObject({ code: 76 });
+    await scene.useWith('run', start, { killedIn: 'start-all' });
+    expect(JSON.stringify(scene.events)).toContain('the newest copy cannot start first');
+    expect(forced()).toEqual([]);
+  });
+
+  it.each(['resume', 'run'] as const)(
+    'leaves no force behind after a failed boot, and %s forces again',
+    async (next) => {
+      await restore();
+      const newest = scene.world.node(mq2);
+      newest.mishaps.add('boot-fails');
+      expect(await scene.useWith('run', start)).toMatchObject({ code: 75 });
+      expect(forced()).toEqual([]);
+      newest.mishaps.clear();
+      newest.isChanged = true;
+      if (next === 'run') await scene.useWith('abort', start);
+      expect(await scene.useWith(next, start)).toMatchObject({ code: 0 });
+      expect([started(), forced()]).toEqual([[mq2, mq3, mq1], [mq2]]);
+    },
+  );
+
+  it('removes the force on abort', async () => {
+    await restore();
+    await scene.useWith('run', start, { killedIn: 'start' });
+    scene.world.node(mq2).isForced = true;
+    expect(await scene.useWith('abort', start)).toMatchObject({ code: 76 });
     expect(forced()).toEqual([]);
   });
 
