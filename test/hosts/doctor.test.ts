@@ -120,14 +120,14 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
     await first.ctl('delete_user', 'plain');
   });
 
-  test('reports a broken link between nodes as the first thing to fix', async () => {
+  test.runIf(runsTier('all'))('reports a broken link between nodes as the first thing to fix', async () => {
     await second.partitionFrom([first]);
     const { first: reason, bad } = await doctor().finally(() => lab().heal());
     expect(reason).toBe(first.node);
     expect(bad[0]).toContain(`(${first.address}) cannot be reached at port 4369`);
   });
 
-  test('finds a stopped broker and a stopped sshd', async () => {
+  test.runIf(runsTier('all'))('finds a stopped broker and a stopped sshd', async () => {
     await second.stopBroker();
     const { first: reason, bad } = await doctor();
     expect(reason).toBe('service');

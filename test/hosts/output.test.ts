@@ -73,14 +73,18 @@ function describeOutput(lab: () => Lab, version: string): void {
   for (const { line, route, since, before } of outputLines) {
     if (compareVersions(version, since) < 0 || compareVersions(version, before) >= 0) continue;
     if (route === 'both')
-      test(`${line}: HTTP and the node tool agree`, async () => {
-        const compare = async () => {
-          const [overHttp, byTool] = [await answer(line, ['--api-only']), await answer(line, withoutHttp())];
-          return differences(overHttp, byTool);
-        };
-        // The statistics of HTTP are a few seconds old.
-        await expect.poll(compare, { timeout: 90_000, interval: 1000 }).toEqual([]);
-      });
+      // The node tool takes many seconds to find the commands of plugins.
+      test.runIf(sweeps || !/^list_(web_mqtt|mqtt|stomp|stream_(consumers|publishers))/.test(line))(
+        `${line}: HTTP and the node tool agree`,
+        async () => {
+          const compare = async () => {
+            const [overHttp, byTool] = [await answer(line, ['--api-only']), await answer(line, withoutHttp())];
+            return differences(overHttp, byTool);
+          };
+          // The statistics of HTTP are a few seconds old.
+          await expect.poll(compare, { timeout: 90_000, interval: 1000 }).toEqual([]);
+        },
+      );
     else
       test.runIf(route === 'own' || sweeps)(line, () => answer(line, [], line.startsWith('health') ? [0, 1, 2] : [0]));
   }

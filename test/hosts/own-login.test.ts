@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { Operator } from './operator.js';
 import { toolSays } from './states.js';
 import { lastHosts } from './two-hosts.js';
@@ -40,7 +41,7 @@ withLab('trixie', 'commands that change the user of rabbitctl itself', (lab: () 
     expect({ code: ours.code, stdout: ours.stdout }).toEqual({ code: theirs.code, stdout: theirs.stdout });
   });
 
-  test('the advised command restores the tag without a login', async () => {
+  test.runIf(runsTier('all'))('the advised command restores the tag without a login', async () => {
     const { stderr } = await operator.runAs(login, 'set_user_tags', 'me', 'monitoring');
     const [, line = ''] = /: rabbitctl (.*)$/m.exec(stderr) ?? [];
     expect(await operator.runAs(login, ...line.split(' '))).toMatchObject({ code: 0 });

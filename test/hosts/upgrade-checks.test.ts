@@ -2,6 +2,7 @@ import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { Operator } from './operator.js';
 import { ensureAlone, outputOf, toolSays } from './states.js';
 
@@ -76,7 +77,7 @@ withLab('trixie', 'upgrade checks', (lab) => {
     expect(health.undetectable_features).toContain('global_qos');
   });
 
-  test('start-node and doctor name the reason of the latest failed boot', async () => {
+  test.runIf(runsTier('all'))('start-node and doctor name the reason of the latest failed boot', async () => {
     const doctor = async () => (await operator.run('doctor', '--json', host.node)).stdout;
     for (const [line, reason] of [
       ['federation.shutdown.timeout = 5000', 'does not know the setting federation.shutdown.timeout'],

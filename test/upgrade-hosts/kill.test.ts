@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
 import { type MiddleNode, middleNode, statesOf } from './middle-node.js';
 import { expectDone } from './run-with-fault.js';
 import { UpgradeOperator } from './upgrade-operator.js';
@@ -22,8 +21,7 @@ withLab('trixie', 'kill -9 during the turn of a node', (lab) => {
     middle?.end();
   });
 
-  // CI runs the group with the installation, which continues on the machine after the kill.
-  const groups = roundRobin(statesOf('trixie'), 4).filter((states) => runsTier('all') || states.includes('install'));
+  const groups = roundRobin(statesOf('trixie'), 4);
   test.each(groups)('repeats nothing after kills at the start of %s, %s, %s and %s', async (...states) => {
     const resume = ['rolling-upgrade', 'resume', '--yes'];
     for (const [index, state] of states.entries())
@@ -32,7 +30,7 @@ withLab('trixie', 'kill -9 during the turn of a node', (lab) => {
     await middle.expectDoneOnce();
   });
 
-  test.runIf(runsTier('all'))('refuses another user, who can then take over the abandoned run', async () => {
+  test('refuses another user, who can then take over the abandoned run', async () => {
     await middle.killedAt(operator, { event: 'state-done', state: 'stop' });
     const other = new UpgradeOperator(lab());
     try {

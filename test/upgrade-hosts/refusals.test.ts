@@ -7,7 +7,6 @@ import { packagesOf, patchedPackages, presentPackages } from '../lab/packages.js
 import { bringRepositoryBack, publish, takeRepositoryDown } from '../lab/repository.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
 import { freshCluster, putBack, type Versions } from './cluster-of-lab.js';
 import { stateOf } from './host-state.js';
 import { pausedIn, runAndAct } from './run-with-fault.js';
@@ -49,7 +48,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     return blockersOf(ran);
   };
 
-  test.runIf(runsTier('all'))('4.0 → 4.3: names the supported path and the override', async () => {
+  test('4.0 → 4.3: names the supported path and the override', async () => {
     undo.push(() => publishAll());
     await publishAll(...(await packagesOf('trixie', 'forky')));
     const [blocker] = fromCheck('path', await refused('4.3.6'));
@@ -63,7 +62,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     expect(lower).not.toHaveProperty('override');
   });
 
-  test.runIf(runsTier('all'))('a lower revision of the same version is a downgrade, too', async () => {
+  test('a lower revision of the same version is a downgrade, too', async () => {
     undo.push(() => putBack(hosts.three, versions.present));
     await putBack(hosts.three, versions.patch1);
     const found = await refused(versions.present);
@@ -79,7 +78,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     expect(blocker?.message).toContain(`${hosts.two.node} has a memory alarm`);
   });
 
-  test.runIf(runsTier('all'))('a node that is down', async () => {
+  test('a node that is down', async () => {
     undo.push(() => hosts.three.startBroker());
     await hosts.three.stopBroker();
     expect(fromCheck('membership', await refused())).toMatchObject([
@@ -113,32 +112,26 @@ withLab('trixie', 'a run that is refused', (lab) => {
     expect(found[0]?.message).toContain('4.0.9');
   });
 
-  test.runIf(runsTier('all'))(
-    'a repository that is down after its lists were read: pauses before the first node, and nothing is left',
-    async () => {
-      // Packages cached by an earlier run would need no repository.
-      await Promise.all(lab().hosts.map((host) => host.run(['apt-get', 'clean'])));
-      const before = await stateOf(lab());
-      const operator = new UpgradeOperator(lab());
-      undo.push(async () => operator.leave());
-      undo.push(async () => bringRepositoryBack(lab()));
-      takeRepositoryDown(lab());
-      const ended = pausedIn(await operator.run('rolling-upgrade', '--to', versions.patch1, '--yes'), 'stage');
-      expect(Object.values(ended.nodes)).toEqual(['to-do', 'to-do', 'to-do']);
-      expect((await stateOf(lab())).hosts).toEqual(before.hosts);
-      expect(await operator.run('rolling-upgrade', 'abort', '--yes')).toMatchObject({ code: 76 });
-      expect(await stateOf(lab())).toEqual(before);
-    },
-  );
+  test('a repository that is down after its lists were read: pauses before the first node, and nothing is left', async () => {
+    // Packages cached by an earlier run would need no repository.
+    await Promise.all(lab().hosts.map((host) => host.run(['apt-get', 'clean'])));
+    const before = await stateOf(lab());
+    const operator = new UpgradeOperator(lab());
+    undo.push(async () => operator.leave());
+    undo.push(async () => bringRepositoryBack(lab()));
+    takeRepositoryDown(lab());
+    const ended = pausedIn(await operator.run('rolling-upgrade', '--to', versions.patch1, '--yes'), 'stage');
+    expect(Object.values(ended.nodes)).toEqual(['to-do', 'to-do', 'to-do']);
+    expect((await stateOf(lab())).hosts).toEqual(before.hosts);
+    expect(await operator.run('rolling-upgrade', 'abort', '--yes')).toMatchObject({ code: 76 });
+    expect(await stateOf(lab())).toEqual(before);
+  });
 
-  test.each(runsTier('all') ? ['nosudo', 'pwsudo'] : ['nosudo'])(
-    'a login that cannot become root: %s',
-    async (user) => {
-      const found = fromCheck('reach', await refused(versions.patch1, user));
-      expect(found.map(({ node }) => node).toSorted()).toEqual(lab().hosts.map(({ node }) => node));
-      expect(found[0]?.message).toContain('sudo');
-    },
-  );
+  test.each(['nosudo', 'pwsudo'])('a login that cannot become root: %s', async (user) => {
+    const found = fromCheck('reach', await refused(versions.patch1, user));
+    expect(found.map(({ node }) => node).toSorted()).toEqual(lab().hosts.map(({ node }) => node));
+    expect(found[0]?.message).toContain('sudo');
+  });
 
   test('a disk too small for the packages: names the node, and the option', async () => {
     undo.push(() => hosts.two.run(['umount', '/var/cache/apt/archives']));
@@ -163,7 +156,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     });
   });
 
-  test.runIf(runsTier('all'))('a partition: names the separated nodes', async () => {
+  test('a partition: names the separated nodes', async () => {
     const { one, two, three } = hosts;
     undo.push(() => three.startBroker());
     undo.push(() => three.stopBroker());
@@ -185,7 +178,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     expect(found.join('\n')).toContain(`${one.node} does not see ${three.node}: the cluster is partitioned`);
   });
 
-  test.runIf(runsTier('all'))('stable feature flags that are off: names them, and the option', async () => {
+  test('stable feature flags that are off: names them, and the option', async () => {
     const { one } = hosts;
     undo.push(() => toolSays(one, 'enable_feature_flag', 'all'));
     await Promise.all(lab().hosts.map((host) => host.run(['sh', '-c', withoutFlags])));

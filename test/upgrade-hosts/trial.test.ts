@@ -80,7 +80,7 @@ log.syslog.ip = ${peer.address}`,
     expect(await shellOn(host, "ls '/srv/a disk'")).toBe('seen');
   });
 
-  test('lists every refused object, and a plugin that is gone', async ({ onTestFinished }) => {
+  test.runIf(runsTier('all'))('lists every refused object, and a plugin that is gone', async ({ onTestFinished }) => {
     onTestFinished(async () => void (await operator.run('delete_vhost', 'old', '--yes')));
     // 4.0 refuses a new ha-mode policy, but keeps one from 3.13.
     const declare = `V = <<"old">>, rabbit_vhost:add(V, V),
