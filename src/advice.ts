@@ -69,6 +69,9 @@ export function commandOnMachine(machine: string, argv: readonly string[]): stri
   return `on ${machine.includes('@') ? `the machine of ${machine}` : machine}: ${quoteWords(argv)}`;
 }
 
+/** Formats a command of another program, to run on this machine. */
+export const commandHere = (argv: readonly string[]): string => quoteWords(argv);
+
 /** Builds a command line for the cluster of another config file, without the options of this invocation. */
 export const commandForConfig = (config: string, command: string): string =>
   quoteWords(['rabbitctl', '--config', config, command]);

@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { homeDirectory } from '../account.js';
+import { commandHere } from '../advice.js';
 import { ConfigError } from '../errors.js';
 import { decodeConfig } from '../text-lines.js';
 import { type Environment, readVariable, type SettingsFlags } from './flags-and-env.js';
@@ -23,7 +24,10 @@ export async function readConfig(flags: Pick<SettingsFlags, 'config' | 'url'>, e
   const { config, holdsPassword } = await parseConfig(text, file);
   const exposed = holdsPassword && isReadableByOthers(file);
   return exposed
-    ? { ...config, warnings: [`${file} contains a password and other users can read it: chmod 600 ${file}`] }
+    ? {
+        ...config,
+        warnings: [`${file} contains a password and other users can read it: ${commandHere(['chmod', '600', file])}`],
+      }
     : config;
 }
 

@@ -1,6 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { appendFile, chmod, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { commandHere } from '../advice.js';
 import { type CliError, ConfigError, NotPermitted } from '../errors.js';
 import { makePrivateDirectory } from '../make-folder.js';
 import {
@@ -140,8 +141,8 @@ function unknownKeyError(host: ResolvedHost, name: string, key: string, elsewher
   return new NotPermitted(`the host key of ${name} is not known: ${keyType(key)} ${fingerprint(key)}`, {
     hint: [
       'Compare the fingerprint with the one on the machine (ssh-keygen -lf /etc/ssh/ssh_host_*_key.pub), then accept it:',
-      `  with --accept-new-host-keys, or once with: ssh ${host.alias}`,
-      `  or: ssh-keyscan -p ${host.port} ${host.hostname} >> ${host.userKnownHosts[0] ?? '~/.ssh/known_hosts'}`,
+      `  with --accept-new-host-keys, or once with: ${commandHere(['ssh', host.alias])}`,
+      `  or: ${commandHere(['ssh-keyscan', '-p', String(host.port), host.hostname])} >> ${host.userKnownHosts[0] ?? '~/.ssh/known_hosts'}`,
       ...(others === '' ? [] : [`The same key is already known under another name: ${others}`]),
     ].join('\n'),
   });

@@ -122,6 +122,11 @@ withLab('trixie', 'one node of a cluster', (lab) => {
 
   test('remove-node: resumes after a kill, and leaves no trace of the node', async () => {
     await operator.awaitUnblocked('remove-node', 'plan', three.node);
+    const { afterwards } = JSON.parse((await operator.run('remove-node', 'plan', three.node)).stdout);
+    expect(afterwards).toMatchObject({
+      membersBefore: [one.node, two.node, three.node].toSorted(),
+      ...{ membersAfter: [one.node, two.node].toSorted(), noMajorityToSpare: { names: kept } },
+    });
     await killedIn('leave', 'remove-node', three.node);
     const ran = await operator.run('remove-node', 'resume');
     expectDone(ran);

@@ -26,6 +26,7 @@ interface Kind {
 /** Every kind of run that takes a lock and can be simulated. */
 const kinds: Readonly<Record<string, Kind>> = {
   upgrade: { scene: {} },
+  'all-at-once': { scene: { options: { kind: 'upgrade-all-at-once' } } },
   restart: { scene: { options: { kind: 'restart' } } },
   'restart-node': { scene: { options: { kind: 'restart-node', nodes: [mq2], overrides: [] } } },
   'drain-node': { scene: { options: { kind: 'drain-node', nodes: [mq2], overrides: [] } } },

@@ -48,7 +48,10 @@ runs() {
 /** Prints how many bytes of archive $2 have arrived. */
 export const uploadedBytesScript = 'stat -c %s -- "$1/rabbitctl-$2.tar.gz" 2>/dev/null || echo 0';
 
-/** Unpacks the archive next to the existing data. A marker file holds the node's name and the time of its last write. */
+/**
+ * Unpacks the archive next to the existing data. A marker file holds the node's name and the time of its last write. It
+ * replaces any marker in the archive, which an earlier restore left there.
+ */
 const unpack = wrapAsRabbitmq(`
 home=$1 sum=$3 file=$1/rabbitctl-$2.tar.gz new=$1/rabbitctl-$2.new
 cd "$home" || exit
@@ -59,6 +62,7 @@ needs=$(( $(gzip -dc -- "$file" | wc -c) / 1024 )) free=$(df -Pk . | awk 'NR==2 
 mkdir -m 700 -- "$new" && tar -C "$new" -xzpf "$file" || { rm -rf -- "$new"; exit 1; }
 data=$new/var/lib/rabbitmq/mnesia
 [ -d "$data" ] || { rm -rf -- "$new"; echo 'the archive contains no data directory' >&2; exit 1; }
+rm -f -- "$data"/rabbitctl-restored-*
 written=$(find "$data/$4" -type f -printf '%T@\\n' | sort -n | tail -1)
 printf '%s\\nwritten %s\\n' "$4" "$written" > "$data/rabbitctl-restored-$sum" && sync
 `);

@@ -1,3 +1,4 @@
+import { commandOnMachine } from '../../advice.js';
 import type { LockRecord } from '../../cluster/lock/lock-record.js';
 import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { counted } from '../../format/prose.js';
@@ -173,6 +174,6 @@ export function leftoverHoldWarnings(stateDirectory: string, plan: Plan): readon
   const wasFree = new Set(before.plan.nodes.filter(({ held }) => !held).map(({ name }) => name));
   const names = nodes.filter(({ name, held }) => held && wasFree.has(name)).map(({ name }) => name);
   if (names.length === 0) return [];
-  const message = `run ${before.run} never finished and left rabbitmq-server held on ${names.join(', ')}. This run leaves it held, too. To release the hold, run there: apt-mark unhold rabbitmq-server, or dnf versionlock delete rabbitmq-server`;
+  const message = `run ${before.run} never finished and left rabbitmq-server held on ${names.join(', ')}. This run leaves it held, too. Release the hold ${commandOnMachine('each of these machines', ['apt-mark', 'unhold', 'rabbitmq-server'])}, or ${commandOnMachine('machines with dnf', ['dnf', 'versionlock', 'delete', 'rabbitmq-server'])}`;
   return [{ check: 'lock', level: 'warning', message }];
 }

@@ -74,7 +74,7 @@ export async function awaitSync(context: NodeContext): Promise<void> {
   await context.wait(poll, { every: 2000, times: 2 });
   if (unsynchronised.length === 0) return;
   context.warn(
-    `these mirrors on the node need manual synchronisation: ${unsynchronised.join(', ')}. For each: ${commandToType('sync_queue', ['NAME'])}`,
+    `these mirrors on the node need manual synchronisation: ${unsynchronised.join(', ')}. For each: ${commandToType('sync_queue', ['NAME'], { vhost: 'VHOST' })}`,
   );
 }
 

@@ -34,12 +34,13 @@ export async function deleteStaleReplicas(
   const deleted = blocked.filter((stream) => !refusals.some(({ queue }) => queue === stream));
   if (deleted.length > 0)
     context.note(
-      `deleted the outdated replicas on ${old.name} first: ${deleted.map(queueTitle).join(', ')}. A new run would not replace them, so resume this run instead of aborting it`,
+      `deleted the outdated replicas on ${old.name} first: ${deleted.map(queueTitle).join(', ')}. If this run stops, check that each gets a replica on ${member.name}`,
     );
   const stuck = refusals.filter(isDeferredUntilForget).map(({ queue }) => queue);
-  if (stuck.length > 0) {
+  const [first] = stuck;
+  if (first !== undefined) {
     context.warn(
-      `these streams get no replica on the node, because RabbitMQ before 3.12.5 keeps their outdated replica on ${old.name}: ${stuck.map(queueTitle).join(', ')}. To see their replicas: ${commandToType('stream_status', ['NAME'])}`,
+      `these streams get no replica on the node, because RabbitMQ before 3.12.5 keeps their outdated replica on ${old.name}: ${stuck.map(queueTitle).join(', ')}. To see the replicas: ${commandToType('stream_status', [first.name], { vhost: first.vhost })}`,
     );
   }
   return { deleted, stuck };

@@ -47,14 +47,22 @@ function lastDown(nodes: readonly StartingNode[], { khepri, last }: StartOrder):
 }
 
 /** Warns if restored copies cannot start from the newest to the oldest. */
-function copyAges(nodes: readonly StartingNode[], { restored }: StartOrder): readonly RunFinding[] {
-  if (nodes.length === 1 || !nodes.some(({ machine }) => machine?.copy?.isUnchanged)) return [];
+function copyAges(nodes: readonly StartingNode[], { restored, khepri }: StartOrder): readonly RunFinding[] {
+  const waiting = nodes.flatMap(({ machine }) => (machine?.copy?.isUnchanged ? [machine.copy.writtenAt] : []));
+  if (nodes.length === 1 || waiting.length === 0) return [];
   const silent = nodes.filter(({ machine }) => machine === undefined).map(({ name }) => name);
-  if (restored !== undefined && silent.length === 0) return [];
+  if (silent.length > 0) {
+    // With Mnesia, `lastDown` blocks the run until some node is up.
+    if (!khepri && restored === undefined) return [];
+    const message = `the newest restored copy may be on an unreachable node: ${silent.join(', ')}. If the others start without it, replace that node instead of starting it`;
+    return [{ level: 'warning', message }];
+  }
+  const isInOrder = ({ name, machine }: StartingNode) =>
+    machine?.copy !== undefined &&
+    (machine.copy.isUnchanged || name === restored?.forced || machine.copy.writtenAt >= Math.max(...waiting));
+  if (restored !== undefined && nodes.every(isInOrder)) return [];
   const message =
-    silent.length > 0
-      ? `the newest restored copy may be on an unreachable node: ${silent.join(', ')}. If the others start without it, replace that node instead of starting it`
-      : 'a node was not restored or was started since, so the newest copy cannot start first, and replicas may crash or diverge. To be safe, stop all nodes and restore the data again';
+    'a node was not restored or was started since, so the newest copy cannot start first, and replicas may crash or diverge. To be safe, stop all nodes and restore the data again';
   return [{ level: 'warning', message }];
 }
 

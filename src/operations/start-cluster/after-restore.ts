@@ -67,12 +67,12 @@ export async function allowBootAlone({ member, peers, engine, note }: NodeContex
   note('it boots without waiting for the other nodes, whose copies are unchanged');
 }
 
-/** Undoes `allowBootAlone` if the node is down, so that no later boot is forced. Warns on failure. */
+/** Undoes `allowBootAlone`, so that no later boot is forced. Warns on failure. */
 export async function revokeBootAlone(engine: Engine, node: string): Promise<void> {
   const member = memberNamed(engine, node);
   if (member === undefined || engine.plan.restored?.forced !== node) return;
   try {
-    if (isDown(await member.service.probe())) await changeForceFile(member, 'rm -f -- "$1/force_load"');
+    await changeForceFile(member, 'rm -f -- "$1/force_load"');
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     const message = `delete the file force_load in its data directory, or its next boot is forced: ${error.message}`;

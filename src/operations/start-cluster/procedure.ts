@@ -15,7 +15,7 @@ import { release } from '../steps/after-nodes.js';
 import { verify } from '../steps/verify.js';
 import { isRestoredLock } from '../stopping/lock.js';
 import { launchStartJobs, stopEnd, stopStatus } from '../stopping/rollback.js';
-import { deleteRestoreMarkers, deleteStopRecord } from '../stopping/stopped-machine.js';
+import { deleteRestoreMarkers, deleteStopRecord, type StoppedMachine } from '../stopping/stopped-machine.js';
 import { restoredDetails, restoredOrder, revokeBootAlone } from './after-restore.js';
 import { type StartingNode, startOrder, surveyStartingNode } from './start-order.js';
 import { checkViewsAgree, startTurn } from './steps.js';
@@ -33,11 +33,13 @@ export const startCluster: Procedure = {
     const { record, restored } = order;
     // The baseline is invalid if any part of the cluster has run or was restored since the stop.
     const isAsStopped = starting.every(
-      ({ machine }) => machine?.record?.run === record?.run && !machine?.copy?.isUnchanged,
+      ({ machine }) => machine?.record?.run === record?.run && !hasRestoredData(machine),
     );
     const plan: Plan = {
       ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name), together: order.together },
       ...(record?.baseline !== undefined && isAsStopped && { baseline: record.baseline }),
+      // Restored data contains the lock of its backup, even if every node runs already.
+      ...(starting.some(({ machine }) => machine?.copy !== undefined) && { toDo: ['release' as const] }),
       ...(restored !== undefined && { restored, details: restoredDetails(restored) }),
     };
     return { plan, verdicts };
@@ -57,6 +59,10 @@ export const startCluster: Procedure = {
   planRollback: async (engine, { name }) => ({ words: undefined, go: () => revokeBootAlone(engine, name) }),
   stateAfterAbort: stopEnd,
 };
+
+/** The markers of 0.1.0 do not show whether a broker has changed the data since. */
+const hasRestoredData = (machine: StoppedMachine | undefined): boolean =>
+  machine?.restored === true && machine.copy?.isUnchanged !== false;
 
 /** An unreachable node is left out of the plan. */
 function nodePlan(node: StartingNode | undefined): readonly NodePlan[] {

@@ -1,3 +1,4 @@
+import { commandOnMachine } from '../../advice.js';
 import { CheckFailed, DataError, Unavailable } from '../../errors.js';
 import { brokerUnit } from '../broker-service.js';
 import type { Host, Output } from '../host.js';
@@ -30,7 +31,7 @@ export function aptPackages(host: Host): PackageManager {
       const found = findVersion(versions, target);
       if (found !== undefined) return found;
       throw new DataError(`${serverPackage} ${target} is not available on ${host.name}`, {
-        hint: `Its package lists have ${versions.join(', ') || 'none'}. To refresh them, run apt-get update on ${host.name}.`,
+        hint: `Its package lists have ${versions.join(', ') || 'none'}. Refresh them ${commandOnMachine(host.name, ['apt-get', 'update'])}`,
       });
     },
     changes: async (version) => {

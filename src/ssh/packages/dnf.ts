@@ -1,3 +1,4 @@
+import { commandOnMachine } from '../../advice.js';
 import { CheckFailed, DataError, Unavailable } from '../../errors.js';
 import { brokerUnit } from '../broker-service.js';
 import type { Host, Output } from '../host.js';
@@ -40,7 +41,7 @@ export function dnfPackages(host: Host): PackageManager {
       if (output.code !== 0 || isFetchFailure(output))
         throw downloadError(host, `the versions of ${serverPackage}`, output);
       throw new DataError(`${serverPackage} ${target} is not available on ${host.name}`, {
-        hint: `Its repositories have ${versions.join(', ') || 'none'}. To check for newer versions, run dnf makecache --refresh on ${host.name}.`,
+        hint: `Its repositories have ${versions.join(', ') || 'none'}. Check for newer versions ${commandOnMachine(host.name, ['dnf', 'makecache', '--refresh'])}`,
       });
     },
     changes: async (version) => {
@@ -69,7 +70,7 @@ export function dnfPackages(host: Host): PackageManager {
       throw new CheckFailed(
         `dnf on ${host.name} cannot ${action} ${serverPackage}: the versionlock plugin is missing`,
         {
-          hint: `Install it on ${host.name}: dnf install 'dnf-command(versionlock)'`,
+          hint: `Install it ${commandOnMachine(host.name, ['dnf', 'install', 'dnf-command(versionlock)'])}`,
         },
       );
     },

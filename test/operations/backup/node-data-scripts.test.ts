@@ -164,6 +164,7 @@ it('counts only the latest backup of each node as restored', () => {
 it('records the last write of the copy, and leaves the markers of other nodes alone', () => {
   const file = join(place, 'then/var/lib/rabbitmq/mnesia', node, 'wal');
   execFileSync('touch', ['-d', '@1700000000', file]);
+  writeFileSync(join(place, 'then/var/lib/rabbitmq/mnesia/rabbitctl-restored-archived'), 'rabbit@earlier\n');
   archive = execFileSync('tar', ['-C', join(place, 'then'), '-czf', '-', 'var']);
   sum = createHash('sha256').update(archive).digest('hex');
   writeFileSync(join(home, 'mnesia/rabbitctl-restored-other'), 'rabbit_2@here\n');

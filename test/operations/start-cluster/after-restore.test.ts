@@ -131,6 +131,27 @@ describe('start-cluster', () => {
     },
   );
 
+  it('warns if the oldest copy already runs', async () => {
+    await restore();
+    for (const [index, name] of [mq2, mq3, mq1].entries()) scene.world.node(name).writtenAt = index + 1;
+    await scene.useWith('run', start, { killedIn: 'await-boot' });
+    await scene.useWith('abort', start);
+    scene.world.node(mq1).writtenAt = 0;
+    await scene.useWith('run', start);
+    expect(JSON.stringify(scene.events)).toContain('the newest copy cannot start first');
+  });
+
+  it('cleans up after an aborted run, although every node is up', async () => {
+    await restore();
+    await scene.useWith('run', start, { killedIn: 'verify' });
+    expect(await scene.useWith('abort', start)).toMatchObject({ code: 76 });
+    const held = { run: 'old', kind: 'backup', members: [mq1, mq2, mq3], paused: false, started: '', beat: 3 };
+    const owner = { user: 'ops', host: 'elsewhere', pid: 1 };
+    scene.world.parameters.set('rabbitctl_lock', { ...held, owner, heartbeat: '' });
+    expect(await scene.useWith('run', start)).toMatchObject({ code: 0 });
+    expect([scene.world.parameters.size, scene.world.nodes.some(({ restored }) => restored)]).toEqual([0, false]);
+  });
+
   it('removes the force on abort', async () => {
     await restore();
     await scene.useWith('run', start, { killedIn: 'start' });

@@ -78,9 +78,7 @@ describe('candidate', () => {
     expect(error).toBeInstanceOf(DataError);
     expect(error).toMatchObject({
       message: 'rabbitmq-server 4.1.0 is not available on mq1',
-      hint: expect.stringContaining(
-        '4.1.0~rc.1-1, 1:4.0.9-2, 4.0.9-1, 4.0.5-6+deb13u2. To refresh them, run apt-get update',
-      ),
+      hint: expect.stringContaining('4.1.0~rc.1-1, 1:4.0.9-2, 4.0.9-1, 4.0.5-6+deb13u2. Refresh them on'),
     });
   });
 
