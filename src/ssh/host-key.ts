@@ -154,7 +154,7 @@ function changedKeyError(name: string, key: string, entry: KnownHost): CliError 
       `Known:   ${entry.type} ${fingerprint(entry.key)} (${entry.file}:${entry.line})`,
       `Offered: ${keyType(key)} ${fingerprint(key)}`,
       'The connection may have been intercepted. If you are sure that the machine was reinstalled, run:',
-      `  ssh-keygen -R '${name}' -f ${entry.file}`,
+      `  ${commandHere(['ssh-keygen', '-R', name, '-f', entry.file])}`,
     ].join('\n'),
   });
 }
