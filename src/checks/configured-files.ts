@@ -28,8 +28,8 @@ export async function configuredFileFindings(
   );
   return files.flatMap(({ name, path, requires, since }, index) => {
     const source = `schemas of v${since}`;
-    const finding = (level: ConfigFinding['level'], says: string) => [
-      { level, message: `${name} ${says} (${source})`, source },
+    const finding = (level: ConfigFinding['level'], problem: string) => [
+      { level, message: `${name} ${problem} (${source})`, source },
     ];
     if (isInterpolated(path)) {
       const wanted = requires === 'pem' ? 'a PEM file' : 'a readable file';

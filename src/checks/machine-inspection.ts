@@ -9,7 +9,7 @@ import { runAsRoot } from '../ssh/sudo.js';
 import { attempt, type Diagnosis, ok, skipped } from './diagnosis.js';
 
 /** The facts about a node that could be collected from its machine. */
-export interface Machine {
+export interface InspectedMachine {
   /** Results of the access checks: SSH login, then root. */
   readonly items: readonly Diagnosis[];
   readonly probe?: BrokerProbe;
@@ -35,7 +35,7 @@ export interface InspectedFacts {
 }
 
 /** Inspects a node's machine over SSH without changing anything. */
-export async function inspectMachine({ host, name }: Node, apiOnly: boolean): Promise<Machine> {
+export async function inspectMachine({ host, name }: Node, apiOnly: boolean): Promise<InspectedMachine> {
   if (apiOnly) return { items: [skipped('SSH', '--api-only: nothing is run on the machines')] };
   const login = await attempt(
     'SSH',

@@ -2,11 +2,11 @@ import { commandOnMachine, commandToType } from '../advice.js';
 import { headOf } from '../config/node-name.js';
 import { checkMachineClock } from './clock.js';
 import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
-import type { Machine } from './machine-inspection.js';
+import type { InspectedMachine } from './machine-inspection.js';
 import { reasonInLog } from './tables/boot-failures.js';
 
 /** Reports from the machine's facts whether the node can run, whether it runs, and its latest logged errors. */
-export function checkMachine(node: string, machine: Machine): Branch {
+export function checkMachine(node: string, machine: InspectedMachine): Branch {
   const { probe, facts } = machine;
   return {
     title: 'its machine, over SSH',
@@ -20,7 +20,7 @@ export function checkMachine(node: string, machine: Machine): Branch {
   };
 }
 
-function installed(node: string, { facts }: Machine): Diagnosis {
+function installed(node: string, { facts }: InspectedMachine): Diagnosis {
   if (facts?.version !== undefined && facts.halfInstalled !== undefined) {
     return failure(
       'package',
@@ -36,7 +36,7 @@ function installed(node: string, { facts }: Machine): Diagnosis {
   );
 }
 
-function cookie({ facts }: Machine): Diagnosis {
+function cookie({ facts }: InspectedMachine): Diagnosis {
   const owner = facts?.cookieOwner;
   if (owner === undefined) {
     return failure(
@@ -59,7 +59,7 @@ function cookie({ facts }: Machine): Diagnosis {
   return ok('cookie', `present, owner rabbitmq, mode ${mode}`);
 }
 
-function disk({ facts }: Machine): Diagnosis {
+function disk({ facts }: InspectedMachine): Diagnosis {
   const { diskFree: free, diskPercent: percent } = facts ?? {};
   if (free === undefined || percent === undefined) return skipped('disk', 'df reports nothing for the data directory');
   const message = `${Math.floor(free / 1e6)} MB free on the data disk, ${percent} % in use`;
@@ -68,7 +68,7 @@ function disk({ facts }: Machine): Diagnosis {
   return percent >= 95 ? warning('disk', message, 'Free up disk space.') : ok('disk', message);
 }
 
-function service(node: string, { probe }: Machine): Diagnosis {
+function service(node: string, { probe }: InspectedMachine): Diagnosis {
   const unit = (probe?.unit ?? 'rabbitmq-server').replace(/\.service$/, '');
   const advice = `Start it: ${commandToType('start-node', [node])}\nWhy it did not start: ${commandOnMachine(node, ['journalctl', '-u', unit])}`;
   const others = probe?.others?.length ? `; other brokers there: ${probe.others.join(', ')}` : '';
@@ -95,7 +95,7 @@ function service(node: string, { probe }: Machine): Diagnosis {
   }
 }
 
-function registration(node: string, { probe, facts }: Machine): readonly Diagnosis[] {
+function registration(node: string, { probe, facts }: InspectedMachine): readonly Diagnosis[] {
   if (probe === undefined || (probe.service !== 'active' && probe.processes === 0)) return [];
   const port = facts?.epmd.get(headOf(node));
   if (port !== undefined) return [ok('epmd', `knows ${headOf(node)} at port ${port}`)];
@@ -110,7 +110,7 @@ function registration(node: string, { probe, facts }: Machine): readonly Diagnos
   ];
 }
 
-function log(node: string, { log: text, probe }: Machine): readonly Diagnosis[] {
+function log(node: string, { log: text, probe }: InspectedMachine): readonly Diagnosis[] {
   if (text === undefined) return [];
   const lines = text
     .split('\n')

@@ -4,12 +4,12 @@ import type { Node } from '../cluster/cluster.js';
 import { headOf, hostOf } from '../config/node-name.js';
 import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
 import { askEach } from './each-node.js';
-import type { Machine } from './machine-inspection.js';
+import type { InspectedMachine } from './machine-inspection.js';
 
 /** A node and the facts collected from its machine. */
 export interface InspectedNode {
   readonly node: Node;
-  readonly machine: Machine;
+  readonly machine: InspectedMachine;
 }
 
 /**

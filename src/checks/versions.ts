@@ -13,6 +13,10 @@ export async function checkVersions({ nodes }: Snapshot): Promise<Outcome> {
   return outcome([...skew(all, 'rabbitmq'), ...skew(all, 'erlang')]);
 }
 
+/** Returns the known versions, each once, oldest first. The preflight uses it too. */
+export const distinctVersions = (versions: readonly (string | undefined)[]): readonly string[] =>
+  [...new Set(versions.flatMap((version) => version || []))].toSorted(compareVersions);
+
 interface Versions {
   readonly name: string;
   readonly rabbitmq: string;
@@ -20,9 +24,7 @@ interface Versions {
 }
 
 function skew(all: readonly Versions[], product: 'rabbitmq' | 'erlang'): readonly HealthFinding[] {
-  const different = [...new Set(all.map((node) => node[product]))]
-    .filter((version) => version !== '')
-    .toSorted(compareVersions);
+  const different = distinctVersions(all.map((node) => node[product]));
   if (different.length < 2) return [];
   const text = different.map(
     (version) =>

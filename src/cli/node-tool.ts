@@ -4,7 +4,7 @@ import { isServerError } from '../cluster/fallback.js';
 import type { Settings } from '../config/settings.js';
 import { CliError, DataError, NotOverHttp, NotPermitted, Unavailable } from '../errors.js';
 import type { PassThroughResult } from '../format/result.js';
-import type { RunOptions } from '../ssh/host.js';
+import type { ExecOptions } from '../ssh/host.js';
 import type { CommandClass } from './base-command.js';
 import type { NodeToolOptions } from './context.js';
 import type { ParsedInput } from './parse.js';
@@ -125,7 +125,7 @@ export function passThroughTool(
   node: Node,
   tool: string,
   argv: readonly string[],
-  options: RunOptions,
+  options: ExecOptions,
 ): PassThroughResult {
   return {
     kind: 'passed',

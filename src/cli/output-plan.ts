@@ -50,7 +50,7 @@ export async function outputPlan(command: CommandClass, input: ParsedInput, proc
     print: async (result, { node, otp = 27 }) => {
       const { print } = await import('../format/print.js');
       const defaultFormatter =
-        result.kind === 'rows' && requested === undefined && !options.forPeople ? result.usual : undefined;
+        result.kind === 'rows' && requested === undefined && !options.forPeople ? result.defaultFormatter : undefined;
       const shown = { ...options, formatter: defaultFormatter ?? formatter, otp };
       return print(result, { ...shown, ...(node === undefined ? {} : { node }) }, streams);
     },

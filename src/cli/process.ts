@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Readable } from 'node:stream';
-import type { Machine } from '../config/node-name.js';
+import type { LocalMachine } from '../config/node-name.js';
 import type { OutStream } from '../format/outlet.js';
 
 /** The process as the command pipeline sees it. Tests pass a fake. */
@@ -13,7 +13,7 @@ export interface CliProcess {
   readonly stdout: OutStream;
   readonly stderr: OutStream;
   /** Overrides the detected local machine. */
-  readonly machine?: Machine;
+  readonly machine?: LocalMachine;
   /** All command names, for completion. */
   readonly commands?: readonly string[];
   /** Aborted by Ctrl-C and TERM. */

@@ -1,5 +1,5 @@
 import type { ManagementApi } from '../api/management-api.js';
-import type { Host, Output, RunOptions } from '../ssh/host.js';
+import type { ExecOptions, Host, Output } from '../ssh/host.js';
 import type { Retry } from './retry.js';
 
 export interface NodeVersion {
@@ -9,7 +9,7 @@ export interface NodeVersion {
   readonly erlang: string;
 }
 
-export interface ToolCallOptions extends RunOptions {
+export interface ToolCallOptions extends ExecOptions {
   /** Suppresses the tool's banner. */
   readonly quiet?: boolean;
   /** Needed by commands that read stdin: ssh/tool-script.ts recognises them only with --longnames before --node. */

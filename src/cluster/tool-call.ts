@@ -1,6 +1,6 @@
 import { hostOf } from '../config/node-name.js';
 import type { PassThroughResult } from '../format/result.js';
-import type { Output, RunOptions } from '../ssh/host.js';
+import type { ExecOptions, Output } from '../ssh/host.js';
 import { passTool, runTool, type ToolOptions, toolJson } from '../ssh/rabbitmqctl.js';
 import type { Node, ToolCallOptions } from './cluster.js';
 
@@ -24,7 +24,7 @@ export function callToolForJson(
   node: ToolTarget | Omit<ToolTarget, 'name'>,
   tool: string,
   words: readonly string[],
-  options: RunOptions,
+  options: ExecOptions,
 ): Promise<unknown> {
   return toolJson(node.host, tool, [...('name' in node ? targetWords(node) : []), ...words], withSudo(node, options));
 }
@@ -34,7 +34,7 @@ export const streamTool = (
   node: ToolTarget,
   tool: string,
   argv: readonly string[],
-  options: RunOptions,
+  options: ExecOptions,
 ): PassThroughResult => passTool(node.host, tool, [...longnames(node), ...argv], withSudo(node, options));
 
 const targetWords = (node: ToolTarget): readonly string[] => ['--node', node.name, ...longnames(node)];
@@ -42,5 +42,5 @@ const targetWords = (node: ToolTarget): readonly string[] => ['--node', node.nam
 /** The tool rejects a fully qualified host name without --longnames. */
 const longnames = ({ name }: ToolTarget): readonly string[] => (hostOf(name).includes('.') ? ['--longnames'] : []);
 
-const withSudo = ({ sudo }: Pick<Node, 'sudo'>, options: RunOptions): ToolOptions =>
+const withSudo = ({ sudo }: Pick<Node, 'sudo'>, options: ExecOptions): ToolOptions =>
   sudo === undefined ? options : { ...options, sudo };

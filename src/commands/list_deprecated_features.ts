@@ -46,7 +46,7 @@ export default class ListDeprecatedFeatures extends ListCommand<typeof ListDepre
       columns: names,
       rows: features.map((feature) => pickColumns(columns, names).map((column) => column(feature))),
       streamed: false,
-      ...(hasState ? { usual: 'pretty_table' } : {}),
+      ...(hasState ? { defaultFormatter: 'pretty_table' } : {}),
     };
   }
 }

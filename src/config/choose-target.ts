@@ -3,7 +3,7 @@ import { nearest, sortBySimilarity } from '../nearest.js';
 import type { ClusterEntry, Config } from './config-file.js';
 import { type Environment, readVariable, type SettingsFlags } from './flags-and-env.js';
 import type { Layer, Setting } from './layer.js';
-import { completeNodeName, hostOf, isThisMachine, type Machine, matchingNode } from './node-name.js';
+import { completeNodeName, hostOf, isThisMachine, type LocalMachine, matchingNode } from './node-name.js';
 
 /** The cluster entry and the node that a command line targets. */
 export interface TargetChoice {
@@ -23,7 +23,7 @@ export function chooseTarget(
   flags: SettingsFlags,
   env: Environment,
   config: Config,
-  machine: Machine,
+  machine: LocalMachine,
   outer: readonly Layer[],
 ): TargetChoice {
   const longnames =

@@ -6,25 +6,25 @@ export interface Threshold {
 
 interface HealthMetric {
   /** Description of the measured quantity. */
-  readonly says: string;
+  readonly description: string;
   readonly unit: string;
   /** The direction in which values get worse. */
   readonly worse: 'more' | 'less';
   /** Default thresholds: warning and, optionally, critical. */
-  readonly usual: readonly number[];
+  readonly defaults: readonly number[];
 }
 
 /** The metrics of `health`, keyed by option name. The config file uses `_` instead of `-`. */
 export const thresholds = {
-  memory: { says: 'memory in use, % of limit', unit: '%', worse: 'more', usual: [80, 95] },
-  disk: { says: 'MB free above the disk limit', unit: 'MB', worse: 'less', usual: [1024, 128] },
-  'file-descriptors': { says: 'file descriptors in use', unit: '%', worse: 'more', usual: [80, 95] },
-  'queue-length': { says: 'messages in a queue', unit: '', worse: 'more', usual: [1000] },
-  unacknowledged: { says: "a queue's unacknowledged messages", unit: '', worse: 'more', usual: [1000] },
-  'connection-churn': { says: 'new connections/s on a node', unit: '/s', worse: 'more', usual: [100] },
-  'channel-churn': { says: 'new channels/s on a node', unit: '/s', worse: 'more', usual: [100] },
-  certificates: { says: 'days until a certificate expires', unit: 'days', worse: 'less', usual: [30, 7] },
-  clock: { says: 'clock skew in seconds', unit: 's', worse: 'more', usual: [2, 60] },
+  memory: { description: 'memory in use, % of limit', unit: '%', worse: 'more', defaults: [80, 95] },
+  disk: { description: 'MB free above the disk limit', unit: 'MB', worse: 'less', defaults: [1024, 128] },
+  'file-descriptors': { description: 'file descriptors in use', unit: '%', worse: 'more', defaults: [80, 95] },
+  'queue-length': { description: 'messages in a queue', unit: '', worse: 'more', defaults: [1000] },
+  unacknowledged: { description: "a queue's unacknowledged messages", unit: '', worse: 'more', defaults: [1000] },
+  'connection-churn': { description: 'new connections/s on a node', unit: '/s', worse: 'more', defaults: [100] },
+  'channel-churn': { description: 'new channels/s on a node', unit: '/s', worse: 'more', defaults: [100] },
+  certificates: { description: 'days until a certificate expires', unit: 'days', worse: 'less', defaults: [30, 7] },
+  clock: { description: 'clock skew in seconds', unit: 's', worse: 'more', defaults: [2, 60] },
 } as const satisfies Readonly<Record<string, HealthMetric>>;
 
 export type ThresholdName = keyof typeof thresholds;
@@ -56,7 +56,7 @@ export function findThresholdProblem(
  * warning's value.
  */
 export function resolveThreshold(name: ThresholdName, configured: ThresholdValues | undefined): Threshold {
-  const defaults: ThresholdValues = thresholds[name].usual;
+  const defaults: ThresholdValues = thresholds[name].defaults;
   if (configured !== undefined && configured.length === 0) return { warning: undefined, critical: undefined };
   const [warning, critical] = configured ?? defaults;
   const effectiveCritical = critical ?? defaults[1];

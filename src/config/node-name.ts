@@ -3,7 +3,7 @@ import { accountName } from '../account.js';
 import { DataError } from '../errors.js';
 
 /** The machine that this process runs on. */
-export interface Machine {
+export interface LocalMachine {
   /** The output of `hostname`, short or fully qualified. */
   readonly hostname: string;
   readonly user: string;
@@ -16,7 +16,7 @@ export interface Machine {
  * (its FQDN with --longnames), the part before `@` to `rabbit`. A dotted name needs no --longnames here, because
  * rabbitctl does not use Erlang distribution. Throws DataError for an invalid name.
  */
-export function completeNodeName(name: string, machine: Machine, longnames: boolean): string {
+export function completeNodeName(name: string, machine: LocalMachine, longnames: boolean): string {
   const at = name.indexOf('@');
   const head = at === -1 ? name : name.slice(0, at) || 'rabbit';
   const host = (at === -1 ? '' : name.slice(at + 1)) || (longnames ? fullHost(machine) : shortHost(machine.hostname));
@@ -58,7 +58,7 @@ export const hostOf = (node: string): string => node.slice(node.indexOf('@') + 1
 export const shortHost = (host: string): string => (isAddress(host) ? host : (host.split('.')[0] ?? host));
 
 /** True if `host` is a name or address of this machine. */
-export function isThisMachine(host: string, machine: Machine): boolean {
+export function isThisMachine(host: string, machine: LocalMachine): boolean {
   const name = host.toLowerCase();
   if (isLoopback(name)) return true;
   const localName = machine.hostname.toLowerCase();
@@ -71,11 +71,11 @@ export function isThisMachine(host: string, machine: Machine): boolean {
 /** True for a loopback name or address. */
 export const isLoopback = (host: string): boolean => ['localhost', '127.0.0.1', '::1', '[::1]'].includes(host);
 
-const fullHost = (machine: Machine): string => machine.fqdn ?? machine.hostname;
+const fullHost = (machine: LocalMachine): string => machine.fqdn ?? machine.hostname;
 const isAddress = (host: string): boolean => /^[\d.]+$/.test(host) || host.includes(':');
 
 /** Describes this machine as rabbitmqctl sees it. Looking up the FQDN spawns a process, so it is done only for --longnames. */
-export async function thisMachine(longnames: boolean): Promise<Machine> {
+export async function thisMachine(longnames: boolean): Promise<LocalMachine> {
   return { hostname: hostname(), user: accountName(), ...(longnames && { fqdn: await lookUpFqdn() }) };
 }
 

@@ -3,7 +3,7 @@ import { withPort } from './addresses.js';
 import { environmentProxy } from './environment-proxy.js';
 import type { Environment } from './flags-and-env.js';
 import type { ApiValues, Layer, PartialSettings, PasswordSource, Setting, SshValues, TokenSource } from './layer.js';
-import { hostOf, isThisMachine, type Machine, shortHost } from './node-name.js';
+import { hostOf, isThisMachine, type LocalMachine, shortHost } from './node-name.js';
 
 /** How one node is reached; each value with its origin. */
 export interface NodeSettings {
@@ -63,7 +63,7 @@ export interface NodeLayers {
 export function nodeSettings(
   name: Setting<string | undefined>,
   { fixed, own, shared }: NodeLayers,
-  machine: Machine,
+  machine: LocalMachine,
   env: Environment,
 ): NodeSettings {
   const layers = [...own, ...shared];
@@ -159,7 +159,7 @@ function defaultSshHost(
   name: Setting<string | undefined>,
   url: string,
   inContainer: boolean,
-  machine: Machine,
+  machine: LocalMachine,
 ): OptionalSetting<string> {
   if (inContainer) return { value: undefined, origin: 'the container runs here' };
   const host = name.value === undefined ? new URL(url).hostname.replace(/^\[|\]$/g, '') : hostOf(name.value);

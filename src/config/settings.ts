@@ -2,12 +2,12 @@ import { chooseTarget } from './choose-target.js';
 import type { ClusterEntry, Config } from './config-file.js';
 import { type Environment, environmentLayer, flagLayer, readVariable, type SettingsFlags } from './flags-and-env.js';
 import type { HealthValues, Layer, PartialSettings, Setting } from './layer.js';
-import { completeNodeName, isThisMachine, type Machine } from './node-name.js';
+import { completeNodeName, isThisMachine, type LocalMachine } from './node-name.js';
 import { builtIn, firstSetting, type NodeSettings, nodeSettings } from './node-settings.js';
 
 export type { Environment, SettingsFlags } from './flags-and-env.js';
 export type { Setting } from './layer.js';
-export type { Machine } from './node-name.js';
+export type { LocalMachine } from './node-name.js';
 export type { NodeSettings } from './node-settings.js';
 
 /** All settings that determine a command's target, each with its origin. */
@@ -39,7 +39,7 @@ export interface SettingsInput {
   readonly flags: SettingsFlags;
   readonly env: Environment;
   readonly config: Config;
-  readonly machine: Machine;
+  readonly machine: LocalMachine;
   /** The command's default timeout in seconds. */
   readonly commandTimeout?: number | undefined;
 }
@@ -105,7 +105,7 @@ function targetName(
 }
 
 /** --url and --ssh address one node. The other members get the same scheme, port and user with their own host. */
-function layerForOtherNodes(layer: Layer, machine: Machine): Layer {
+function layerForOtherNodes(layer: Layer, machine: LocalMachine): Layer {
   const { host: _, port: __, ...ssh } = layer.ssh;
   const url = layer.api.url;
   if (url === undefined || url.value.includes('{host}')) return { ...layer, ssh };

@@ -57,7 +57,7 @@ export interface Rows {
    */
   readonly streamed: boolean;
   /** The default formatter in this RabbitMQ version, if it differs from the command's. */
-  readonly usual?: 'pretty_table';
+  readonly defaultFormatter?: 'pretty_table';
 }
 
 /** No output, even in JSON, like rabbitmqctl for a plugin command without a result. */

@@ -33,7 +33,7 @@ export async function runBalancer(
   const topology = await clusterServices(cluster);
   const services = selectServices(topology, {
     protocols: flags.protocols,
-    usual: defaultBalancedProtocols,
+    defaultProtocols: defaultBalancedProtocols,
     ports: flags.port,
   });
   for (const line of describeDownNodes(services, 'now')) note(line);
@@ -55,11 +55,11 @@ export function selectServices(
   { services, cluster }: ClusterServices,
   {
     protocols,
-    usual,
+    defaultProtocols,
     ports,
   }: {
     readonly protocols: readonly BalancerProtocol[] | undefined;
-    readonly usual: readonly BalancerProtocol[];
+    readonly defaultProtocols: readonly BalancerProtocol[];
     readonly ports: Readonly<Record<string, number>>;
   },
 ): readonly BoundService[] {
@@ -69,8 +69,8 @@ export function selectServices(
     throw new DataError(`no node of ${cluster} listens for ${missing}`, {
       hint: `Available protocols: ${[...new Set(names)].join(', ')}.`,
     });
-  const chosen = services.filter(({ protocol }) => (protocols ?? usual).includes(protocol));
-  if (chosen.length === 0) throw new DataError(`no node of ${cluster} listens for ${usual.join(', ')}`);
+  const chosen = services.filter(({ protocol }) => (protocols ?? defaultProtocols).includes(protocol));
+  if (chosen.length === 0) throw new DataError(`no node of ${cluster} listens for ${defaultProtocols.join(', ')}`);
   const unknown = Object.keys(ports).find((name) => !chosen.some((service) => service.name === name));
   if (unknown !== undefined)
     throw new DataError(`--port: ${unknown} is not a load-balanced service`, {

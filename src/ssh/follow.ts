@@ -1,6 +1,6 @@
 import type { Readable, Writable } from 'node:stream';
 import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
-import type { Output, RunOptions } from './host.js';
+import type { ExecOptions, Output } from './host.js';
 import type { KillSignal } from './kill.js';
 import type { CommandLimits } from './limits.js';
 
@@ -26,7 +26,7 @@ const gracePeriod = 3000;
  * @throws TimedOut, Interrupted (both terminate the program), Unavailable (connection lost, or too much output), and
  * errors of `onOutput`.
  */
-export async function follow(started: StartedProcess, options: RunOptions, limits: CommandLimits): Promise<Output> {
+export async function follow(started: StartedProcess, options: ExecOptions, limits: CommandLimits): Promise<Output> {
   const collected = { stdout: new StdoutCollector(limits.what), stderr: new StderrCollector() };
   const take = (stream: 'stdout' | 'stderr') => (chunk: Uint8Array) => {
     if (options.onOutput) return options.onOutput(stream, chunk);

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 
-export interface RunOptions {
+export interface ExecOptions {
   /** Written to the program's stdin, which is then closed. Default: empty. Pass secrets here, never in argv. */
   readonly input?: string | Uint8Array;
   /** Allocate a terminal and attach it to the local one: raw stdin, with window size and Ctrl-C forwarded. */
@@ -37,7 +37,7 @@ export interface Host {
   /** Display name: `mq1`, `ops@mq1:2222`, `this machine`. */
   readonly name: string;
   /** argv, never a shell line: quoting happens once, in quote.ts. */
-  run(argv: readonly string[], options?: RunOptions): Promise<Output>;
+  run(argv: readonly string[], options?: ExecOptions): Promise<Output>;
   /** Opens a tunnel: a TCP connection from that machine. Throws like `run`, and Interrupted if `close` aborts the login. */
   connect(host: string, port: number): Promise<Duplex>;
   /**

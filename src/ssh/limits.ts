@@ -1,6 +1,6 @@
 import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
 import { onAbort } from '../on-abort.js';
-import type { RunOptions } from './host.js';
+import type { ExecOptions } from './host.js';
 
 /** The deadline and abort signal of one `Host.run` call. Every slow operation races against them. */
 export class CommandLimits {
@@ -20,7 +20,7 @@ export class CommandLimits {
   /** The subject of "… took longer than 5 seconds", such as `rabbitmqctl status on mq1`. */
   readonly what: string;
 
-  constructor({ deadline, signal }: RunOptions, what: string) {
+  constructor({ deadline, signal }: ExecOptions, what: string) {
     this.what = what;
     this.#over = new Promise<never>((_resolve, reject) => {
       this.#reject = (error) => {

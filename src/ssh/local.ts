@@ -4,7 +4,7 @@ import { constants } from 'node:os';
 import type { Duplex } from 'node:stream';
 import { ConfigError, Unavailable } from '../errors.js';
 import { follow, type StartedProcess } from './follow.js';
-import type { Host, Output, RunOptions } from './host.js';
+import type { ExecOptions, Host, Output } from './host.js';
 import { killArgv } from './kill.js';
 import { CommandLimits } from './limits.js';
 import { commandTooLong } from './quote.js';
@@ -23,7 +23,7 @@ class LocalHost implements Host {
     this.#debug = debug;
   }
 
-  async run(argv: readonly string[], options: RunOptions = {}): Promise<Output> {
+  async run(argv: readonly string[], options: ExecOptions = {}): Promise<Output> {
     this.#debug(`${this.name}: ${redactedLine(argv)}`);
     const limits = new CommandLimits(options.terminal ? withoutCtrlC(options) : options, commandName(argv));
     try {
@@ -51,7 +51,7 @@ class LocalHost implements Host {
   async close(): Promise<void> {}
 }
 
-function startLocal(argv: readonly string[], { cwd, env, terminal, input }: RunOptions): StartedProcess {
+function startLocal(argv: readonly string[], { cwd, env, terminal, input }: ExecOptions): StartedProcess {
   const [program = '', ...rest] = argv;
   const child = startChild(program, rest, {
     ...(cwd === undefined ? {} : { cwd }),
@@ -71,7 +71,7 @@ function startLocal(argv: readonly string[], { cwd, env, terminal, input }: RunO
  * Drops the abort signal. A program in the local terminal receives Ctrl-C directly and must be free to handle it: an
  * Erlang shell shows a menu. TERM reaches only rabbitctl and is forwarded.
  */
-function withoutCtrlC({ deadline, signal }: RunOptions): RunOptions {
+function withoutCtrlC({ deadline, signal }: ExecOptions): ExecOptions {
   return { ...(deadline === undefined ? {} : { deadline }), ...(signal?.aborted ? { signal } : {}) };
 }
 
@@ -118,7 +118,7 @@ export function childExit(child: ChildProcess): Promise<number> {
 }
 
 /** Turns a spawn failure into an exit code as a shell does: 127 for a missing program. */
-function spawnFailureOutput(error: unknown, [program = '']: readonly string[], { cwd }: RunOptions) {
+function spawnFailureOutput(error: unknown, [program = '']: readonly string[], { cwd }: ExecOptions) {
   const { code, syscall } = error as NodeJS.ErrnoException;
   if (!syscall?.startsWith('spawn')) return undefined;
   if (code === 'E2BIG') throw commandTooLong(undefined);

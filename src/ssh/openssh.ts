@@ -9,7 +9,7 @@ import { onAbort } from '../on-abort.js';
 import { CommandOutputFilter } from './command-output.js';
 import { loginAborted } from './connect-failures.js';
 import { follow, type StartedProcess } from './follow.js';
-import type { Host, Output, RunOptions, SshSettings } from './host.js';
+import type { ExecOptions, Host, Output, SshSettings } from './host.js';
 import { type KillSignal, killArgv } from './kill.js';
 import { CommandLimits, StartWatchdog, trySshHint } from './limits.js';
 import { childExit, startChild } from './local.js';
@@ -42,7 +42,7 @@ export class OpenSshHost implements Host {
     this.#resolved = resolved;
   }
 
-  async run(argv: readonly string[], options: RunOptions = {}): Promise<Output> {
+  async run(argv: readonly string[], options: ExecOptions = {}): Promise<Output> {
     this.#settings.debug?.(`${this.name}: ${redactedLine(argv)} (via ssh)`);
     const filter = options.terminal ? undefined : new CommandOutputFilter(this.name, this.#settings.debug);
     const line = commandLine(filter?.argvFor(argv) ?? argv, options);

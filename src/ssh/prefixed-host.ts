@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { Duplex, Writable } from 'node:stream';
 import { CommandOutputFilter } from './command-output.js';
 import { follow } from './follow.js';
-import type { Host, Output, RunOptions } from './host.js';
+import type { ExecOptions, Host, Output } from './host.js';
 import { type KillSignal, killArgv } from './kill.js';
 import { CommandLimits } from './limits.js';
 import { commandName } from './redact.js';
@@ -25,7 +25,7 @@ class PrefixedHost implements Host {
     this.#debug = debug;
   }
 
-  async run(argv: readonly string[], options: RunOptions = {}): Promise<Output> {
+  async run(argv: readonly string[], options: ExecOptions = {}): Promise<Output> {
     const { cwd, env, ...rest } = options;
     const words = withEnvironment(argv, cwd, env);
     return options.terminal
@@ -43,7 +43,7 @@ class PrefixedHost implements Host {
   }
 
   /** Discards the prefix's own output. Killing `docker exec` does not stop the process inside, so that is killed by its pid. */
-  async #runInside(words: readonly string[], options: RunOptions): Promise<Output> {
+  async #runInside(words: readonly string[], options: ExecOptions): Promise<Output> {
     const limits = new CommandLimits(options, `${commandName(words)} on ${this.name}`);
     limits.check(); // do not start an aborted command
     const filter = new CommandOutputFilter(this.name, this.#debug);
@@ -100,7 +100,7 @@ class PrefixedHost implements Host {
 const engines = /(^|\/)(docker|podman|nerdctl|kubectl|oc)$/;
 
 /** Applies the directory and variables inside the container, not to the prefix. */
-function withEnvironment(argv: readonly string[], cwd: string | undefined, env: RunOptions['env']): readonly string[] {
+function withEnvironment(argv: readonly string[], cwd: string | undefined, env: ExecOptions['env']): readonly string[] {
   const variables = Object.entries(env ?? {}).map(([name, value]) => `${name}=${value}`);
   const words = variables.length > 0 ? ['env', ...variables, ...argv] : argv;
   return cwd === undefined ? words : ['sh', '-c', 'cd "$1" && shift && exec "$@"', 'rabbitctl-cd', cwd, ...words];

@@ -1,11 +1,11 @@
 import { CheckFailed, type CliError, NotPermitted, Unavailable } from '../errors.js';
 import type { PassThroughResult, Sink } from '../format/result.js';
-import type { Host, Output, RunOptions } from './host.js';
+import type { ExecOptions, Host, Output } from './host.js';
 import { commandName } from './redact.js';
 import { runPastSudo } from './sudo-output.js';
 import { startErrorPattern, startFailureCode, startFailurePrefix, toolScript } from './tool-script.js';
 
-export interface ToolOptions extends RunOptions {
+export interface ToolOptions extends ExecOptions {
   /** false: run the tool as the user who logged in. Default true: as the user rabbitmq. */
   readonly sudo?: boolean;
 }

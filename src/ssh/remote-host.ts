@@ -4,7 +4,7 @@ import { CommandOutputFilter } from './command-output.js';
 import { ChannelRefused, sessionRefused, tunnelRefused } from './connect-failures.js';
 import type { Connection } from './connection.js';
 import { follow, type StartedProcess } from './follow.js';
-import type { Host, Output, RunOptions } from './host.js';
+import type { ExecOptions, Host, Output } from './host.js';
 import { CommandLimits, StartWatchdog, trySshHint } from './limits.js';
 import { commandLine } from './quote.js';
 import { commandName, redactedLine } from './redact.js';
@@ -48,7 +48,7 @@ export class RemoteHost implements Host {
     this.#debug = debug;
   }
 
-  async run(argv: readonly string[], options: RunOptions = {}): Promise<Output> {
+  async run(argv: readonly string[], options: ExecOptions = {}): Promise<Output> {
     const terminal = options.terminal ? terminalSize() : undefined;
     const filter = terminal ? undefined : new CommandOutputFilter(this.name, this.#debug);
     const line = commandLine(filter?.argvFor(argv) ?? argv, options);

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { decodeAsciiFormat } from '../text-lines.js';
 import { listAgentKeys } from './agent-keys.js';
 import { loginAborted, NoCommonAlgorithm, OneTryTooMany } from './connect-failures.js';
-import type { Host, Output, RunOptions, SshSettings } from './host.js';
+import type { ExecOptions, Host, Output, SshSettings } from './host.js';
 import { hostKeyCheck } from './host-key.js';
 import { type KeyFile, readKeyFiles } from './identities.js';
 import { jumpHostOf } from './jump-settings.js';
@@ -34,7 +34,7 @@ class SshHost implements Host {
     this.name = `${user === undefined ? '' : `${user}@`}${host}${port === undefined ? '' : `:${port}`}`;
   }
 
-  async run(argv: readonly string[], options: RunOptions = {}): Promise<Output> {
+  async run(argv: readonly string[], options: ExecOptions = {}): Promise<Output> {
     const { signal, deadline, ...rest } = options;
     const limits = new CommandLimits(options, `${commandName(argv)} on ${this.name}`);
     // One deadline from the call on, whichever client is used.

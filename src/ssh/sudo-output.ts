@@ -1,4 +1,4 @@
-import type { Host, Output, RunOptions } from './host.js';
+import type { ExecOptions, Host, Output } from './host.js';
 import { MarkedOutput } from './marks.js';
 import { SampledOutput, samplePrefix } from './pam-sample.js';
 
@@ -54,7 +54,7 @@ sudo_marked() {
  * `host.run` for a script that may call `sudo_marked` or `sudo_sample`: stdout has only the program's own output. If PAM's
  * text cannot be told from that output, stderr gets a warning.
  */
-export async function runPastSudo(host: Host, argv: readonly string[], options: RunOptions): Promise<Output> {
+export async function runPastSudo(host: Host, argv: readonly string[], options: ExecOptions): Promise<Output> {
   const filter = new SudoFilter();
   const warning = `warning: stdout may contain text from a PAM module of sudo on ${host.name}. To leave it out, log in as rabbitmq or root (ssh.user), or allow sh in the sudoers file.\n`;
   const { onOutput } = options;

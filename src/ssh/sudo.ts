@@ -1,5 +1,5 @@
 import { type CliError, NotPermitted, Unavailable } from '../errors.js';
-import type { Host, Output, RunOptions } from './host.js';
+import type { ExecOptions, Host, Output } from './host.js';
 import { quoteWord } from './quote.js';
 import { runPastSudo, sudoMarks } from './sudo-output.js';
 
@@ -7,11 +7,11 @@ import { runPastSudo, sudoMarks } from './sudo-output.js';
  * Runs a program as root: directly for a root login, otherwise through `sudo -n`. A non-zero exit code does not throw.
  * @throws NotPermitted (sudo refuses or needs a password), Unavailable (no sudo), and the errors of Host.run
  */
-export const runAsRoot = (host: Host, argv: readonly string[], options: RunOptions = {}): Promise<Output> =>
+export const runAsRoot = (host: Host, argv: readonly string[], options: ExecOptions = {}): Promise<Output> =>
   runScript(host, asRootScript, argv, options);
 
 /** Like `runAsRoot`, with a script that ends in `asRootScript`. */
-async function runScript(host: Host, script: string, argv: readonly string[], options: RunOptions): Promise<Output> {
+async function runScript(host: Host, script: string, argv: readonly string[], options: ExecOptions): Promise<Output> {
   const output = await runPastSudo(host, ['sh', '-c', script, 'rabbitctl', ...argv], options);
   const errorLine = output.stderr.trim().split('\n').at(-1) ?? '';
   if (output.code === sudoFailureCode && errorLine.startsWith(sudoFailurePrefix))
@@ -75,7 +75,7 @@ become_rabbitmq() {
  * follow symlinks planted there, and could overwrite or hand over any file. Needs no sudo if the login user is
  * rabbitmq. Throws the errors of `runAsRoot`.
  */
-export const runAsRabbitmq = (host: Host, argv: readonly string[], options: RunOptions = {}): Promise<Output> =>
+export const runAsRabbitmq = (host: Host, argv: readonly string[], options: ExecOptions = {}): Promise<Output> =>
   runScript(host, asRabbitmqScript, argv, options);
 
 /**

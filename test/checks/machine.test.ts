@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { checkMachine } from '../../src/checks/machine.js';
-import type { InspectedFacts, Machine } from '../../src/checks/machine-inspection.js';
+import type { InspectedFacts, InspectedMachine } from '../../src/checks/machine-inspection.js';
 import type { BrokerProbe } from '../../src/ssh/broker-service.js';
 
 const healthy: InspectedFacts = {
@@ -13,7 +13,9 @@ function findingLines({
   facts,
   probe,
   ...more
-}: { facts?: Partial<InspectedFacts>; probe?: Partial<BrokerProbe> } & Partial<Omit<Machine, 'facts' | 'probe'>> = {}) {
+}: { facts?: Partial<InspectedFacts>; probe?: Partial<BrokerProbe> } & Partial<
+  Omit<InspectedMachine, 'facts' | 'probe'>
+> = {}) {
   const machine = { items: [], facts: { ...healthy, ...facts }, probe: { ...active, ...probe }, ...more };
   return checkMachine('rabbit@mq3', machine)
     .items.filter(({ level }) => level !== 'ok')

@@ -21,7 +21,7 @@ it('every check is described, and no other', () => {
 
 it.each(thresholdNames)('the threshold %s is described, with its default', (name) => {
   const row = rows.find((cells) => cells[1] === `\`--${name}\``);
-  expect(row?.[3]).toBe(thresholds[name].usual.join(','));
+  expect(row?.[3]).toBe(thresholds[name].defaults.join(','));
 });
 
 it('the documented exit codes match the levels', () => {

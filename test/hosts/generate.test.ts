@@ -119,7 +119,7 @@ withLab('trixie', 'generated configurations, checked by the tools that read them
       ...clusterOf(members.flatMap(listenersOf), { members, hosts }),
       name: 'ä "b\n{',
     });
-    const services = selectServices(cluster, { protocols: undefined, usual: protocolNames, ports: {} });
+    const services = selectServices(cluster, { protocols: undefined, defaultProtocols: protocolNames, ports: {} });
     const options = { bindAddress: '::', maxConnections: 10_000 };
     expect(await tryRun(['haproxy', '-c', '-f', file('all.cfg', haproxy(cluster, services, options))])).toMatchObject({
       code: 0,

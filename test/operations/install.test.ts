@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { type Configured, planConfiguration } from '../../src/operations/install/configuration.js';
 import { environmentFile, type FileEntry } from '../../src/operations/install/files.js';
 import { planHostNames } from '../../src/operations/install/host-names.js';
-import type { Machine } from '../../src/operations/install/machine.js';
+import type { InstallTarget } from '../../src/operations/install/machine.js';
 import { adaptText, referencesIn, withNodeName } from '../../src/operations/install/settings-text.js';
 import { nodeOptionsOf } from '../../src/operations/node-arguments.js';
 import { random } from './simulation/random.js';
 
-const machine = (number: number, more: Partial<Machine> = {}): Machine => ({
+const machine = (number: number, more: Partial<InstallTarget> = {}): InstallTarget => ({
   ...{ node: `rabbit@mq${number}`, hostname: `mq${number}`, isSupported: true, data: undefined, claim: undefined },
   ...{ addresses: [`10.0.0.${number}/24`], resolved: new Map([[`mq${number}`, '127.0.1.1']]), ...more },
 });
@@ -159,7 +159,7 @@ describe('the configuration of a joining node', () => {
 });
 
 describe('host names', () => {
-  const plan = (joining: Machine, member: Machine) => planHostNames(joining, [member, joining]);
+  const plan = (joining: InstallTarget, member: InstallTarget) => planHostNames(joining, [member, joining]);
 
   it('come from the shared network, not from a container bridge or a public address', () => {
     const addresses = (own: number) => ['172.17.0.1/16', `192.0.2.${own}/32`, `10.0.0.${own}/24`];

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CliError } from '../../src/errors.js';
-import type { Host, RunOptions } from '../../src/ssh/host.js';
+import type { ExecOptions, Host } from '../../src/ssh/host.js';
 import { localHost } from '../../src/ssh/local.js';
 import { parseToolJson, passTool, runTool, toolArgv, toolJson } from '../../src/ssh/rabbitmqctl.js';
 
@@ -19,7 +19,7 @@ function saying(code: number, ...pieces: Piece[]): Host {
       .join('');
   return {
     name: 'mq1',
-    async run(_argv: readonly string[], options: RunOptions = {}) {
+    async run(_argv: readonly string[], options: ExecOptions = {}) {
       if (!options.onOutput) return { stdout: all('stdout'), stderr: all('stderr'), code, seconds: 0 };
       for (const [stream, words] of pieces) await options.onOutput(stream, Buffer.from(words));
       return { stdout: '', stderr: '', code, seconds: 0 };

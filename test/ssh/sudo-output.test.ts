@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Host, RunOptions } from '../../src/ssh/host.js';
+import type { ExecOptions, Host } from '../../src/ssh/host.js';
 import { runPastSudo } from '../../src/ssh/sudo-output.js';
 import { random as seeded } from '../operations/simulation/random.js';
 
@@ -8,7 +8,7 @@ const mark = 'rabbitctl-sudo-mark-12-34';
 /** A host that prints `stdout` in chunks of `size` bytes. */
 const printing = (stdout: string, size = 1, code = 3) =>
   ({
-    async run(_: readonly string[], { onOutput }: RunOptions) {
+    async run(_: readonly string[], { onOutput }: ExecOptions) {
       const bytes = Buffer.from(stdout);
       for (let at = 0; at < bytes.length; at += size) await onOutput?.('stdout', bytes.subarray(at, at + size));
       return { stdout: onOutput ? '' : stdout, stderr: '', code, seconds: 0 };

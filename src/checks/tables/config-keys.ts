@@ -13,8 +13,8 @@ function keyPattern(keys: readonly string[]): RegExp {
 const under = (prefixes: readonly string[], ...names: readonly string[]): readonly string[] =>
   prefixes.flatMap((prefix) => names.map((name) => `${prefix}.${name}`));
 
-const blocker = (span: VersionSpan, keys: readonly string[], says: string): ConfigRule => ({
-  ...{ ...span, key: keyPattern(keys), level: 'blocker', says, source: `schemas of v${span.since}` },
+const blocker = (span: VersionSpan, keys: readonly string[], problem: string): ConfigRule => ({
+  ...{ ...span, key: keyPattern(keys), level: 'blocker', problem, source: `schemas of v${span.since}` },
 });
 
 const removed = (since: string, keys: readonly string[], advice = 'remove it'): ConfigRule =>

@@ -22,16 +22,16 @@ export function configFindings(
   const isNewInTarget = (span: VersionSpan): boolean => entersSpan(span, from, to);
   const set = [...schemaRules, ...configRules]
     .filter(isNewInTarget)
-    .flatMap(({ key, when, level, says, source }) =>
+    .flatMap(({ key, when, level, problem, source }) =>
       settings
         .filter(({ name, value }) => key.test(name) && (when === undefined || when(value, to)))
-        .map((setting) => ({ level, message: `${settingLabel(setting)} ${says} (${source})`, source })),
+        .map((setting) => ({ level, message: `${settingLabel(setting)} ${problem} (${source})`, source })),
     );
   const unset = configDefaults
     .filter(isNewInTarget)
     .filter(({ plugin }) => plugin === undefined || plugins.includes(plugin))
     .filter(({ key }) => !settings.some(({ name }) => key.test(name)))
-    .map(({ says, source }) => ({ level: 'warning' as const, message: `${says} (${source})`, source }));
+    .map(({ problem, source }) => ({ level: 'warning' as const, message: `${problem} (${source})`, source }));
   const limitsMqtt = isNewInTarget({ since: '4.1.0' }) && plugins.some((name) => mqttPlugins.includes(name));
   return [...set, ...(limitsMqtt ? mqttSizeFindings(settings) : []), ...unset];
 }
@@ -57,40 +57,42 @@ function mqttSizeFindings(settings: readonly Setting[]): readonly ConfigFinding[
 const configRules: readonly ConfigRule[] = [
   {
     ...{ since: '3.13.0', key: /^rabbitmq_mqtt\.subscription_ttl$/, level: 'warning' },
-    says: 'has no effect any more: use max_session_expiry_interval_seconds, in seconds',
+    problem: 'has no effect any more: use max_session_expiry_interval_seconds, in seconds',
     source: 'release notes 3.13.0',
   },
   {
     ...{ since: '3.13.0', level: 'warning', when: (value) => value === 'true' },
     key: /^(auth_ldap|rabbitmq_auth_backend_ldap)\.use_(ssl|starttls)$/,
-    says: 'is on: with Erlang 26 the certificate of the LDAP server is verified unless verification is disabled',
+    problem: 'is on: with Erlang 26 the certificate of the LDAP server is verified unless verification is disabled',
     source: 'release notes 3.13.0',
   },
   {
     ...{ since: '4.0.0', level: 'warning' },
     key: /^(rabbitmq_mqtt\.default_(user|pass)|rabbitmq_amqp1_0\.[^.]+|rabbit\.cluster_formation\.randomized_startup_delay_range)$/,
-    ...{ says: 'has no effect any more', source: 'release notes 4.0.1; schemas of v3.13.7 and v4.0.1' },
+    ...{ problem: 'has no effect any more', source: 'release notes 4.0.1; schemas of v3.13.7 and v4.0.1' },
   },
   {
     ...{ since: '4.1.0', key: /^(rabbit\.)?frame_max$/, level: 'blocker', when: (value) => isBelow(value, 8192) },
-    says: 'is below 8192: every AMQP 0-9-1 client would be refused',
+    problem: 'is below 8192: every AMQP 0-9-1 client would be refused',
     source: 'release notes 4.1.0; rabbit_reader.erl of v4.1.0',
   },
   {
     ...{ since: '4.2.0', level: 'warning', when: (value) => !/^(rabbit_auth_backend_)?internal$/.test(value) },
     key: /^auth_backends\.\d+(\.auth[nz])?$/,
-    says: 'may name a plugin backend: it is dropped unless that plugin is enabled, and the broker does not boot if no backend is left',
+    problem:
+      'may name a plugin backend: it is dropped unless that plugin is enabled, and the broker does not boot if no backend is left',
     source: 'release notes 4.2.0; rabbit_access_control.erl of v4.2.0',
   },
   {
     ...{ since: '4.2.0', key: /^rabbit\.auth_backends$/, level: 'warning' },
     when: (value) => value !== '[rabbit_auth_backend_internal]',
-    says: 'may name plugins: those that are not enabled are dropped, and the broker does not boot if no backend is left',
+    problem:
+      'may name plugins: those that are not enabled are dropped, and the broker does not boot if no backend is left',
     source: 'release notes 4.2.0; rabbit_access_control.erl of v4.2.0',
   },
   {
     ...{ since: '4.3.0', key: /^(rabbit\.)?cluster_partition_handling(\.|$)/, level: 'warning' },
-    ...{ says: 'has no effect any more: Raft handles partitions', source: 'release notes 4.3.0' },
+    ...{ problem: 'has no effect any more: Raft handles partitions', source: 'release notes 4.3.0' },
   },
 ];
 
@@ -99,19 +101,20 @@ export interface ConfigDefault extends VersionSpan {
   /** The plugin that must be enabled for the default to matter. */
   readonly plugin?: string;
   readonly key: RegExp;
-  readonly says: string;
+  readonly problem: string;
   readonly source: string;
 }
 
 const configDefaults: readonly ConfigDefault[] = [
   {
     ...{ since: '4.0.0', key: /^(rabbit\.)?max_message_size$/, source: 'release notes 4.0.1' },
-    says: 'max_message_size is not set: its default falls from 128 MiB to 16 MiB, and larger messages are refused',
+    problem: 'max_message_size is not set: its default falls from 128 MiB to 16 MiB, and larger messages are refused',
   },
   {
     ...{ since: '4.2.9', until: '4.3.0', againSince: '4.3.3', plugin: 'rabbitmq_auth_backend_oauth2' },
     key: /^(auth_oauth2|rabbitmq_auth_backend_oauth2)\.require_exp$/,
-    says: 'OAuth 2 tokens without the claim exp will be refused. To accept them, add {rabbitmq_auth_backend_oauth2, [{require_exp, false}]} to advanced.config. Set auth_oauth2.require_exp = false only after the upgrade: the running version does not boot with it',
+    problem:
+      'OAuth 2 tokens without the claim exp will be refused. To accept them, add {rabbitmq_auth_backend_oauth2, [{require_exp, false}]} to advanced.config. Set auth_oauth2.require_exp = false only after the upgrade: the running version does not boot with it',
     source: 'rabbit_auth_backend_oauth2.erl of v4.2.9',
   },
 ];

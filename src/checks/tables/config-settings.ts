@@ -15,7 +15,7 @@ export interface ConfigRule extends VersionSpan {
   readonly when?: (value: string, to: string) => boolean;
   readonly level: 'blocker' | 'warning';
   /** Message text that follows the setting's name. */
-  readonly says: string;
+  readonly problem: string;
   readonly source: string;
 }
 

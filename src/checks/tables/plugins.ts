@@ -9,43 +9,50 @@ export const pluginsOf = (enabledPlugins: string): readonly string[] =>
 export function pluginFindings(plugins: readonly string[], from: string, to: string): readonly ConfigFinding[] {
   const crosses = (since: string): boolean => entersSpan({ since }, from, to);
   const applicable = changes.filter(({ plugin, since }) => plugins.includes(plugin) && crosses(since));
-  const changed = applicable.map(({ plugin, level, says, source }) => pluginFinding(level, plugin, says, source));
+  const changed = applicable.map(({ plugin, level, problem, source }) => pluginFinding(level, plugin, problem, source));
   if (seriesOf(from) === seriesOf(to)) return changed;
   const thirdParty = plugins
     .filter((plugin) => !shipped.has(plugin) && !applicable.some((change) => change.plugin === plugin))
     .map((plugin) => {
-      const says = `does not ship with RabbitMQ: without a build for ${seriesOf(to)} the broker starts without it or does not boot`;
-      if (!crosses('4.3.0')) return pluginFinding('warning', plugin, says, 'docs/upgrade, docs/plugins');
+      const problem = `does not ship with RabbitMQ: without a build for ${seriesOf(to)} the broker starts without it or does not boot`;
+      if (!crosses('4.3.0')) return pluginFinding('warning', plugin, problem, 'docs/upgrade, docs/plugins');
       const source = 'docs/upgrade, docs/plugins, release notes 4.3.0';
-      return pluginFinding('warning', plugin, `${says}, and a plugin that uses Mnesia does not work`, source);
+      return pluginFinding('warning', plugin, `${problem}, and a plugin that uses Mnesia does not work`, source);
     });
   return [...changed, ...thirdParty];
 }
 
-const pluginFinding = (level: ConfigFinding['level'], plugin: string, says: string, source: string): ConfigFinding => ({
-  ...{ level, message: `plugin ${plugin} ${says} (${source})`, source },
+const pluginFinding = (
+  level: ConfigFinding['level'],
+  plugin: string,
+  problem: string,
+  source: string,
+): ConfigFinding => ({
+  ...{ level, message: `plugin ${plugin} ${problem} (${source})`, source },
 });
 
 interface PluginChange {
   readonly plugin: string;
   readonly since: string;
   readonly level: ConfigFinding['level'];
-  readonly says: string;
+  readonly problem: string;
   readonly source: string;
 }
 
 const changes: readonly PluginChange[] = [
   {
     ...{ plugin: 'rabbitmq_amqp1_0', since: '4.0.0', level: 'warning', source: 'release notes 4.0.1, 4.3.0' },
-    says: 'has no effect any more: AMQP 1.0 is part of the broker. Once rabbitmq_4.0.0 is enabled, restart every node before 4.3',
+    problem:
+      'has no effect any more: AMQP 1.0 is part of the broker. Once rabbitmq_4.0.0 is enabled, restart every node before 4.3',
   },
   {
     ...{ plugin: 'rabbitmq_amqp1_0', since: '4.3.0', level: 'warning', source: 'release notes 4.3.0' },
-    says: 'is enabled: if it was already used on 3.13, every node must have been restarted since rabbitmq_4.0.0 was enabled',
+    problem:
+      'is enabled: if it was already used on 3.13, every node must have been restarted since rabbitmq_4.0.0 was enabled',
   },
   {
     ...{ plugin: 'rabbitmq_delayed_message_exchange', since: '4.3.0', level: 'blocker' },
-    ...{ says: 'keeps its messages in Mnesia, which was removed', source: 'release notes 4.3.0, server#11304' },
+    ...{ problem: 'keeps its messages in Mnesia, which was removed', source: 'release notes 4.3.0, server#11304' },
   },
 ];
 

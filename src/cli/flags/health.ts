@@ -18,9 +18,9 @@ export const thresholdFlags = Object.fromEntries(
 ) as unknown as ThresholdFlags;
 
 function thresholdFlag(name: ThresholdName): OptionFlag<ThresholdValues | undefined> {
-  const { says, usual, worse } = thresholds[name];
+  const { description, defaults, worse } = thresholds[name];
   return parsedOption(
-    `${says}: warning ${worse === 'more' ? 'above' : 'below'} this value, critical at an optional second; or off; default ${usual.join(',')}`,
+    `${description}: warning ${worse === 'more' ? 'above' : 'below'} this value, critical at an optional second; or off; default ${defaults.join(',')}`,
     (word) => {
       const value = parseThreshold(word);
       if (value === undefined) {

@@ -20,7 +20,7 @@ import { type JoinFacts, joinSteps, readJoinFacts } from '../membership/join-ste
 import { type JoiningNode, surveyJoiningNodes } from '../membership/join-survey.js';
 import { copiesIn, isReplicated } from '../membership/replicas.js';
 import { membership, metadataStore, vhosts } from '../preflight/cluster-health.js';
-import { newcomerChecks, ramSupport } from '../preflight/joining-node.js';
+import { joiningNodeChecks, ramSupport } from '../preflight/joining-node.js';
 import { preflight } from '../preflight/preflight.js';
 import { reach } from '../preflight/reach.js';
 import { type Check, missingDataBlockers, toVerdicts } from '../preflight/verdict.js';
@@ -112,7 +112,7 @@ const checksOf = (
   // A node that has already joined does not count as a disagreement.
   membership: (survey, options) => membership(withoutNodes(survey, joined), options),
   ...{ versions, vhosts, 'metadata-store': metadataStore },
-  ...(!install && newcomerChecks(joiningNodes)),
+  ...(!install && joiningNodeChecks(joiningNodes)),
   ...(ram && { ram: ramSupport }),
 });
 

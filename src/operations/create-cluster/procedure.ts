@@ -39,9 +39,9 @@ import {
 /** Joins all nodes to the first one, then applies the requested cluster setup. */
 export const createCluster: Procedure = {
   ...addNode,
-  plan: async (cluster, parties, options) => {
-    const { plan, verdicts } = await addNode.plan(cluster, parties, options);
-    const [first] = parties.members;
+  plan: async (cluster, runNodes, options) => {
+    const { plan, verdicts } = await addNode.plan(cluster, runNodes, options);
+    const [first] = runNodes.members;
     const toDo = first === undefined ? [] : await pendingSetupSteps(cluster, first, plan.options);
     const lockout = toDo.includes('import') ? await checkLockout(cluster, plan.options) : [];
     return { plan: { ...plan, toDo }, verdicts: [...verdicts, ...lockout] };

@@ -54,8 +54,8 @@ export async function resumeRun(
     // Scripts resume without --yes.
     if (console.person && !(await confirmPrograms(console, found))) return exitCodeOf({ outcome: 'paused' }, false);
     const { run, plan } = found;
-    const parties = await openRunNodes(console.cluster, plan.options);
-    const engine = openEngine(console, run, plan, parties);
+    const runNodes = await openRunNodes(console.cluster, plan.options);
+    const engine = openEngine(console, run, plan, runNodes);
     try {
       await engine.lock.take(plan);
       notePrograms(engine, found);

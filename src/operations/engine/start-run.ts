@@ -30,14 +30,14 @@ import type { RunOptions } from './run-options.js';
  */
 export async function startRun(console: RunConsole, options: RunOptions): Promise<number> {
   const { cluster, stateDirectory, clock } = console;
-  const parties = await openRunNodes(cluster, options);
+  const runNodes = await openRunNodes(cluster, options);
   const machineLock = await lockMachine(console, options.kind);
   try {
     // Check the lock before the survey: a node that another run took out of service is not a fault to repair.
     const { held } = await readClusterLock(cluster, options.kind);
     if (held !== undefined) throw lockedBy(held);
     const procedure = procedureOf(options.kind);
-    const { plan, verdicts: found } = await procedure.plan(cluster, parties, options);
+    const { plan, verdicts: found } = await procedure.plan(cluster, runNodes, options);
     const earlier = [
       ...leftoverHoldWarnings(stateDirectory, plan),
       ...(await checkReplacementIsNew(stateDirectory, cluster, plan)),
@@ -47,16 +47,16 @@ export async function startRun(console: RunConsole, options: RunOptions): Promis
     const early = earlyResult(plan, verdicts);
     if (early?.outcome === 'blocked' && options.trial === true) {
       // This run never reaches the state `trial`, and the plan should show every blocker.
-      const tried = await withTrial(console, parties, { plan, verdicts });
+      const tried = await withTrial(console, runNodes, { plan, verdicts });
       return endWithoutRunning(console, run, tried.plan, tried.verdicts, earlyResult(plan, tried.verdicts) ?? early);
     }
     if (early !== undefined) return endWithoutRunning(console, run, plan, verdicts, early);
-    const shown = await withTrialWarnings(console, parties, { plan, verdicts });
+    const shown = await withTrialWarnings(console, runNodes, { plan, verdicts });
     console.print(`${planText(plan, shown.verdicts)}\n`);
     if (!(await console.confirm(runTextsOf(options.kind).question(plan))))
       return endWithoutRunning(console, run, plan, [], declined);
     const chosen = console.person ? await procedure.choose?.(plan, (question) => console.confirm(question)) : undefined;
-    const engine = openEngine(console, run, { ...(chosen ?? plan), jobsByNode: true }, parties);
+    const engine = openEngine(console, run, { ...(chosen ?? plan), jobsByNode: true }, runNodes);
     try {
       await engine.lock.take(engine.plan);
       for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
@@ -116,12 +116,12 @@ export async function showPlan(
   json: boolean,
   trial = false,
 ): Promise<number> {
-  const parties = await openRunNodes(console.cluster, options);
+  const runNodes = await openRunNodes(console.cluster, options);
   const [{ held }, { plan, verdicts: found }] = await Promise.all([
     readClusterLock(console.cluster, options.kind),
     procedureOf(options.kind)
-      .plan(console.cluster, parties, options)
-      .then((planned) => (trial ? withTrial : withTrialWarnings)(console, parties, planned)),
+      .plan(console.cluster, runNodes, options)
+      .then((planned) => (trial ? withTrial : withTrialWarnings)(console, runNodes, planned)),
   ]);
   const { stateDirectory, cluster } = console;
   const before =

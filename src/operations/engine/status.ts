@@ -74,15 +74,15 @@ async function buildStatus(
       ...(!isPlanMissing(plan) && (await procedure.progress(cluster, plan, summary.run))),
     };
   }
-  const parties = await openRunNodes(cluster, plan.options);
-  const { drained, seenBy } = await firstAnswer(parties.members, async (member) => {
+  const runNodes = await openRunNodes(cluster, plan.options);
+  const { drained, seenBy } = await firstAnswer(runNodes.members, async (member) => {
     const views = await viewFrom(member);
     return { drained: await drainedNodes(member, views), seenBy: views };
   }).then((answer) => answer ?? { drained: undefined, seenBy: undefined });
   const { nodeStatus } = procedure;
   const nodes = plan.nodes.map(async (node): Promise<NodeStatus> => {
     const { name } = node;
-    const member = memberNamed(parties, name);
+    const member = memberNamed(runNodes, name);
     if (member === undefined) return { name, standing: 'half-way', problem: 'is no longer a member' };
     const done = recorded?.events.some((event) => event.event === 'node-done' && event.node === name) === true;
     const current = claim !== 'gone' && summary.node === name;

@@ -10,7 +10,7 @@ import {
   reachableFrom,
   readFiles,
 } from './files.js';
-import type { Machine } from './machine.js';
+import type { InstallTarget } from './machine.js';
 import {
   type AdaptedText,
   adaptPath,
@@ -23,7 +23,7 @@ import {
 
 /** A machine and its configuration. */
 export interface Configured {
-  readonly machine: Machine;
+  readonly machine: InstallTarget;
   readonly files: Files;
 }
 
@@ -40,7 +40,7 @@ export interface Configuration {
 /** Plans a node's configuration from that of the members. Changes nothing. Throws like `readFiles`. */
 export async function readConfiguration(
   node: QueryableMember,
-  machine: Machine,
+  machine: InstallTarget,
   members: readonly Configured[],
 ): Promise<Configuration> {
   const { files } = planConfiguration({ machine, files: new Map() }, members);
@@ -158,7 +158,7 @@ const notCopied: Readonly<Record<string, string>> = {
 };
 
 /** Returns a member's files as the joining machine needs them. */
-function adaptFiles(member: Configured, to: Machine, members: readonly Configured[]): Map<string, AdaptedFile> {
+function adaptFiles(member: Configured, to: InstallTarget, members: readonly Configured[]): Map<string, AdaptedFile> {
   const { machine, files } = member;
   const others = members.filter((other) => other !== member);
   const result = new Map<string, AdaptedFile>();

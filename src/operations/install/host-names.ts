@@ -1,7 +1,7 @@
 import { BlockList, isIP } from 'node:net';
 import { hostOf } from '../../config/node-name.js';
 import type { RunFinding } from '../preflight/verdict.js';
-import type { Machine } from './machine.js';
+import type { InstallTarget } from './machine.js';
 
 /** A line for /etc/hosts on the machine of `node`. */
 export interface HostEntry {
@@ -11,7 +11,7 @@ export interface HostEntry {
 }
 
 /** Returns the entries with which `joining` and all machines can resolve each other. Names that resolve get none. */
-export function planHostNames(joining: Machine, machines: readonly Machine[]) {
+export function planHostNames(joining: InstallTarget, machines: readonly InstallTarget[]) {
   const entries: HostEntry[] = [];
   const findings: RunFinding[] = [];
   for (const machine of machines) {
@@ -34,7 +34,7 @@ export function planHostNames(joining: Machine, machines: readonly Machine[]) {
 }
 
 /** Prefers an address that a machine already knows, then the network that the nodes use, then a network that all share. */
-function chooseAddress(machine: Machine, machines: readonly Machine[]): string | undefined {
+function chooseAddress(machine: InstallTarget, machines: readonly InstallTarget[]): string | undefined {
   const resolved = machines.flatMap((each) => [...each.resolved]).filter(([, address]) => !isLoopback(address));
   const known = resolved.find(([host]) => host === hostOf(machine.node));
   if (known !== undefined) return known[1];
@@ -52,8 +52,8 @@ function chooseAddress(machine: Machine, machines: readonly Machine[]): string |
 }
 
 /** Returns the address of `to` that corresponds to an address of `from`, if exactly one does. */
-export function matchingAddress(address: string, from: Machine, to: Machine): string | undefined {
-  const ofFamily = ({ addresses }: Machine) => addresses.filter((other) => familyOf(other) === familyOf(address));
+export function matchingAddress(address: string, from: InstallTarget, to: InstallTarget): string | undefined {
+  const ofFamily = ({ addresses }: InstallTarget) => addresses.filter((other) => familyOf(other) === familyOf(address));
   const near = ofFamily(to).filter((network) => isInNetwork(address, network));
   const found = near.length === 0 && ofFamily(from).length === 1 ? ofFamily(to) : near;
   return found.length === 1 ? found.map(withoutPrefix)[0] : undefined;

@@ -1,7 +1,7 @@
 import { hostOf } from '../../config/node-name.js';
 import { CheckFailed } from '../../errors.js';
 import { brokerUnit } from '../../ssh/broker-service.js';
-import type { RunOptions } from '../../ssh/host.js';
+import type { ExecOptions } from '../../ssh/host.js';
 import { firstInstallScript } from '../../ssh/packages/first-install.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import type { QueryableMember } from '../member.js';
@@ -11,7 +11,7 @@ export const stages = ['claimed', 'installed', 'configured', 'started'] as const
 export type Stage = (typeof stages)[number];
 
 /** The facts about a machine that an installation needs. RabbitMQ may be absent. */
-export interface Machine {
+export interface InstallTarget {
   readonly node: string;
   readonly hostname: string;
   /** It has apt and systemd. */
@@ -27,7 +27,10 @@ export interface Machine {
 }
 
 /** Inspects a machine, and resolves the hosts of `nodes` there. Changes nothing. Throws like `runScript`. */
-export async function readMachine(member: QueryableMember, nodes: readonly QueryableMember[] = []): Promise<Machine> {
+export async function readMachine(
+  member: QueryableMember,
+  nodes: readonly QueryableMember[] = [],
+): Promise<InstallTarget> {
   const hosts = nodes.map(({ name }) => hostOf(name));
   const output = await runScript(member, 'cannot be inspected', inspectScript, hosts);
   const lines = output.split('\n').map((line) => line.split(' '));
@@ -51,7 +54,7 @@ export async function runScript(
   problem: string,
   script: string,
   args: readonly string[],
-  options: RunOptions = {},
+  options: ExecOptions = {},
 ): Promise<string> {
   const { code, stdout, stderr } = await runAsRoot(node.host, scriptArgv(script, args), {
     deadline: 120_000,

@@ -17,11 +17,11 @@ import { type Configured, readConfiguration } from './configuration.js';
 import { readFiles } from './files.js';
 import { loginFindings } from './first-node.js';
 import { planHostNames } from './host-names.js';
-import { claimFile, type Machine, readMachine } from './machine.js';
+import { claimFile, type InstallTarget, readMachine } from './machine.js';
 
 /** Plans a cluster whose first node is not installed yet. */
-export function planNewCluster(cluster: Cluster, parties: RunNodes, options: RunOptions): Promise<PlanResult> {
-  const names = [...parties.members, ...parties.outsiders].map(({ name }) => name);
+export function planNewCluster(cluster: Cluster, runNodes: RunNodes, options: RunOptions): Promise<PlanResult> {
+  const names = [...runNodes.members, ...runNodes.outsiders].map(({ name }) => name);
   const nodes = names.map(
     (name): NodePlan => ({
       name,
@@ -35,18 +35,18 @@ export function planNewCluster(cluster: Cluster, parties: RunNodes, options: Run
     }),
   );
   const plan = { cluster: cluster.name, options: { ...options, nodes: names }, nodes, members: names.slice(0, 1) };
-  return withInstallation({ plan, verdicts: [] }, parties, names);
+  return withInstallation({ plan, verdicts: [] }, runNodes, names);
 }
 
 /** Adds the installation of the `bare` nodes to a plan, with its checks. Changes nothing. */
 export async function withInstallation(
   planned: PlanResult,
-  parties: RunNodes,
+  runNodes: RunNodes,
   bare: readonly string[],
 ): Promise<PlanResult> {
   if (bare.length === 0) return planned;
   try {
-    const { plan, verdicts } = await planInstallation(planned.plan, parties, bare);
+    const { plan, verdicts } = await planInstallation(planned.plan, runNodes, bare);
     return { plan, verdicts: [...planned.verdicts, ...verdicts] };
   } catch (error) {
     return { ...planned, verdicts: [...planned.verdicts, { check: 'install', ...toBlocker(error) }] };
@@ -55,7 +55,7 @@ export async function withInstallation(
 
 export interface InspectedNode {
   readonly member: Member;
-  readonly machine: Machine;
+  readonly machine: InstallTarget;
 }
 
 /** Inspects the machines of all nodes of a run, the members first. */
@@ -68,8 +68,8 @@ export function inspectAll({ members, outsiders }: RunNodes): Promise<readonly I
 export const readTemplates = (members: readonly InspectedNode[]): Promise<Configured[]> =>
   Promise.all(members.map(async ({ member, machine }) => ({ machine, files: await readFiles(member, 'rabbitmq') })));
 
-async function planInstallation(plan: Plan, parties: RunNodes, bare: readonly string[]): Promise<PlanResult> {
-  const inspected = await inspectAll(parties);
+async function planInstallation(plan: Plan, runNodes: RunNodes, bare: readonly string[]): Promise<PlanResult> {
+  const inspected = await inspectAll(runNodes);
   const machines = inspected.map(({ machine }) => machine);
   const targets = inspected.filter(({ member }) => bare.includes(member.name));
   const refusals = targets.flatMap(({ machine }): readonly RunFinding[] => {
@@ -127,7 +127,10 @@ async function planInstallation(plan: Plan, parties: RunNodes, bare: readonly st
   return { plan: { ...plan, nodes, details }, verdicts };
 }
 
-function whyNotInstallable({ node, claim, data, isSupported }: Machine, { members, nodes }: Plan): string | undefined {
+function whyNotInstallable(
+  { node, claim, data, isSupported }: InstallTarget,
+  { members, nodes }: Plan,
+): string | undefined {
   const [first = ''] = members;
   if (claim !== undefined) {
     return `run ${claim.run} is installing its machine: resume or abort that run. If its journal is lost, remove ${claimFile} there`;

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { hostOf, shortHost } from '../../config/node-name.js';
 import { matchingAddress, withoutPrefix } from './host-names.js';
-import type { Machine } from './machine.js';
+import type { InstallTarget } from './machine.js';
 
 // These functions work on the text of rabbitmq.conf, Erlang terms, shell variables and systemd drop-ins alike.
 
@@ -19,7 +19,12 @@ export interface AdaptedText {
  * Replaces a member's names and addresses with those of the joining node. `others` is the same file on the other
  * members: a line that all members share is not specific to one. Without others, the name of the setting decides.
  */
-export function adaptText(text: string, from: Machine, to: Machine, others: readonly string[]): AdaptedText {
+export function adaptText(
+  text: string,
+  from: InstallTarget,
+  to: InstallTarget,
+  others: readonly string[],
+): AdaptedText {
   const { pattern, replacements } = identities(from, to);
   const otherLines = others.map((other) => new Set(other.split('\n').map(withoutSpace)));
   const [changed, doubtful, unmatched] = [new Set<number>(), new Set<number>(), new Set<number>()];
@@ -43,9 +48,10 @@ export function adaptText(text: string, from: Machine, to: Machine, others: read
 }
 
 /** Returns the path that a member's file has on the joining machine: `/etc/tls/mq1.pem` becomes `/etc/tls/mq4.pem`. */
-export const adaptPath = (path: string, from: Machine, to: Machine): string => adaptText(path, from, to, []).text;
+export const adaptPath = (path: string, from: InstallTarget, to: InstallTarget): string =>
+  adaptText(path, from, to, []).text;
 
-function identities(from: Machine, to: Machine) {
+function identities(from: InstallTarget, to: InstallTarget) {
   const [host, newHost] = [hostOf(from.node), hostOf(to.node)];
   const replacements = new Map<string, string | undefined>([
     [from.hostname, to.hostname],
@@ -132,7 +138,7 @@ function classify(key: string, path: string): readonly Reference[] {
 }
 
 /** Returns rabbitmq-env.conf with the node's name, unless the machine's host name already leads to that name. */
-export function withNodeName(text: string, { node, hostname }: Machine): string {
+export function withNodeName(text: string, { node, hostname }: InstallTarget): string {
   const setting = /^[ \t]*(?:export +)?(?:RABBITMQ_)?NODENAME=(\S*).*\n?/gm;
   const current = [...text.matchAll(setting)].at(-1)?.[1]?.replace(/["']/g, '') ?? 'rabbit';
   const isNamed = current === node || `${current}@${shortHost(hostname)}` === node;

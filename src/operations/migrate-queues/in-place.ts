@@ -133,7 +133,7 @@ async function compareWith(run: MigrationRun, before: readonly number[] | undefi
   );
 }
 
-/** When a message TTL can expire a queue's messages. That depends on where they are between two counts. */
+/** Returns whether messages can expire between two counts, and from when. Each queue that holds them has its own TTL. */
 type Expiry = (queue: PlannedQueue) => Pick<ExpectedCount, 'hasTtl' | 'expiresFrom'>;
 
 const inOldQueue: Expiry = ({ oldArguments, before }) => ({
@@ -193,7 +193,7 @@ export async function abortInPlace(run: MigrationRun): Promise<ClosingWords> {
   if (record.counted !== undefined) {
     await run.always('move-in', async () => {
       const classic = isAtLeast(run.version, '3.10.8') && { 'x-queue-type': 'classic' };
-      // Once clients are back, missing queues and bindings are their own doing.
+      // Once clients reconnect, they may delete queues and bindings themselves.
       if (access !== undefined) await restoreQueues(run, ({ oldArguments }) => ({ ...oldArguments, ...classic }));
       if (access !== undefined) await setConnectionLimit(api, vhost, undefined);
       const found = await run.queues();

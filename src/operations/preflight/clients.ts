@@ -48,17 +48,19 @@ const unchecked = (_: MemberSurvey, error: CliError): RunFinding =>
 
 interface ClientChange extends VersionSpan {
   readonly affects: (connection: Connection) => boolean;
-  readonly says: string;
+  readonly problem: string;
 }
 
 const clientChanges: readonly ClientChange[] = [
   {
     ...{ since: '4.1.0', affects: hasSmallFrames },
-    says: 'clients with a frame_max below 8192, the default of amqplib before 0.10.7, cannot connect any more: upgrade them or raise their frame_max (release notes 4.1.0)',
+    problem:
+      'clients with a frame_max below 8192, the default of amqplib before 0.10.7, cannot connect any more: upgrade them or raise their frame_max (release notes 4.1.0)',
   },
   {
     ...{ since: '4.2.0', affects: ({ protocol = '' }) => /AMQP 1[-.]0/.test(protocol) },
-    says: 'AMQP 1.0 messages without a header section are not durable any more: make sure that publishers set durable (release notes 4.2.0)',
+    problem:
+      'AMQP 1.0 messages without a header section are not durable any more: make sure that publishers set durable (release notes 4.2.0)',
   },
 ];
 
@@ -84,11 +86,11 @@ async function affectedClients(
       for (const { affects, names } of groups) if (affects(connection)) names.add(clientName(connection));
     }
   }
-  return groups.flatMap(({ says, names }) => {
-    if (names.size > 0) return [warning(`${says}. Connected now: ${joinNames([...names])}`)];
+  return groups.flatMap(({ problem, names }) => {
+    if (names.size > 0) return [warning(`${problem}. Connected now: ${joinNames([...names])}`)];
     return undescribed === 0
       ? []
-      : [warning(`${says}. The server has no details on ${undescribed} of its connections`)];
+      : [warning(`${problem}. The server has no details on ${undescribed} of its connections`)];
   });
 }
 

@@ -12,7 +12,7 @@ import { runningVersions } from './versions.js';
 type Checks = Readonly<Record<string, Check>>;
 
 /** Checks for joining nodes, based on what each node and its machine report. */
-export const newcomerChecks = (nodes: readonly JoiningNode[]): Checks => ({
+export const joiningNodeChecks = (nodes: readonly JoiningNode[]): Checks => ({
   newcomer: (_, options) =>
     toVerdicts(
       'newcomer',

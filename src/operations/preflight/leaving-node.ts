@@ -7,7 +7,7 @@ import { isReplicated, majorityOf, type QueueCopies } from '../membership/replic
 import { type Check, membersBefore, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Checks for a leaving node and its queues. */
-export const leaverChecks = (leaving: LeavingNode): Readonly<Record<string, Check>> => ({
+export const leavingNodeChecks = (leaving: LeavingNode): Readonly<Record<string, Check>> => ({
   leaver: () =>
     toVerdicts('leaver', readinessFindings(leaving), leaving.runs ? 'the node is running and can leave' : 'it is down'),
   'only-copy': ({ members }) =>
@@ -123,7 +123,7 @@ export const withUnmovableCopies = (leaving: LeavingNode): LeavingNode => ({
 
 /** Checks for a node being replaced: the same as for a leaving node, but queues that move are not lost. */
 export function replacedChecks(leaving: LeavingNode): Readonly<Record<string, Check>> {
-  const checks = leaverChecks(leaving);
-  const only = leaverChecks(withUnmovableCopies(leaving))['only-copy'];
+  const checks = leavingNodeChecks(leaving);
+  const only = leavingNodeChecks(withUnmovableCopies(leaving))['only-copy'];
   return only === undefined ? checks : { ...checks, 'only-copy': only };
 }

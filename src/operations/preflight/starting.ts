@@ -66,19 +66,19 @@ function copyAges(nodes: readonly StartingNode[], { restored, khepri }: StartOrd
   return [{ level: 'warning', message }];
 }
 
-function orderText({ khepri, together, last, by, restored }: StartOrder): string {
+function orderText({ khepri, together, last, source, restored }: StartOrder): string {
   if (restored !== undefined) return 'the data was restored: newer copies start before older ones';
   if (khepri) return 'metadata is in Khepri: the nodes start in parallel, because each waits for a majority';
   if (together)
     return 'no node stopped last, as after a power cut: the nodes start in parallel, because each waits for the others';
-  const source = {
+  const sourceText = {
     data: 'according to the data directories',
     record: 'according to the record of stop-cluster',
-    nobody: 'presumably: the order was not recorded',
-  }[by];
+    unknown: 'presumably: the order was not recorded',
+  }[source];
   return last.length === 0
     ? 'some nodes are running: the others can rejoin them'
-    : `${last.join(', ')} stopped last and is started first, ${source}`;
+    : `${last.join(', ')} stopped last and is started first, ${sourceText}`;
 }
 
 /** With Khepri only, no file lists the members, so the nodes would wait indefinitely for a member that was not named. */

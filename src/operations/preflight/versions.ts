@@ -1,5 +1,6 @@
 import { commandToType } from '../../advice.js';
 import { checkUpgradePath, type PathFacts, pathWarnings } from '../../checks/tables/upgrade-path.js';
+import { distinctVersions } from '../../checks/versions.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { comparePackageVersions, rabbitVersion } from '../../ssh/packages/package-version.js';
@@ -92,8 +93,7 @@ export function targetVersion({ members }: Survey, { kind, target }: RunOptions)
 
 /** Returns the distinct running versions, lowest first. */
 export function runningVersions({ members }: Survey): readonly string[] {
-  const versions = members.flatMap(({ overview }) => overview?.rabbitmq_version ?? []);
-  return [...new Set(versions)].toSorted(compareVersions);
+  return distinctVersions(members.map(({ overview }) => overview?.rabbitmq_version));
 }
 
 /** Returns the lowest running version; undefined if no node reports one. */

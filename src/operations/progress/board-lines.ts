@@ -40,20 +40,20 @@ interface Line {
 /** `abort` emits no `started` event. */
 function titleOf({ started, rows, run }: Board, now: number): string {
   if (started === undefined) return `aborting run ${run}`;
-  const done = rows.filter(({ standing }) => standing === 'done').length;
+  const done = rows.filter(({ status }) => status === 'done').length;
   const time = stopwatch(now - Date.parse(started.time));
   const count = rows.length > 0 ? [`${done} of ${rows.length} done`] : [];
   return [runTitle(started), ...count, time, `run ${run}`].join(' · ');
 }
 
 function rowLine(row: NodeRow, ended: RunOutcome | undefined, now: number): Line {
-  const { name, standing, activity } = row;
-  if (standing === 'done') {
+  const { name, status, activity } = row;
+  if (status === 'done') {
     const time = row.seconds === undefined || row.already ? '' : stopwatch(row.seconds * 1000);
     return { mark: '✓', name, state: 'done', time, words: row.already ? 'already done' : '', tone: 'good' };
   }
-  if (activity !== undefined && standing !== 'to-do') return activeLine(name, activity, ended !== undefined, now);
-  if (standing === 'stopped') return { mark: '✗', name, state: 'half-way', time: '', words: '', tone: 'bad' };
+  if (activity !== undefined && status !== 'to-do') return activeLine(name, activity, ended !== undefined, now);
+  if (status === 'stopped') return { mark: '✗', name, state: 'half-way', time: '', words: '', tone: 'bad' };
   const state = ended === undefined ? 'pending' : ended === 'aborted' ? 'as before' : 'untouched';
   return { mark: '·', name, state, time: '', words: '', tone: 'faint' };
 }
@@ -88,14 +88,14 @@ function windowOf(rows: readonly NodeRow[], room: number, ended: RunOutcome | un
 
 /** Returns the index of the active row; between turns the next row, and at the end the last one. */
 function focusIndex(rows: readonly NodeRow[]): number {
-  const busy = rows.findIndex(({ standing }) => standing === 'active' || standing === 'stopped');
+  const busy = rows.findIndex(({ status }) => status === 'active' || status === 'stopped');
   if (busy !== -1) return busy;
-  const next = rows.findIndex(({ standing }) => standing === 'to-do');
+  const next = rows.findIndex(({ status }) => status === 'to-do');
   return next === -1 ? rows.length - 1 : next;
 }
 
 function countLine(rows: readonly NodeRow[]): Line {
-  const count = (standing: NodeRow['standing']) => rows.filter((row) => row.standing === standing).length;
+  const count = (status: NodeRow['status']) => rows.filter((row) => row.status === status).length;
   const texts = [
     [count('done'), 'done'],
     [count('active') + count('stopped'), 'half-way'],

@@ -13,7 +13,7 @@ export interface Activity {
 
 export interface NodeRow {
   readonly name: string;
-  readonly standing: 'to-do' | 'active' | 'done' | 'stopped';
+  readonly status: 'to-do' | 'active' | 'done' | 'stopped';
   readonly activity?: Activity;
   /** Duration of a finished node's turn. */
   readonly seconds?: number;
@@ -109,12 +109,12 @@ export class Board {
   #start(event: StartedEvent): void {
     this.#started = event;
     this.#ended = undefined;
-    for (const name of event.nodes) this.#rows.set(name, this.#rows.get(name) ?? { name, standing: 'to-do' });
+    for (const name of event.nodes) this.#rows.set(name, this.#rows.get(name) ?? { name, status: 'to-do' });
   }
 
   #at(place: StatePosition, activity: Activity): void {
     if (place.node === undefined || isClusterWide(place)) this.#whole = activity;
-    else this.#rows.set(place.node, { name: place.node, standing: 'active', activity });
+    else this.#rows.set(place.node, { name: place.node, status: 'active', activity });
   }
 
   #waiting(event: Extract<RunEvent, { event: 'waiting' }>): void {
@@ -126,15 +126,15 @@ export class Board {
   }
 
   #done({ node, seconds, already }: Extract<RunEvent, { event: 'node-done' }>): void {
-    this.#rows.set(node, { name: node, standing: 'done', seconds, ...(already && { already }) });
+    this.#rows.set(node, { name: node, status: 'done', seconds, ...(already && { already }) });
   }
 
   #end(event: EndedEvent): void {
     this.#ended = event;
     for (const [name, standing] of Object.entries(event.nodes)) {
-      const row = this.#rows.get(name) ?? { name, standing: 'to-do' };
+      const row = this.#rows.get(name) ?? { name, status: 'to-do' };
       const now = standing === 'half-way' ? 'stopped' : standing;
-      this.#rows.set(name, { ...row, standing: now });
+      this.#rows.set(name, { ...row, status: now });
     }
   }
 }

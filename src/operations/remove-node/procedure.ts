@@ -17,7 +17,7 @@ import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../mem
 import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
 import { type LeavingNode, surveyLeavingNode } from '../membership/leave-survey.js';
 import { membership, vhosts } from '../preflight/cluster-health.js';
-import { leaverChecks } from '../preflight/leaving-node.js';
+import { leavingNodeChecks } from '../preflight/leaving-node.js';
 import { preflight } from '../preflight/preflight.js';
 import { reach } from '../preflight/reach.js';
 import { redundancy } from '../preflight/replicas.js';
@@ -72,7 +72,7 @@ function checksOf(leavingNode: LeavingNode, change: MembershipChange): Readonly<
       return found.filter(({ node }) => node !== leavingNode.member.name);
     },
     vhosts,
-    ...leaverChecks(leavingNode),
+    ...leavingNodeChecks(leavingNode),
     redundancy: redundancy(leavingNode.member.name, change),
   };
 }

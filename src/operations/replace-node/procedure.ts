@@ -34,7 +34,7 @@ import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave
 import { type LeavingNode, surveyLeavingNode } from '../membership/leave-survey.js';
 import { isReplicated, queueKey } from '../membership/replicas.js';
 import { membership, metadataStore, vhosts } from '../preflight/cluster-health.js';
-import { newcomerChecks } from '../preflight/joining-node.js';
+import { joiningNodeChecks } from '../preflight/joining-node.js';
 import { replacedChecks, withUnmovableCopies } from '../preflight/leaving-node.js';
 import { preflight } from '../preflight/preflight.js';
 import { reach } from '../preflight/reach.js';
@@ -177,7 +177,7 @@ function checksOf(
       return found.filter(({ node }) => node === undefined || !changingNodes.includes(node));
     },
     ...{ versions, vhosts, 'metadata-store': metadataStore },
-    ...(joiningNodes.length > 0 && newcomerChecks(joiningNodes)),
+    ...(joiningNodes.length > 0 && joiningNodeChecks(joiningNodes)),
     ...replacedChecks(leavingNode),
   };
 }

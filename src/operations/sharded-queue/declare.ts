@@ -43,18 +43,18 @@ const steps = [
 
 /** Creates the missing parts of a sharded queue. */
 export const declareShardedQueue: ClusterProcedure = {
-  async plan({ api, name: cluster }, parties, options) {
+  async plan({ api, name: cluster }, runNodes, options) {
     const wanted = options.sharding;
     if (wanted === undefined) throw new Defect('the options name no sharded queue');
     const found = await readTopology(api, wanted);
-    const members = parties.members.map(({ name }) => name);
+    const members = runNodes.members.map(({ name }) => name);
     const unchanged = { cluster, options, members, nodes: [] };
     if (wanted.conditional && found.exchange?.type === hashExchangeType && found.bindings.length > 0)
       return { plan: unchanged, verdicts: [] };
     const [nodes, placed, plugin] = await Promise.all([
       nodesInService(api),
       readShards(api, wanted, ['node']),
-      checkPlugin(api, parties.members),
+      checkPlugin(api, runNodes.members),
     ]);
     const sharded = missingParts(wanted, found, nodes, placed);
     const existing = toVerdicts('existing', checkExisting(wanted, found, sharded), 'no existing object conflicts');

@@ -22,7 +22,7 @@ export interface StartOrder {
   readonly together: boolean;
   /** The nodes that stopped last; empty if unknown. With Mnesia, no node boots before one of them is up. */
   readonly last: readonly string[];
-  readonly by: 'data' | 'record' | 'nobody';
+  readonly source: 'data' | 'record' | 'unknown';
   /** The record of the last stop-cluster. */
   readonly record: StopRecord | undefined;
   /** Set if the order follows the age of restored copies. */
@@ -58,7 +58,7 @@ export function startOrder(nodes: readonly StoppedNode[]): StartOrder {
       khepri,
       together: down.length > 1 && (khepri || waitForEachOther),
     },
-    ...{ last: khepri ? [] : last, by: hasShutdownData ? 'data' : record ? 'record' : 'nobody', record },
+    ...{ last: khepri ? [] : last, source: hasShutdownData ? 'data' : record ? 'record' : 'unknown', record },
   };
 }
 

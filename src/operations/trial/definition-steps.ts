@@ -26,7 +26,7 @@ const nouns = {
 type Section = keyof typeof nouns;
 
 /**
- * Orders the work so that each object finds those that it needs. The long imports come late, so a trial that meets a
+ * Orders the objects so that each comes after its dependencies. The long imports come late, so a trial that meets a
  * limit has seen the most important objects. Limits of virtual hosts come last, because they could lock the client out.
  */
 export function definitionSteps(definitions: Definition): readonly DefinitionStep[] {

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { dataFile } from '../../../src/operations/backup/manifest.js';
 import type { NodeContext } from '../../../src/operations/engine/node-context.js';
 import { backup } from '../../../src/operations/rolling/backup-step.js';
-import type { RunOptions } from '../../../src/ssh/host.js';
+import type { ExecOptions } from '../../../src/ssh/host.js';
 
 const node = 'rabbit@mq1';
 const ownEntries = [node, `${node}-feature_flags`, `${node}-plugins-expand`];
@@ -27,7 +27,7 @@ afterEach(() => rmSync(place, { recursive: true }));
 
 /** Runs the step with its real script in `place`. The first `damaged` copies lose their end. */
 function copy(damaged: number): Promise<unknown> {
-  const run = async (argv: readonly string[], { onOutput }: RunOptions) => {
+  const run = async (argv: readonly string[], { onOutput }: ExecOptions) => {
     const words = argv
       .slice(argv.lastIndexOf('-c'))
       .map((word) => (word === '/' ? '.' : word.replace(' /var/', ' var/')));

@@ -4,7 +4,7 @@ import type { RunOptions } from '../../../src/operations/engine/run-options.js';
 import type { Survey } from '../../../src/operations/engine/survey.js';
 import type { Member } from '../../../src/operations/member.js';
 import type { JoiningNode, MachineView } from '../../../src/operations/membership/join-survey.js';
-import { newcomerChecks } from '../../../src/operations/preflight/joining-node.js';
+import { joiningNodeChecks } from '../../../src/operations/preflight/joining-node.js';
 import type { BrokerProbe } from '../../../src/ssh/broker-service.js';
 import { restart } from './surveys.js';
 
@@ -26,11 +26,11 @@ const newcomer = (more: Partial<JoiningNode> = {}): JoiningNode => ({
 const survey = { members: [{ overview: { rabbitmq_version: '4.0.5' } }] } as unknown as Survey;
 
 const check = async (name: string, joiningNode: JoiningNode, options: RunOptions = restart()) =>
-  (await newcomerChecks([joiningNode])[name]?.(survey, options)) ?? [];
+  (await joiningNodeChecks([joiningNode])[name]?.(survey, options)) ?? [];
 const levels = async (...args: Parameters<typeof check>) => (await check(...args)).map(({ level }) => level);
 
 test('an empty standalone node may join', async () => {
-  for (const name of Object.keys(newcomerChecks([]))) expect(await levels(name, newcomer()), name).toEqual(['ok']);
+  for (const name of Object.keys(joiningNodeChecks([]))) expect(await levels(name, newcomer()), name).toEqual(['ok']);
 });
 
 test('reports only one finding for a node that cannot be checked', async () => {

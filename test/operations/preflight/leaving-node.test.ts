@@ -4,7 +4,7 @@ import type { Survey } from '../../../src/operations/engine/survey.js';
 import type { Member } from '../../../src/operations/member.js';
 import type { LeavingNode } from '../../../src/operations/membership/leave-survey.js';
 import type { QueueCopies } from '../../../src/operations/membership/replicas.js';
-import { leaverChecks } from '../../../src/operations/preflight/leaving-node.js';
+import { leavingNodeChecks } from '../../../src/operations/preflight/leaving-node.js';
 import { restart } from './surveys.js';
 
 const mq4 = 'rabbit@mq4';
@@ -23,10 +23,10 @@ const survey = (conf = '') =>
   ({ members: [{ name: 'rabbit@mq1', files: { 'rabbitmq.conf': conf } }] }) as unknown as Survey;
 
 const check = async (name: string, leavingNode: LeavingNode, conf?: string) =>
-  (await leaverChecks(leavingNode)[name]?.(survey(conf), restart())) ?? [];
+  (await leavingNodeChecks(leavingNode)[name]?.(survey(conf), restart())) ?? [];
 
 test('an empty node may leave', async () => {
-  for (const name of Object.keys(leaverChecks(leaver()))) {
+  for (const name of Object.keys(leavingNodeChecks(leaver()))) {
     expect(
       (await check(name, leaver())).map(({ level }) => level),
       name,

@@ -1,5 +1,5 @@
 import { Interrupted, TimedOut, Unavailable } from '../../../src/errors.js';
-import type { Host, Output, RunOptions } from '../../../src/ssh/host.js';
+import type { ExecOptions, Host, Output } from '../../../src/ssh/host.js';
 import type { Life } from './life.js';
 import { run } from './programs.js';
 import type { SimulatedNode, World } from './world.js';
@@ -40,7 +40,12 @@ export function simulatedHost(world: World, node: SimulatedNode, life: Life): Ho
   };
 }
 
-async function lasts(life: Life, name: string, ms: number, { deadline = Infinity, signal }: RunOptions): Promise<void> {
+async function lasts(
+  life: Life,
+  name: string,
+  ms: number,
+  { deadline = Infinity, signal }: ExecOptions,
+): Promise<void> {
   if (ms === 0) return;
   try {
     await life.wait(Math.min(ms, deadline), signal);

@@ -27,12 +27,12 @@ const node = (
 describe('with Mnesia', () => {
   it('starts the last stopped node first, and trusts node data over the stop record', () => {
     const nodes = [node(mq1, [mq1, mq2, mq3], { record }), node(mq2, [mq2]), node(mq3, [mq2, mq3])];
-    expect(startOrder(nodes)).toMatchObject({ order: [mq2, mq3, mq1], last: [mq2], together: false, by: 'data' });
+    expect(startOrder(nodes)).toMatchObject({ order: [mq2, mq3, mq1], last: [mq2], together: false, source: 'data' });
   });
 
   it('falls back to the stop record', () => {
     const nodes = [node(mq1, [], { record }), node(mq2, []), node(mq3, [])];
-    expect(startOrder(nodes)).toMatchObject({ order: [mq1, mq3, mq2], last: [mq1], together: false, by: 'record' });
+    expect(startOrder(nodes)).toMatchObject({ order: [mq1, mq3, mq2], last: [mq1], together: false, source: 'record' });
   });
 
   it('starts the nodes in parallel if none stopped last', () => {

@@ -1,4 +1,4 @@
-import type { Host, Output, RunOptions } from '../../../src/ssh/host.js';
+import type { ExecOptions, Host, Output } from '../../../src/ssh/host.js';
 
 /** What a program answers; the exit code is 0 when it is not given. */
 export type Answer = Partial<Pick<Output, 'stdout' | 'stderr' | 'code'>>;
@@ -8,7 +8,7 @@ export function answeringHost(...answers: readonly Answer[]) {
   const asked: (readonly string[])[] = [];
   const host: Host = {
     name: 'mq1',
-    run: async (argv: readonly string[], _options?: RunOptions) => {
+    run: async (argv: readonly string[], _options?: ExecOptions) => {
       const answer = answers[Math.min(asked.length, answers.length - 1)];
       asked.push(argv);
       return { stdout: '', stderr: '', code: 0, seconds: 0, ...answer };

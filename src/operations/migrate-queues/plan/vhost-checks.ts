@@ -24,7 +24,7 @@ export function vhostVerdicts(survey: MigrationSurvey, vhost: VhostSurvey, plan:
       'no limit or TTL is in the way',
     ),
     ...toVerdicts('access', access(survey, vhost, plan), 'rabbitctl has the access that it needs'),
-    ...toVerdicts('clients', clients(vhost, plan), 'clients can go on as they are', survey.hasStatistics),
+    ...toVerdicts('clients', clients(vhost, plan), 'clients need no change', survey.hasStatistics),
   ];
   return verdicts.map((verdict) => ({ ...verdict, message: `in ${vhost.name}, ${verdict.message}` }));
 }
