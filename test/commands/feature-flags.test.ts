@@ -107,7 +107,7 @@ describe('list_deprecated_features', () => {
     expect(rowsOf((await run([old])).result)).toEqual([['a', 'removed']]);
     const { result } = await run([{ ...old, state: 'denied' }], [], false, '4.3.6');
     expect(rowsOf(result)).toEqual([['a', 'removed', 'denied']]);
-    expect(result).toMatchObject({ usual: 'pretty_table' });
+    expect(result).toMatchObject({ defaultFormatter: 'pretty_table' });
     expect((await run([old], ['state'])).error).toMatchObject({ exitCode: 64 });
   });
 
