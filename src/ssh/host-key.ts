@@ -138,11 +138,13 @@ async function endsInNewline(file: string): Promise<boolean> {
 
 function unknownKeyError(host: ResolvedHost, name: string, key: string, elsewhere: readonly KnownHost[]): CliError {
   const others = elsewhere.map((entry) => `${entry.file}:${entry.line}`).join(', ');
+  const [file] = host.userKnownHosts;
+  const target = file === undefined ? '~/.ssh/known_hosts' : commandHere([file]);
   return new NotPermitted(`the host key of ${name} is not known: ${keyType(key)} ${fingerprint(key)}`, {
     hint: [
       'Compare the fingerprint with the one on the machine (ssh-keygen -lf /etc/ssh/ssh_host_*_key.pub), then accept it:',
       `  with --accept-new-host-keys, or once with: ${commandHere(['ssh', host.alias])}`,
-      `  or: ${commandHere(['ssh-keyscan', '-p', String(host.port), host.hostname])} >> ${host.userKnownHosts[0] ?? '~/.ssh/known_hosts'}`,
+      `  or: ${commandHere(['ssh-keyscan', '-p', String(host.port), host.hostname])} >> ${target}`,
       ...(others === '' ? [] : [`The same key is already known under another name: ${others}`]),
     ].join('\n'),
   });

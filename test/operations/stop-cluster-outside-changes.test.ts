@@ -83,7 +83,13 @@ describe('a lock restored with the data of a cold backup', () => {
     await scene.use('run');
     const held = { run: 'of-then', kind: 'backup', members: scene.world.nodes.map(({ name }) => name), paused: false };
     const owner = { user: 'ops', host: 'elsewhere', pid: 1 };
-    scene.world.parameters.set('rabbitctl_lock', { ...held, owner, started: '', beat: 3, heartbeat: '' });
+    scene.world.parameters.set('rabbitctl_lock', {
+      ...held,
+      owner,
+      started: '2026-05-01T00:00:00Z',
+      beat: 3,
+      heartbeat: '',
+    });
     return scene;
   };
 

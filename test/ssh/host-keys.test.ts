@@ -37,6 +37,13 @@ describe.skipIf(noSshd)(`host keys of a real sshd${noSshd ? `: skipped, ${noSshd
     });
   });
 
+  it('advises an ssh-keyscan line that accepts the key, whatever the name of the file', async () => {
+    const where = settings("ann's known hosts");
+    const { hint } = await hello([], where).catch((error) => error);
+    execFileSync('sh', ['-c', hint.match(/ssh-keyscan .*/)[0]], { stdio: 'ignore' });
+    expect(await hello([], where)).toBe('hello\n');
+  });
+
   it('adds an unknown key if allowed, in a form that ssh reads', async () => {
     const where = settings('new/known', { acceptNewHostKeys: true });
     expect(await hello(['HashKnownHosts yes'], where)).toBe('hello\n');

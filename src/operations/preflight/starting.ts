@@ -47,13 +47,13 @@ function lastDown(nodes: readonly StartingNode[], { khepri, last }: StartOrder):
 }
 
 /** Warns if restored copies cannot start from the newest to the oldest. */
-function copyAges(nodes: readonly StartingNode[], { restored, khepri }: StartOrder): readonly RunFinding[] {
+function copyAges(nodes: readonly StartingNode[], order: StartOrder): readonly RunFinding[] {
+  const { restored, khepri } = order;
   const waiting = nodes.flatMap(({ machine }) => (machine?.copy?.isUnchanged ? [machine.copy.writtenAt] : []));
   if (nodes.length === 1 || waiting.length === 0) return [];
+  if (lastDown(nodes, order).some(({ level }) => level === 'blocker')) return [];
   const silent = nodes.filter(({ machine }) => machine === undefined).map(({ name }) => name);
-  if (silent.length > 0) {
-    // With Mnesia, `lastDown` blocks the run until some node is up.
-    if (!khepri && restored === undefined) return [];
+  if (silent.length > 0 && (khepri || restored !== undefined)) {
     const message = `the newest restored copy may be on an unreachable node: ${silent.join(', ')}. If the others start without it, replace that node instead of starting it`;
     return [{ level: 'warning', message }];
   }

@@ -21,12 +21,11 @@ export const runTextsOf = (kind: RunKind): RunTexts => textsByKind[kind];
 
 const nameOf = ({ nodes }: Plan): string => nodes.map(({ name }) => name).join(' and ');
 
+const nodesToDo = ({ nodes }: Plan): number => nodes.filter(({ standing }) => standing !== 'done').length;
+
 const rolling = (verb: 'Upgrade' | 'Restart'): RunTexts => ({
   course: (options) => `Each node in turn: ${turnText(options)} ${endText(options)}`,
-  question: ({ nodes, cluster }) => {
-    const count = nodes.filter(({ standing }) => standing !== 'done').length;
-    return `${verb} ${counted(count, 'node')} of ${cluster}, one by one?`;
-  },
+  question: (plan) => `${verb} ${counted(nodesToDo(plan), 'node')} of ${plan.cluster}, one by one?`,
   nothing: () => 'every node has the target version and was started after its installation',
   done: () => ({ message: 'every node is done' }),
 });
@@ -122,10 +121,14 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
     }),
   },
   'start-cluster': {
-    course: () =>
-      'Nodes that are down are started through their services. Once they are up, every node must see all the others, and the cluster is compared with its state before the stop.',
+    course: (_, plan) =>
+      nodesToDo(plan) === 0
+        ? 'No node needs a start. The restore is finished: its marker files are removed, and so is the lock that its backup left in the data.'
+        : 'Nodes that are down are started through their services. Once they are up, every node must see all the others, and the cluster is compared with its state before the stop.',
     question: (plan) =>
-      `Start ${counted(plan.nodes.filter(({ standing }) => standing !== 'done').length, 'node')} of ${plan.cluster}?`,
+      nodesToDo(plan) === 0
+        ? `Finish the restore of ${plan.cluster}?`
+        : `Start ${counted(nodesToDo(plan), 'node')} of ${plan.cluster}?`,
     nothing: (plan) => `every node of ${plan.cluster} is already running`,
     done: (plan) => ({ message: `${counted(plan.nodes.length, 'node')} running, and each sees all members` }),
   },

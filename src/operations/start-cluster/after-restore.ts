@@ -5,7 +5,7 @@ import { runAsRabbitmq } from '../../ssh/sudo.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-context.js';
 import type { RestoredStart } from '../engine/plan.js';
-import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { isRetryableAfterStart, waitUntil } from '../engine/wait-until.js';
 import { type Member, memberNamed } from '../member.js';
 import { majorityOf } from '../membership/replicas.js';
 import { isDown } from '../stopping/is-down.js';
@@ -72,12 +72,25 @@ export async function revokeBootAlone(engine: Engine, node: string): Promise<voi
   const member = memberNamed(engine, node);
   if (member === undefined || engine.plan.restored?.forced !== node) return;
   try {
+    await awaitEndOfBoot(engine, member);
     await changeForceFile(member, 'rm -f -- "$1/force_load"');
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     const message = `delete the file force_load in its data directory, or its next boot is forced: ${error.message}`;
     engine.emit({ event: 'warning', node, message });
   }
+}
+
+/** In seconds. Mnesia reads the file early in the boot. */
+const forcedBootTimeout = 120;
+
+/** A boot in progress still needs the file: without it, the node would wait for its stopped peers. */
+async function awaitEndOfBoot({ clock, signal, emit }: Engine, { name, service }: Member): Promise<void> {
+  const hasEnded = async () => (await service.probe()).service !== 'activating' || 'its forced boot is in progress';
+  const report = (reason: string) => emit({ event: 'waiting', node: name, state: 'start', reason });
+  await waitUntil(hasEnded, { clock, signal, report, timeout: forcedBootTimeout, every: 1000 }).catch((error) => {
+    if (!(error instanceof TimedOut)) throw error;
+  });
 }
 
 async function changeForceFile(member: Member, script: string): Promise<void> {

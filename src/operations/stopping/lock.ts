@@ -52,15 +52,19 @@ async function tryIfReachable(request: Promise<void>): Promise<boolean> {
 }
 
 /**
- * Whether the lock is a stale one from restored data: it belongs to a backup run, and a machine has the restore marker
- * file. A cold backup copies a node while holding the lock, so the restored data contains it.
+ * Whether the lock is a stale one from restored data: it belongs to a backup run that began before a machine's
+ * restore. A cold backup copies a node while holding the lock, so the restored data contains it.
  */
-export async function isRestoredLock({ kind }: LockRecord, members: readonly QueryableMember[]): Promise<boolean> {
+export async function isRestoredLock(
+  { kind, started }: LockRecord,
+  members: readonly QueryableMember[],
+): Promise<boolean> {
   if (kind !== 'backup') return false;
   const marks = await Promise.all(
     members.map(async (member) => {
       try {
-        return (await readStoppedMachine(member)).restored;
+        const { restored, restoredAt = Infinity } = await readStoppedMachine(member);
+        return restored && Date.parse(started) < restoredAt;
       } catch (error) {
         if (!(error instanceof CliError)) throw error;
         return false;

@@ -17,6 +17,8 @@ export interface StoppedMachine {
   readonly record: StopRecord | undefined;
   /** True if the data was restored and no start-cluster has finished since. Any run that it records dates from the backup. */
   readonly restored: boolean;
+  /** The time of the machine's latest restore, in ms since 1970. */
+  readonly restoredAt?: number;
   /** Set if this node's data was restored and no start-cluster has finished since. */
   readonly copy?: RestoredCopy;
 }
@@ -51,12 +53,14 @@ export async function readStoppedMachine({ name, node }: QueryableMember): Promi
   const hasNoMnesia = line('mnesia') === 'none' && !isRamNode;
   const writtenAt = Number.parseFloat(line('written') ?? '');
   const copy = { directory: line('directory') ?? '', writtenAt, isUnchanged: line('changed') === undefined, isRamNode };
+  const restoreTimes = [...stdout.matchAll(/^restored (\d+)$/gm)].map(([, seconds]) => Number(seconds) * 1000);
   return {
     members: namesIn(line('members')),
     ranWith: namesIn(line('ran')),
     khepri: /\bkhepri_db\b/.test(flags) || hasNoMnesia ? true : flags === '' ? undefined : false,
     record: record?.done === true && line('started') !== undefined ? undefined : record,
     restored: line('restored') !== undefined,
+    ...(restoreTimes.length > 0 && { restoredAt: Math.max(...restoreTimes) }),
     ...(Number.isFinite(writtenAt) && { copy }),
   };
 }
@@ -88,7 +92,7 @@ if [ -r "$2" ] && [ -n "$(find "$data" -type f -newer "$2" -print 2>/dev/null | 
 report record "$2"
 for mark in /var/lib/rabbitmq/mnesia/rabbitctl-restored-*; do
   [ -e "$mark" ] || continue
-  echo 'restored yes'
+  echo "restored $(date -r "$mark" +%s)"
   grep -qxF -- "$node" "$mark" && [ -d "$data" ] || continue
   grep '^written ' "$mark"
   [ -z "$(find "$data" -type f ! -name force_load -newer "$mark" -print -quit)" ] || echo 'changed since'

@@ -21,7 +21,7 @@ export function dataOf(world: World, node: SimulatedNode): string {
   return [
     ...lines,
     ...(node.stopRecord === undefined ? [] : [`record ${node.stopRecord}`]),
-    ...(node.restored ? ['restored yes'] : []),
+    ...(node.restored ? [`restored ${Date.parse('2026-06-01') / 1000}`] : []),
     ...(node.writtenAt === undefined ? [] : [`written ${node.writtenAt}`, 'directory /data']),
     ...(node.isChanged ? ['changed since'] : []),
     ...(node.startedSince ? ['started since'] : []),

@@ -1,5 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { Locked } from '../../../src/errors.js';
 import { restoredOrder } from '../../../src/operations/start-cluster/after-restore.js';
+import { startBroker } from '../simulation/machine.js';
 import { endedOf, openScene, type Scene } from '../simulation/scene.js';
 import { serves } from '../simulation/world.js';
 
@@ -141,15 +143,45 @@ describe('start-cluster', () => {
     expect(JSON.stringify(scene.events)).toContain('the newest copy cannot start first');
   });
 
-  it('cleans up after an aborted run, although every node is up', async () => {
+  /** Leaves every node up with its marker, and a backup's lock in the cluster. The restore was on 2026-06-01. */
+  async function runningWithLock(started: string) {
     await restore();
     await scene.useWith('run', start, { killedIn: 'verify' });
     expect(await scene.useWith('abort', start)).toMatchObject({ code: 76 });
-    const held = { run: 'old', kind: 'backup', members: [mq1, mq2, mq3], paused: false, started: '', beat: 3 };
+    const held = { run: 'old', kind: 'backup', members: [mq1, mq2, mq3], paused: false, started, beat: 3 };
     const owner = { user: 'ops', host: 'elsewhere', pid: 1 };
     scene.world.parameters.set('rabbitctl_lock', { ...held, owner, heartbeat: '' });
+  }
+
+  it('cleans up after an aborted run, although every node is up', async () => {
+    await runningWithLock('2026-05-01T00:00:00Z');
     expect(await scene.useWith('run', start)).toMatchObject({ code: 0 });
     expect([scene.world.parameters.size, scene.world.nodes.some(({ restored }) => restored)]).toEqual([0, false]);
+  });
+
+  it('keeps the lock of a backup that began after the restore', async () => {
+    await runningWithLock('2026-07-01T00:00:00Z');
+    expect(await scene.useWith('run', start)).toMatchObject({ error: expect.any(Locked) });
+    expect(scene.world.parameters.get('rabbitctl_lock')).toMatchObject({ run: 'old' });
+  });
+
+  it('warns if the node that stopped last was not restored, and another node is unreachable', async () => {
+    await restore();
+    Object.assign(scene.world.node(mq1), { restored: false, writtenAt: undefined, ranWith: [mq1] });
+    scene.world.node(mq3).on = false;
+    await scene.useWith('run', { ...start, overrides: ['unreached-node'] }, { killedIn: 'start' });
+    expect(JSON.stringify(scene.events)).toContain('a node was not restored or was started since');
+  });
+
+  it('lets a forced boot finish before an abort removes the force', async () => {
+    await restore();
+    await scene.useWith('run', start, { killedIn: 'start' });
+    const newest = scene.world.node(mq2);
+    newest.isForced = true;
+    startBroker(scene.world, newest, undefined);
+    expect(await scene.useWith('abort', start)).toMatchObject({ code: 76 });
+    await scene.sleep(120);
+    expect([started(), forced(), scene.world.violations]).toEqual([[mq2], [], []]);
   });
 
   it('removes the force on abort', async () => {
