@@ -233,28 +233,17 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
 
   test('rebalance-leaders: makes the planned moves, and is idempotent', async () => {
     const given = { 'x-queue-type': 'quorum', 'x-queue-leader-locator': 'client-local' };
-    const names = ['r1', 'r2', 'r3', 'r4'];
-    for (const name of names) await ask('PUT', `queues/%2F/${name}`, { durable: true, arguments: given });
-    const plan = await untilMoves(() => run('rebalance-leaders', 'plan'), 2);
-    expect(plan).toMatchObject({ most: 2, nodes: { [one.node]: 4, [two.node]: 0 }, stuck: [] });
+    for (const at of [1, 2, 3, 4]) await ask('PUT', `queues/%2F/r${at}`, { durable: true, arguments: given });
+    // Queue statistics are up to five seconds old.
+    await expect
+      .poll(async () => JSON.parse((await run('rebalance-leaders', 'plan')).stdout), { timeout: 60_000, interval: 500 })
+      .toMatchObject({ most: 2, moves: [{}, {}], nodes: { [one.node]: 4, [two.node]: 0 }, stuck: [] });
     expect((await run('rebalance-leaders')).code).toBe(64);
     const { code, stdout } = await run('rebalance-leaders', '--yes');
     expect({ code, ...JSON.parse(stdout) }).toMatchObject({
       ...{ code: 0, after: { [one.node]: 2, [two.node]: 2 }, leaderless: [] },
-      moved: [
-        { from: one.node, to: two.node },
-        { from: one.node, to: two.node },
-      ],
+      moved: Array(2).fill({ from: one.node, to: two.node }),
     });
     expect(JSON.parse((await run('rebalance-leaders', '--yes')).stdout)).toMatchObject({ moves: [] });
   });
 });
-
-/** Polls until the plan has `count` moves, because queue statistics are up to five seconds old. */
-async function untilMoves(ask: () => Promise<Ran>, count: number): Promise<unknown> {
-  for (let tries = 0; ; tries++) {
-    const plan = JSON.parse((await ask()).stdout) as { readonly moves: readonly unknown[] };
-    if (plan.moves.length === count || tries === 20) return plan;
-    await new Promise((resolve) => setTimeout(resolve, 500));
-  }
-}

@@ -1,12 +1,12 @@
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { StateName } from '../../src/cluster/lock/state-name.js';
 import { ConfigError, NotPermitted } from '../../src/errors.js';
-import type { RunOptions } from '../../src/operations/engine/run-options.js';
+import { expectGone, fourth, mq1, mq4, open } from './remove-node-scene.js';
 import { expectRefused } from './simulation/expect-refused.js';
 import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
 import { powerOff } from './simulation/machine.js';
-import { endedOf, openScene, type Scene, statesOf } from './simulation/scene.js';
-import { type SimulatedNode, serves } from './simulation/world.js';
+import { endedOf, type Scene, statesOf } from './simulation/scene.js';
+import { serves } from './simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
 vi.mock('../../src/operations/engine/open-members.js', async () => {
@@ -18,41 +18,8 @@ vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 
-let current: Scene | undefined;
-/** Four members. The fourth has replicas and is the leaving node. */
-function open(more: Partial<RunOptions> = {}, old = '4.0.5-1'): Scene {
-  current = openScene({
-    ...{ size: 4, shape: { old, new: old, khepri: false } },
-    options: { kind: 'remove-node', nodes: ['rabbit@mq4'], overrides: [], ...more },
-  });
-  const { queues, flags } = current.world;
-  flags.push({ name: 'maintenance_mode_status', state: 'enabled', stability: 'stable' });
-  queues.length = 0;
-  queues.push(
-    { name: 'orders', type: 'quorum', members: [mq4, mq1, mq2], leader: mq4 },
-    { name: 'pair', type: 'quorum', members: [mq4, mq3], leader: mq3 },
-    { name: 'events', type: 'stream', members: [mq4, mq2, mq3], leader: mq4 },
-    { name: 'plain', type: 'classic', members: [mq1], leader: mq1 },
-  );
-  return current;
-}
-afterEach(() => {
-  expect(current?.world.violations).toEqual([]);
-  current?.end();
-});
-
-const [mq1, mq2, mq3, mq4] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4'] as const;
-const fourth = ({ world }: Scene): SimulatedNode => world.node(mq4);
 const verdicts = (scene: Scene, check: string) =>
   scene.events.filter((event) => event.event === 'verdict' && event.check === check);
-
-function expectGone(scene: Scene): void {
-  expect([...scene.world.nonMembers]).toEqual([mq4]);
-  expect(scene.world.queues.filter(({ members }) => members.includes(mq4))).toEqual([]);
-  expect(scene.world.queues.map(({ name }) => name)).toContain('orders');
-  expect(scene.world.members.every(serves)).toBe(true);
-  expect(scene.world.parameters.size).toBe(0);
-}
 
 it.each(['4.0.5-1', '3.10.8-1', '3.8.9-1'])('removes its replicas, drains it and makes it leave (%s)', async (old) => {
   const scene = open({}, old);

@@ -1,11 +1,11 @@
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { StateName } from '../../src/cluster/lock/state-name.js';
 import { ConfigError } from '../../src/errors.js';
-import type { RunOptions } from '../../src/operations/engine/run-options.js';
+import { expectReplaced, mq1, mq2, mq3, mq4, open } from './replace-node-scene.js';
 import { expectRefused } from './simulation/expect-refused.js';
 import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
 import { powerOff } from './simulation/machine.js';
-import { endedOf, openScene, type Scene, statesOf } from './simulation/scene.js';
+import { endedOf, type Scene, statesOf } from './simulation/scene.js';
 import { serves } from './simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
@@ -17,42 +17,6 @@ vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
   ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
-
-const [mq1, mq2, mq3, mq4] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4'] as const;
-let current: Scene | undefined;
-/** Three members; a standalone fourth node replaces the third. */
-function open(more: Partial<RunOptions> = {}, old = '4.0.5-1'): Scene {
-  current = openScene({
-    ...{ size: 4, shape: { old, new: old, khepri: false } },
-    options: { kind: 'replace-node', nodes: [mq3, mq4], overrides: [], ...more },
-  });
-  const { queues, flags, nonMembers } = current.world;
-  flags.push({ name: 'maintenance_mode_status', state: 'enabled', stability: 'stable' });
-  queues.length = 0;
-  queues.push(
-    { name: 'orders', type: 'quorum', members: [mq3, mq1, mq2], leader: mq3 },
-    { name: 'single', type: 'quorum', members: [mq3], leader: mq3 },
-    { name: 'elsewhere', type: 'quorum', members: [mq1, mq2], leader: mq1 },
-    { name: 'plain', type: 'classic', members: [mq1], leader: mq1 },
-  );
-  if (old !== '3.8.9-1') queues.push({ name: 'events', type: 'stream', members: [mq3, mq2], leader: mq2 });
-  nonMembers.add(mq4);
-  return current;
-}
-afterEach(() => {
-  expect(current?.world.violations).toEqual([]);
-  current?.end();
-});
-
-function expectReplaced(scene: Scene): void {
-  expect([...scene.world.nonMembers]).toEqual([mq3]);
-  expect(scene.world.queues.filter(({ members }) => members.includes(mq3))).toEqual([]);
-  for (const { name, members } of scene.world.queues) {
-    expect({ name, on: members.includes(mq4) }).toEqual({ name, on: !['elsewhere', 'plain'].includes(name) });
-  }
-  expect(scene.world.members.every(serves)).toBe(true);
-  expect(scene.world.parameters.size).toBe(0);
-}
 
 it.each(['4.0.5-1', '3.10.8-1', '3.8.9-1'])('grows, waits, and only then shrinks (%s)', async (old) => {
   const scene = open({}, old);
@@ -217,11 +181,13 @@ describe('by a node that is already a member', () => {
   });
 });
 
-it('rejects the same node twice, and an old node that is not a member', async () => {
+it('rejects the same node twice', async () => {
   expect((await open({ nodes: [mq3, mq3] }).use('run')).error?.message).toBe(
     'the old node and the new one are the same',
   );
-  current?.end();
+});
+
+it('rejects an old node that is not a member', async () => {
   const scene = open();
   scene.world.nonMembers.add(mq3);
   scene.world.queues.length = 0;

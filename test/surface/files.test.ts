@@ -1,11 +1,13 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import ts from 'typescript';
 import { expect, it } from 'vitest';
 import { parsed, root, sourceFiles } from './source-imports.js';
 
-it('no file of src has more than 250 lines', () => {
-  const long = sourceFiles().filter((file) => lines(file) > 250);
+it('no source or test file has more than 250 lines', () => {
+  const inTest = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' });
+  const tests = inTest.filter((file) => /\.(ts|mjs)$/.test(file)).map((file) => `test/${file}`);
+  const long = [...sourceFiles(), ...tests].filter((file) => lines(file) > 250);
   expect(long).toEqual([]);
 });
 

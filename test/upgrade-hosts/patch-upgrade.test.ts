@@ -13,6 +13,8 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
 
   beforeAll(async () => {
     versions = await freshCluster(lab());
+    // HTTP cannot export the definitions of a cluster with such a name.
+    if (runsTier('all')) await lab().hosts[0]?.ctl('set_cluster_name', 'Köln');
     operator = new UpgradeOperator(lab());
     operator.withTrial = true;
   });
@@ -60,8 +62,6 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
   test.runIf(runsTier('all'))(
     'a rolling restart loses no confirmed message, even with a non-ASCII cluster name',
     async () => {
-      // HTTP cannot export the definitions of such a cluster.
-      await lab().hosts[0]?.ctl('set_cluster_name', 'Köln');
       const starts = await Promise.all(lab().hosts.map(startsOn));
       const { code, events } = await withTraffic(lab(), false, () => operator.run('rolling-restart', '--yes'));
       printShare('4.0.5 restart', events);

@@ -2,7 +2,8 @@ import { asRecord } from '../../../src/api/shapes.js';
 import { compareVersions } from '../../../src/cluster/capabilities.js';
 import { healthCheck } from './health-checks.js';
 import { fillMirrors } from './queues.js';
-import { majorityOf, type SimulatedNode, serves, versionOf, type World } from './world.js';
+import { majorityOf } from './replicas.js';
+import { type SimulatedNode, serves, versionOf, type World } from './world.js';
 
 /** A broker's HTTP response. */
 export interface Answer {

@@ -1,4 +1,5 @@
-import { majorityOf, type SimulatedQueue, serves, type World } from './world.js';
+import { majorityOf } from './replicas.js';
+import { type SimulatedQueue, serves, type World } from './world.js';
 
 /** Elects a new leader, if possible, for a queue whose leader is out of service. */
 export function electLeader(world: World, queue: SimulatedQueue): void {

@@ -1,4 +1,5 @@
-import { majorityOf, type SimulatedNode, type World } from './world.js';
+import { majorityOf } from './replicas.js';
+import type { SimulatedNode, World } from './world.js';
 
 // The behaviour of machines and brokers that is independent of rabbitctl.
 

@@ -1,6 +1,7 @@
 import type { Output } from '../../../src/ssh/host.js';
+import { majorityOf } from './replicas.js';
 import type { Begun } from './simulated-host.js';
-import { majorityOf, type SimulatedNode, serves, type World } from './world.js';
+import { type SimulatedNode, serves, type World } from './world.js';
 
 /** The commands that join or remove a node. */
 export const membershipCommands: ReadonlySet<string> = new Set([

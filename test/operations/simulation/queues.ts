@@ -1,5 +1,6 @@
 import type { Random } from './random.js';
-import { majorityOf, replicasOf, type SimulatedNode, type SimulatedQueue, serves, type World } from './world.js';
+import { majorityOf, replicasOf } from './replicas.js';
+import { type SimulatedNode, type SimulatedQueue, serves, type World } from './world.js';
 
 /** Creates a few queues of each type, spread over the nodes. */
 export function makeQueues(world: World, random: Random): void {
