@@ -46,6 +46,7 @@ export const sweepFiles = [
   'lab/local-brokers.test.ts',
   'upgrade-hosts/apt.test.ts',
   'upgrade-hosts/install.test.ts',
+  'upgrade-hosts/khepri-release.test.ts',
   'upgrade-hosts/kill.test.ts',
   'upgrade-hosts/lab-',
   'upgrade-hosts/matrix-',
@@ -54,7 +55,7 @@ export const sweepFiles = [
   'upgrade-hosts/not-starting.test.ts',
   'upgrade-hosts/operations-',
   'upgrade-hosts/refusals.test.ts',
-  'upgrade-hosts/trial-sandbox.test.ts',
+  'upgrade-hosts/trial',
   'upgrade-hosts/tutorial.test.ts',
 ];
 

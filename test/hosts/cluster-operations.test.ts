@@ -3,6 +3,7 @@ import type { RunEvent } from '../../src/operations/engine/event.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { countMessages, publishAll } from '../traffic/messages-kept.js';
 import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.js';
 import { type Ran, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
@@ -93,7 +94,7 @@ withLab('trixie', 'one node of a cluster', (lab) => {
     expect(await seenBy(one, two, three)).toEqual(['3 3', '3 3', '3 3']);
   });
 
-  test('drain-node: resumes after a kill, and is idempotent', async () => {
+  test.runIf(runsTier('all'))('drain-node: resumes after a kill, and is idempotent', async () => {
     // The stream coordinator replica on a node that has just joined may still be behind.
     await operator.awaitUnblocked('drain-node', 'plan', two.node, '--allow-unavailable-queues');
     await killedIn('verify-drain', 'drain-node', two.node, '--allow-unavailable-queues');

@@ -6,6 +6,8 @@ import { runsTier } from '../tiers.js';
 import { Operator } from './operator.js';
 import { ensureAlone, members, outputOf, runningMembers, toolSays } from './states.js';
 
+const inSweeps = test.runIf(runsTier('all'));
+
 for (const suite of runsTier('all') ? ['bookworm', 'trixie'] : ['trixie']) withLab(suite, 'the main job', mainJob);
 
 /** Each test continues from the state that the previous one left. */
@@ -56,14 +58,14 @@ function mainJob(lab: () => Lab): void {
     await expect.poll(ours, soon).toEqual(theirs);
   });
 
-  test('cluster_status prints the same JSON as the node tool', async () => {
+  inSweeps('cluster_status prints the same JSON as the node tool', async () => {
     const argv = ['cluster_status', '--formatter', 'json'];
     const theirs = comparable(await toolSays(second, ...argv));
     const ours = async () => comparable(outputOf('ours', await operator.run('-n', second.node, ...argv)));
     await expect.poll(ours, soon).toEqual(theirs);
   });
 
-  test('cluster_status prints the Erlang term of the node tool, or the classic term over HTTP', async () => {
+  inSweeps('cluster_status prints the Erlang term of the node tool, or the classic term over HTTP', async () => {
     const argv = ['cluster_status', '--formatter', 'erlang'];
     const [ours, theirs, classic] = await Promise.all([
       operator.run('-n', second.node, ...argv),

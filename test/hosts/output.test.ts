@@ -74,7 +74,7 @@ function describeOutput(lab: () => Lab, version: string): void {
     if (compareVersions(version, since) < 0 || compareVersions(version, before) >= 0) continue;
     if (route === 'both')
       // The node tool takes many seconds to find the commands of plugins.
-      test.runIf(sweeps || !/^list_(web_mqtt|mqtt|stomp|stream_(consumers|publishers))/.test(line))(
+      test.runIf(sweeps || !/^list_(web_mqtt|mqtt|stomp|stream_)/.test(line))(
         `${line}: HTTP and the node tool agree`,
         async () => {
           const compare = async () => {

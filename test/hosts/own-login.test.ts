@@ -27,12 +27,13 @@ withLab('trixie', 'commands that change the user of rabbitctl itself', (lab: () 
     operator?.leave();
   });
 
-  test.each([
+  const changes: readonly [readonly string[], RegExp][] = [
     [['delete_user', 'me'], /no longer accepts.*the user name is set by environment RABBITCTL_USERNAME.*on-node/s],
     [['change_password', 'me', 'new'], /no longer accepts.*the password by environment RABBITCTL_PASSWORD/s],
     [['set_user_tags', 'me', 'monitoring'], /no longer an administrator.*set_user_tags me administrator/s],
     [['clear_permissions', 'me'], /can no longer declare queues.*set_permissions me/s],
-  ])('%j', async (argv, says) => {
+  ];
+  test.each(runsTier('all') ? changes : changes.slice(0, 1))('%j', async (argv, says) => {
     const ours = await operator.runAs(login, ...argv);
     expect(ours.stderr).toMatch(says);
     // Repeats the command with the node tool, from the same state.
