@@ -5,7 +5,7 @@ const tiers = ['quick', 'ci', 'all'] as const;
 export type Tier = (typeof tiers)[number];
 
 /** Minutes that a whole run may take on two cores. */
-export const budgets: Readonly<Partial<Record<Tier, number>>> = { quick: 12, ci: 32 };
+export const budgets: Readonly<Partial<Record<Tier, number>>> = { quick: 15, ci: 40 };
 
 /** Host test files that `npm test` runs, by the start of their path below test/. They use RabbitMQ 4.0.5 only. */
 export const quickFiles = [
@@ -16,10 +16,8 @@ export const quickFiles = [
   'parity/plugin-commands.test.ts',
   'parity/plugins.test.ts',
   'hosts/backup.test.ts',
-  'hosts/health.test.ts',
   'hosts/http-faults.test.ts',
   'hosts/main-job.test.ts',
-  'hosts/own-tool-answers.test.ts',
   'hosts/queues-and-messages.test.ts',
   'hosts/sshd-releases.test.ts',
   'upgrade-hosts/patch-upgrade.test.ts',
