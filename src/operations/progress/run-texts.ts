@@ -123,7 +123,7 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
   'start-cluster': {
     course: (_, plan) =>
       nodesToDo(plan) === 0
-        ? 'No node needs a start. The restore is finished: its marker files are removed, and so is the lock that its backup left in the data.'
+        ? 'No node needs a start. This run removes the marker files of the restore, and the lock that the backup left in the data.'
         : 'Nodes that are down are started through their services. Once they are up, every node must see all the others, and the cluster is compared with its state before the stop.',
     question: (plan) =>
       nodesToDo(plan) === 0

@@ -88,7 +88,9 @@ const forcedBootTimeout = 120;
 async function awaitEndOfBoot({ clock, signal, emit }: Engine, { name, service }: Member): Promise<void> {
   const hasEnded = async () => (await service.probe()).service !== 'activating' || 'its forced boot is in progress';
   const report = (reason: string) => emit({ event: 'waiting', node: name, state: 'start', reason });
-  await waitUntil(hasEnded, { clock, signal, report, timeout: forcedBootTimeout, every: 1000 }).catch((error) => {
+  // An unreachable machine must not delay the abort.
+  const options = { clock, signal, report, timeout: forcedBootTimeout, every: 1000, helps: () => false };
+  await waitUntil(hasEnded, options).catch((error) => {
     if (!(error instanceof TimedOut)) throw error;
   });
 }

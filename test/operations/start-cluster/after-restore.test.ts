@@ -184,6 +184,17 @@ describe('start-cluster', () => {
     expect([started(), forced(), scene.world.violations]).toEqual([[mq2], [], []]);
   });
 
+  it('warns at once on abort if the machine of the forced node is unreachable', async () => {
+    await restore();
+    await scene.useWith('run', start, { killedIn: 'start' });
+    scene.world.node(mq2).on = false;
+    const earlier = scene.events.length;
+    await scene.useWith('abort', start);
+    const events = scene.events.slice(earlier);
+    expect(events.filter(({ event }) => event === 'waiting')).toEqual([]);
+    expect(JSON.stringify(events)).toContain('delete the file force_load');
+  });
+
   it('removes the force on abort', async () => {
     await restore();
     await scene.useWith('run', start, { killedIn: 'start' });
