@@ -7,7 +7,7 @@ import { objectKinds } from '../cluster/definitions/object-kinds.js';
 import { placeDefinitions } from '../cluster/definitions/placement.js';
 import { loadDefinitions, requireDefinitions } from '../cluster/definitions/read-definitions.js';
 import { fileSource } from '../cluster/definitions/source.js';
-import { lockParameter, planParameter } from '../cluster/lock/lock-record.js';
+import { lockParameter, planParameter } from '../cluster/runs/lock-record.js';
 import { DataError } from '../errors.js';
 
 /** The options that `generate compose` and `generate kubernetes` share. */

@@ -11,8 +11,8 @@ import {
   lockRecordOf,
   mayStartDuringRun,
   thisOwner,
-} from '../cluster/lock/lock-record.js';
-import { commandOf, type RunKind } from '../cluster/lock/run-kind.js';
+} from '../cluster/runs/lock-record.js';
+import { commandOf, type RunKind } from '../cluster/runs/run-kind.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
 
 /** `hidden` means that the user is not permitted to see runs. */

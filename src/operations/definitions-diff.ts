@@ -15,7 +15,7 @@ import {
   requireDefinitions,
 } from '../cluster/definitions/read-definitions.js';
 import { type DefinitionsSource, fileSource } from '../cluster/definitions/source.js';
-import { lockParameter, planParameter } from '../cluster/lock/lock-record.js';
+import { lockParameter, planParameter } from '../cluster/runs/lock-record.js';
 import { readingFile } from '../file-error.js';
 import type { Result } from '../format/result.js';
 

@@ -1,7 +1,7 @@
 import { commandToType } from '../advice.js';
-import { commandOf, type NodeKind } from '../cluster/lock/run-kind.js';
+import { commandOf, type NodeKind } from '../cluster/runs/run-kind.js';
+import type { RunOptions } from '../cluster/runs/run-options.js';
 import { UsageError } from '../errors.js';
-import type { RunOptions } from './engine/run-options.js';
 import {
   type Action,
   actions,

@@ -1,6 +1,6 @@
 import type { Cluster, Node } from '../cluster/cluster.js';
-import type { NodeKind } from '../cluster/lock/run-kind.js';
 import { memberNames } from '../cluster/members.js';
+import type { NodeKind } from '../cluster/runs/run-kind.js';
 import { isFullName } from '../config/node-name.js';
 import type { Result } from '../format/result.js';
 import { type RecordedRun, stateDirectory, unfinishedRun } from './engine/journal.js';

@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
 import { commandToType } from '../advice.js';
-import type { RunKind, StopKind } from '../cluster/lock/run-kind.js';
-import { defaultTimeouts, type StateName } from '../cluster/lock/state-name.js';
+import type { RunKind, StopKind } from '../cluster/runs/run-kind.js';
+import { type Hook, type Override, overrides, type RunOptions } from '../cluster/runs/run-options.js';
+import { defaultTimeouts, type StateName } from '../cluster/runs/state-name.js';
 import { UsageError } from '../errors.js';
 import { nearest } from '../nearest.js';
 import type { CommandTemplates } from '../ssh/packages/command.js';
-import { type Hook, type Override, overrides, type RunOptions } from './engine/run-options.js';
 
 /** The subcommands of every operation. */
 export const actions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;

@@ -1,7 +1,8 @@
 import { commandToType } from '../advice.js';
 import { systemClock } from '../clock.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { commandOf, type RunKind } from '../cluster/lock/run-kind.js';
+import { commandOf, type RunKind } from '../cluster/runs/run-kind.js';
+import type { RunOptions } from '../cluster/runs/run-options.js';
 import { CheckFailed } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
 import { shorten } from '../format/display-width.js';
@@ -13,7 +14,6 @@ import type { RunConsole } from './engine/engine.js';
 import { runsOf, stateDirectory } from './engine/journal.js';
 import type { Plan } from './engine/plan.js';
 import { changedOptionsOf, fixedOptionsIn, resumeRun } from './engine/resume-run.js';
-import type { RunOptions } from './engine/run-options.js';
 import { showPlan, startRun } from './engine/start-run.js';
 import { showStatus } from './engine/status.js';
 import type { Action, OperationFlags } from './operation-flags.js';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkDeprecatedFeatures } from '../../src/checks/deprecated-features.js';
 import { CheckFailed } from '../../src/errors.js';
-import { member } from '../operations/preflight/surveys.js';
+import { member } from './preflight/surveys.js';
 
 function check(queues: unknown) {
   const answers = { 'deprecated-features/used': [{ name: 'transient_nonexcl_queues' }], queues };

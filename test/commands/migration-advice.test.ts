@@ -7,7 +7,7 @@ import setPolicy from '../../src/commands/set_policy.js';
 import { DataError } from '../../src/errors.js';
 import type { HealthReport } from '../../src/health/report.js';
 import { reportText } from '../../src/health/report-text.js';
-import { member } from '../operations/preflight/surveys.js';
+import { member } from '../checks/preflight/surveys.js';
 import { administrator, runCommand } from './fakes.js';
 
 const advice = 'rabbitctl migrate-queues plan';

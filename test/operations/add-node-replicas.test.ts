@@ -1,8 +1,8 @@
 import { describe, expect, it, vi } from 'vitest';
+import type { RunOptions } from '../../src/cluster/runs/run-options.js';
 import { Unavailable } from '../../src/errors.js';
 import { addNode } from '../../src/operations/add-node/procedure.js';
 import type { Plan } from '../../src/operations/engine/plan.js';
-import type { RunOptions } from '../../src/operations/engine/run-options.js';
 import { open, three } from './add-node-scene.js';
 import { endedOf, type Scene } from './simulation/scene.js';
 import type { SimulatedQueue } from './simulation/world.js';
@@ -12,8 +12,8 @@ vi.mock('../../src/operations/engine/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
+vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

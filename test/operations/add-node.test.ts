@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import type { StateName } from '../../src/cluster/lock/state-name.js';
+import type { StateName } from '../../src/cluster/runs/state-name.js';
 import { expectJoined, fourth, open, three } from './add-node-scene.js';
 import { expectRefused } from './simulation/expect-refused.js';
 import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
@@ -11,8 +11,8 @@ vi.mock('../../src/operations/engine/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
+vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

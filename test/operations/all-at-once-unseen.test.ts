@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { Member } from '../../src/operations/member.js';
+import type { Member } from '../../src/cluster/runs/member.js';
 import { endedOf, openScene, patch } from './simulation/scene.js';
 
 const seen = vi.hoisted(() => ({ isLastBroker: (_name: string): boolean => false }));
@@ -18,8 +18,8 @@ vi.mock('../../src/operations/engine/open-members.js', async () => {
       (await cluster.openSimulatedOutsiders(...given)).map(hidingLast),
   };
 });
-vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
+vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
-import type { StateName } from '../../src/cluster/lock/state-name.js';
-import type { RunOptions } from '../../src/operations/engine/run-options.js';
+import type { RunOptions } from '../../src/cluster/runs/run-options.js';
+import type { StateName } from '../../src/cluster/runs/state-name.js';
 import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
 import { endedOf, openScene, type Scene } from './simulation/scene.js';
 import { serves } from './simulation/world.js';
@@ -23,8 +23,8 @@ vi.mock('../../src/operations/engine/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
+vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

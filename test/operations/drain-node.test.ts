@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { compareVersions } from '../../src/cluster/capabilities.js';
-import type { StateName } from '../../src/cluster/lock/state-name.js';
-import type { RunOptions } from '../../src/operations/engine/run-options.js';
+import type { RunOptions } from '../../src/cluster/runs/run-options.js';
+import type { StateName } from '../../src/cluster/runs/state-name.js';
 import { crash } from './simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions, statesOf } from './simulation/scene.js';
 import { versionOf } from './simulation/world.js';
@@ -9,8 +9,8 @@ import { versionOf } from './simulation/world.js';
 vi.mock('../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
+vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

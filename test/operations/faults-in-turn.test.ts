@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { lockParameter } from '../../src/cluster/lock/lock-record.js';
-import type { StateName } from '../../src/cluster/lock/state-name.js';
+import { lockParameter } from '../../src/cluster/runs/lock-record.js';
+import type { StateName } from '../../src/cluster/runs/state-name.js';
 import { crash, powerOff, powerOn } from './simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions, series } from './simulation/scene.js';
 import type { SimulatedNode } from './simulation/world.js';
@@ -9,8 +9,8 @@ vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
 vi.mock('../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
+vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

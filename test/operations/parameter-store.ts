@@ -1,8 +1,8 @@
 import type { ManagementApi } from '../../src/api/management-api.js';
 import { asRecord } from '../../src/api/shapes.js';
 import type { Clock } from '../../src/clock.js';
+import type { Member } from '../../src/cluster/runs/member.js';
 import { type CliError, NotFound } from '../../src/errors.js';
-import type { Member } from '../../src/operations/member.js';
 
 /** Members that share one set of global parameters, as those of a cluster do. */
 export function membersWith(store: Map<string, unknown>, names: readonly string[], hooks: StoreHooks = {}): Member[] {

@@ -3,13 +3,13 @@ import { createHash } from 'node:crypto';
 import { chownSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { Member } from '../../src/cluster/runs/member.js';
 import { restoreFiles } from '../../src/operations/backup/configuration.js';
 import { appendScript } from '../../src/operations/backup/node-data-scripts.js';
 import type { NodeContext } from '../../src/operations/engine/node-context.js';
-import type { Member } from '../../src/operations/member.js';
 import { copyCookie } from '../../src/operations/membership/join-steps.js';
 import { createDataCopy } from '../../src/operations/steps/data-copy.js';
-import { writeStopRecord } from '../../src/operations/stopping/stopped-machine.js';
+import { writeStopRecord } from '../../src/operations/stop-cluster/stop-record.js';
 import { BrokerHome, nobody } from './broker-home.js';
 
 /**

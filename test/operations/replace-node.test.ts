@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import type { StateName } from '../../src/cluster/lock/state-name.js';
+import type { StateName } from '../../src/cluster/runs/state-name.js';
 import { ConfigError } from '../../src/errors.js';
 import { expectReplaced, mq1, mq2, mq3, mq4, open } from './replace-node-scene.js';
 import { expectRefused } from './simulation/expect-refused.js';
@@ -13,8 +13,8 @@ vi.mock('../../src/operations/engine/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
+vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

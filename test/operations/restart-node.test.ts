@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import type { StateName } from '../../src/cluster/lock/state-name.js';
+import type { StateName } from '../../src/cluster/runs/state-name.js';
 import { crash } from './simulation/machine.js';
 import { endedOf, openScene, type Scene } from './simulation/scene.js';
 
@@ -7,8 +7,8 @@ vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
 vi.mock('../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
+vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { RunOptions } from '../../src/operations/engine/run-options.js';
+import type { RunOptions } from '../../src/cluster/runs/run-options.js';
 import { powerOff, startBroker } from './simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions } from './simulation/scene.js';
 import { serves } from './simulation/world.js';
@@ -9,8 +9,8 @@ vi.mock('../../src/operations/engine/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
+vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

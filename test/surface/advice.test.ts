@@ -5,7 +5,7 @@ import { splitCommandLine } from '../../src/cli/bridge.js';
 import { allFlags } from '../../src/cli/command-syntax.js';
 import { requiresNodeName } from '../../src/cli/connect.js';
 import { parseInput } from '../../src/cli/parse.js';
-import { commandOf } from '../../src/cluster/lock/run-kind.js';
+import { commandOf } from '../../src/cluster/runs/run-kind.js';
 import { commandLinesIn } from '../cli/example-words.js';
 import { commands, table } from './snapshot.js';
 import { parsed, sourceFiles } from './source-imports.js';

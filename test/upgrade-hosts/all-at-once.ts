@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { StateName } from '../../src/cluster/lock/state-name.js';
+import type { StateName } from '../../src/cluster/runs/state-name.js';
 import type { RunEvent } from '../../src/operations/engine/event.js';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import type { Lab } from '../lab/lab.js';

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import type { Verdict } from '../../src/operations/preflight/verdict.js';
+import type { Verdict } from '../../src/checks/preflight/verdict.js';
 import type { Operator } from '../hosts/operator.js';
 import { installMissing } from '../lab/debian-packages.js';
 import type { Lab } from '../lab/lab.js';

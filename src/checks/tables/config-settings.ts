@@ -84,3 +84,14 @@ function termAt(tokens: readonly string[], start: number): string {
 const isPlain = (token: string): boolean => /^['\w-]/.test(token);
 
 const unquoted = (token: string): string => token.replace(/^'(.*)'$/, '$1');
+
+/** Returns the mode of `cluster_partition_handling`, and its Erlang term if advanced.config sets it. */
+export function partitionHandlingOf(settings: readonly Setting[]): {
+  readonly mode: string;
+  readonly term: string | undefined;
+} {
+  const lastOf = (key: string) => settings.findLast((setting) => setting.name === key)?.value;
+  // advanced.config is read last.
+  const term = lastOf('rabbit.cluster_partition_handling');
+  return { term, mode: term ?? lastOf('cluster_partition_handling') ?? 'ignore' };
+}

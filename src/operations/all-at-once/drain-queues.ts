@@ -1,15 +1,13 @@
 import { commandToType } from '../../advice.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listQueues, type Queue } from '../../api/queues.js';
+import type { Queue } from '../../api/queues.js';
 import { raisedAlarms } from '../../checks/alarms.js';
-import { joinNames, queueName } from '../../checks/message-parts.js';
 import { askNodeToolOrThrow } from '../../checks/node-queries.js';
+import { filledQueues, queuesWithLengths } from '../../checks/preflight/all-at-once.js';
+import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
-import type { Member } from '../member.js';
-import { answeringMembers, type Check, type RunFinding, toVerdicts } from '../preflight/verdict.js';
 import { machineContext } from './outage.js';
 
 /**
@@ -62,7 +60,7 @@ async function awaitEmpty(engine: Engine, timeout: number): Promise<void> {
   const isEmpty = async () => {
     filled = await filledQueues(cluster.api);
     const awaited = filled.filter(({ consumers }) => !mayRemain || consumers !== 0);
-    if (awaited.length > 0) return `messages remain in ${namesOf(awaited)}`;
+    if (awaited.length > 0) return `messages remain in ${queuesWithLengths(awaited)}`;
     return clock.now() >= currentFrom || 'the statistics may not show the last messages yet';
   };
   try {
@@ -77,7 +75,7 @@ async function awaitEmpty(engine: Engine, timeout: number): Promise<void> {
       });
     }
   }
-  if (filled.length > 0) engine.emit({ event: 'warning', message: `messages remain in ${namesOf(filled)}` });
+  if (filled.length > 0) engine.emit({ event: 'warning', message: `messages remain in ${queuesWithLengths(filled)}` });
 }
 
 function wait(
@@ -89,41 +87,3 @@ function wait(
   const report = (reason: string) => emit({ event: 'waiting', state, reason });
   return stopwatch.waiting(() => waitUntil(ask, { clock, signal, timeout, report }));
 }
-
-/** Consumers do not empty a stream. A queue of unknown length counts as filled. */
-async function filledQueues(api: ManagementApi): Promise<readonly Queue[]> {
-  const queues = await listQueues(api, undefined, ['type', 'messages', 'consumers']);
-  return queues.filter(({ type, messages }) => type !== 'stream' && messages !== 0);
-}
-
-const namesOf = (queues: readonly Queue[]): string =>
-  joinNames(queues.map(({ vhost, name, messages }) => `${queueName(vhost, name)} (${messages ?? 'length unknown'})`));
-
-/** Checks that publishers can be blocked and admitted again, and that each filled queue has a consumer. */
-export const canDrainQueues: Check = async ({ members }, options) => {
-  const [via] = answeringMembers(members);
-  if (options.drainQueues !== true || via === undefined) return [];
-  const found = answeringMembers(members)
-    .filter(({ disk }) => typeof disk?.freeLimit !== 'number')
-    .map(
-      ({ name }): RunFinding => ({
-        ...{ level: 'blocker', node: name },
-        message:
-          'its disk_free_limit is unknown, and --drain-queues needs it to block publishers. Stop the publishers yourself, and omit that option',
-      }),
-    );
-  const filled = await filledQueues(via.member.node.api);
-  const unknown = filled.filter(
-    ({ messages, consumers }) => typeof messages !== 'number' || typeof consumers !== 'number',
-  );
-  if (unknown.length > 0) {
-    const message = `--drain-queues needs the number of messages and consumers, and these queues lack statistics: ${namesOf(unknown)}. If they are new, retry in a few seconds. Otherwise enable the management statistics, or omit that option`;
-    found.push({ level: 'blocker', message });
-  }
-  const unread = filled.filter((queue) => queue.consumers === 0 && !unknown.includes(queue));
-  if (unread.length > 0) {
-    const message = `these queues have messages and no consumer, so they will not become empty: ${namesOf(unread)}. Start their consumers`;
-    found.push({ level: 'blocker', message, override: 'queued-messages' });
-  }
-  return toVerdicts('drain-queues', found, 'every queue with messages has a consumer');
-};

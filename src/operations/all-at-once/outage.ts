@@ -1,4 +1,6 @@
-import type { NodeState } from '../../cluster/lock/state-name.js';
+import { startOrder } from '../../checks/survey/start-order.js';
+import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
+import type { NodeState } from '../../cluster/runs/state-name.js';
 import { CheckFailed, CliError, Defect, Interrupted, Locked } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
@@ -15,12 +17,11 @@ import { contextOf } from '../rolling/rollback.js';
 import { awaitBoot, start, unmaskPackageUnit } from '../rolling/start.js';
 import { checkBrokerDown, proveDown } from '../rolling/stop.js';
 import { install } from '../rolling/turn.js';
-import { startOrder } from '../start-cluster/start-order.js';
 import { stageAgain } from '../steps/before-nodes.js';
 import { hasDataCopy, wantsDataCopy } from '../steps/data-copy.js';
+import { deleteStopRecord } from '../stop-cluster/stop-record.js';
 import { OutageLock } from '../stopping/outage-lock.js';
 import { launchStartJobs } from '../stopping/rollback.js';
-import { deleteStopRecord, readStoppedMachine } from '../stopping/stopped-machine.js';
 
 /** Stops every broker that runs the old version, in the planned order. Calls `touch` before it changes a node. */
 export async function stopAll(engine: Engine, touch: (node: string) => void): Promise<void> {

@@ -1,4 +1,4 @@
-import { isUpgrade, type RunKind } from '../../cluster/lock/run-kind.js';
+import { isUpgrade, type RunKind } from '../../cluster/runs/run-kind.js';
 import { CliError, Locked } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine, RunConsole } from '../engine/engine.js';

@@ -10,7 +10,7 @@ import { awaitRejoin } from '../rolling/await-rejoin.js';
 import { awaitIdle, enterState, hasOldPackages, isOldDataIntact, stopRestartLoop } from '../rolling/rollback.js';
 import { checkBrokerDown } from '../rolling/stop.js';
 import { changesSeries, hasDataCopy, restoreData, wantsDataCopy } from '../steps/data-copy.js';
-import { deleteStopRecord } from '../stopping/stopped-machine.js';
+import { deleteStopRecord } from '../stop-cluster/stop-record.js';
 import { ifUnreachable } from '../stopping/unreachable.js';
 import { admitPublishers } from './drain-queues.js';
 import {

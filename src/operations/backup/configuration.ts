@@ -4,13 +4,13 @@ import { gzipSync } from 'node:zlib';
 import { commandToType } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
+import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import { findBroker } from '../../ssh/broker-scripts.js';
 import { asRootArgv, runAsRoot } from '../../ssh/sudo.js';
 import { runPastSudo } from '../../ssh/sudo-output.js';
-import type { QueryableMember } from '../member.js';
 import {
   type BackedUpNode,
   type ConfigurationFile,

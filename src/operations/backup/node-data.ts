@@ -1,13 +1,14 @@
 import { open, stat } from 'node:fs/promises';
 import type { Clock } from '../../clock.js';
+import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
-import { runAsRoot } from '../../ssh/sudo.js';
-import type { Member } from '../member.js';
+import { runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
 import {
   appendScript,
   dataHome,
   dataLocationScript,
+  deleteMarkersScript,
   isRestoredScript,
   listPreviousDataScript,
   replaceDataScript,
@@ -169,3 +170,10 @@ const runRootScript = ({ node }: Member, script: string, args: readonly string[]
     ...{ deadline: input === undefined ? 60_000 : 600_000 },
     ...(input !== undefined && { input }),
   });
+
+/** Deletes the node's restore marker files. Throws CheckFailed and the errors of `runAsRabbitmq`. */
+export async function deleteRestoreMarkers({ name, node }: QueryableMember): Promise<void> {
+  const argv = ['sh', '-c', deleteMarkersScript, 'rabbitctl', dataHome, name];
+  const { stderr, code } = await runAsRabbitmq(node.host, argv, { deadline: 60_000 });
+  if (code !== 0) throw new CheckFailed(`the data of ${name} cannot be written`, { node: name, hint: stderr.trim() });
+}

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { commandToType } from '../../advice.js';
-import { commandOf } from '../../cluster/lock/run-kind.js';
+import { commandOf } from '../../cluster/runs/run-kind.js';
+import type { RestorePart, RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
-import type { RestorePart, RunOptions } from '../engine/run-options.js';
 import type { NodeOperationFlags } from '../node-arguments.js';
 import { type Action, actions, checkOptions, defaultOperationFlags, runOptionsOf } from '../operation-flags.js';
 

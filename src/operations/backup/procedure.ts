@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
+import { customDataBase } from '../../checks/survey/survey.js';
 import { CheckFailed, DataError, FileError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
@@ -11,9 +13,7 @@ import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { type Turn, turnRunner } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import type { Procedure } from '../engine/procedure.js';
-import { customDataBase } from '../engine/survey.js';
 import { rollingChecks } from '../preflight/preflight.js';
-import { type Check, type RunFinding, toVerdicts } from '../preflight/verdict.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
 import { halfWayFirst, rollingStatus } from '../rolling/status.js';
 import { rollingTurn } from '../rolling/turn.js';

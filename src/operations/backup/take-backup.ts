@@ -1,10 +1,10 @@
 import { join } from 'node:path';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import type { RunConsole } from '../engine/engine.js';
 import { openMembers } from '../engine/open-members.js';
 import { readClusterLock } from '../engine/read-lock.js';
 import { lockedBy } from '../engine/run-lock.js';
-import type { RunOptions } from '../engine/run-options.js';
 import { writeDefinitions } from '../steps/before-nodes.js';
 import { backUpConfiguration, listFilesToBackUp } from './configuration.js';
 import { assertEmptyDirectory, makeBackupDirectory, removeFailedBackup } from './directory.js';

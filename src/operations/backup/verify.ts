@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asRecord } from '../../api/shapes.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
 import { CheckFailed, CliError, DataError } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
-import type { Verdict } from '../preflight/verdict.js';
 import { type BackedUpNode, type BackupFile, type ConfigurationFile, findDamagedFiles } from './manifest.js';
 import { readArchive } from './read-archive.js';
 

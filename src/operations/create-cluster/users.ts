@@ -3,11 +3,11 @@ import { type ManagementApi, path } from '../../api/management-api.js';
 import { isFound } from '../../api/not-found.js';
 import { listUserPermissions, putPermission } from '../../api/permissions.js';
 import { existingPasswordFields, getUser, putUser, tagsOf } from '../../api/users.js';
+import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { readSecretFile } from '../../config/secrets.js';
 import { CheckFailed, NotFound, UsageError } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
-import type { RunOptions } from '../engine/run-options.js';
-import type { QueryableMember } from '../member.js';
 
 const fullPermissions = { configure: '.*', write: '.*', read: '.*' } as const;
 

@@ -1,25 +1,24 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
+import { capacity, maintenance, shape } from '../../checks/preflight/capacity.js';
+import { alarms, initialSync, leaders, membership, metadataStore } from '../../checks/preflight/cluster-health.js';
+import { reach } from '../../checks/preflight/reach.js';
+import { mirrors, quorum } from '../../checks/preflight/replicas.js';
+import type { Check } from '../../checks/preflight/verdict.js';
+import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
 import { drainedNodes, isDrained } from '../../checks/views.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import { makePlan } from '../engine/make-plan.js';
-import type { NodeContext } from '../engine/node-context.js';
+import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import { nodeConditions, type Step, type Turn, type TurnFailure, turnRunner } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
-import type { RunOptions } from '../engine/run-options.js';
-import type { MemberSurvey, Survey } from '../engine/survey.js';
 import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
-import { capacity, maintenance, shape } from '../preflight/capacity.js';
-import { alarms, initialSync, leaders, membership, metadataStore } from '../preflight/cluster-health.js';
-import { reach } from '../preflight/reach.js';
-import { mirrors, quorum } from '../preflight/replicas.js';
-import type { Check } from '../preflight/verdict.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
 import { release } from '../steps/after-nodes.js';
 import { awaitMirrors, awaitQuorum } from '../steps/await-replicas.js';
 import { drain, moveLeaders, verifyDrain } from '../steps/drain.js';
-import { checkPeersHealthy } from '../steps/peer-health.js';
 
 interface DrainFacts {
   readonly drained: boolean;

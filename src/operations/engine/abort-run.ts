@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { commandOf, type RunKind } from '../../cluster/lock/run-kind.js';
+import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
 import { type CliError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
 import { release } from '../steps/after-nodes.js';
 import type { Engine, RunConsole } from './engine.js';

@@ -1,7 +1,7 @@
-import { isDead, type LockRecord, thisOwner } from '../../cluster/lock/lock-record.js';
-import { mayBeStopped } from '../../cluster/lock/run-kind.js';
+import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
+import { isDead, type LockRecord, thisOwner } from '../../cluster/runs/lock-record.js';
+import { mayBeStopped } from '../../cluster/runs/run-kind.js';
 import { CliError } from '../../errors.js';
-import { readStoppedMachine } from '../stopping/stopped-machine.js';
 import type { RunConsole } from './engine.js';
 import type { RecordedRun } from './journal.js';
 import { openRunNodes } from './open-run-nodes.js';

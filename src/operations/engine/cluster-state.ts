@@ -1,4 +1,4 @@
-import { type ClusterState, defaultTimeouts } from '../../cluster/lock/state-name.js';
+import { type ClusterState, defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
 import type { Engine } from './engine.js';
 import { Paused } from './paused.js';

@@ -1,7 +1,7 @@
+import type { MembershipSummary } from '../../checks/survey/fault-tolerance.js';
 import type { Clock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { Member, RunNodes } from '../member.js';
-import type { MembershipSummary } from '../membership/fault-tolerance.js';
+import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import type { DisplayStyle, RendererKind, Screen } from '../progress/renderer.js';
 import type { RunEventBody } from './event.js';
 import type { Stopwatch } from './open-engine.js';

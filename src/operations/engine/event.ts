@@ -1,14 +1,12 @@
-import type { RunKind } from '../../cluster/lock/run-kind.js';
-import type { StateName } from '../../cluster/lock/state-name.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import type { FaultTolerance } from '../../checks/survey/fault-tolerance.js';
+import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import type { RunKind } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
 import type { Package, PackageChange } from '../../ssh/packages/package-manager.js';
-import type { FaultTolerance } from '../membership/fault-tolerance.js';
-import type { Verdict } from '../preflight/verdict.js';
-import type { RunOptions } from './run-options.js';
 
 export type RunOutcome = 'done' | 'nothing-to-do' | 'blocked' | 'paused' | 'aborted';
-
-/** A node's progress in a run. */
-export type NodeProgress = 'to-do' | 'half-way' | 'done';
 
 /** The body of a run event. With --json each event is one line of stdout. All except `waiting` are also journaled. */
 export type RunEventBody =

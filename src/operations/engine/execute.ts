@@ -1,10 +1,11 @@
+import type { FaultTolerance } from '../../checks/survey/fault-tolerance.js';
+import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import { memberNamed } from '../../cluster/runs/member.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
-import { memberNamed } from '../member.js';
-import type { FaultTolerance } from '../membership/fault-tolerance.js';
 import { runTextsOf } from '../progress/run-texts.js';
 import { runClusterState } from './cluster-state.js';
 import type { Engine } from './engine.js';
-import type { NodeProgress, RunOutcome } from './event.js';
+import type { RunOutcome } from './event.js';
 import { Paused } from './paused.js';
 import type { NodePlan } from './plan.js';
 import { hasTurns, type TakeTurn } from './procedure.js';

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { homeDirectory } from '../../account.js';
-import { commandOf, isUpgrade, mayBeStopped, type RunKind } from '../../cluster/lock/run-kind.js';
+import { commandOf, isUpgrade, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, DataError, FileError } from '../../errors.js';
 import { fileError } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';

@@ -1,18 +1,17 @@
+import type { Check } from '../../checks/preflight/verdict.js';
+import { takeBaseline } from '../../checks/survey/baseline.js';
+import { initialProgress, type NodeProgress } from '../../checks/survey/node-progress.js';
+import { customDataBase, type MemberSurvey, type Survey } from '../../checks/survey/survey.js';
+import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import type { Member } from '../../cluster/runs/member.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { matchingNode } from '../../config/node-name.js';
 import { UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
-import type { Member } from '../member.js';
 import { preflight, rollingChecks } from '../preflight/preflight.js';
-import type { Check } from '../preflight/verdict.js';
-import { takeBaseline } from './baseline.js';
-import type { NodeProgress } from './event.js';
-import { initialProgress } from './node-progress.js';
 import type { NodePlan } from './plan.js';
 import type { PlanResult } from './procedure.js';
-import type { RunOptions } from './run-options.js';
-import { customDataBase, type MemberSurvey, type Survey } from './survey.js';
-import { takeSurvey } from './take-survey.js';
 
 /** How to evaluate a plan. The defaults are those of upgrades and restarts. */
 export interface PlanRules {

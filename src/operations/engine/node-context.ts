@@ -1,5 +1,6 @@
-import { defaultTimeouts, type NodeState } from '../../cluster/lock/state-name.js';
-import type { Member } from '../member.js';
+import { checkPeers } from '../../checks/peer-health.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
 import type { Engine } from './engine.js';
 import type { NodePlan } from './plan.js';
 import { type PollOptions, waitUntil } from './wait-until.js';
@@ -39,3 +40,7 @@ export function nodeContext(engine: Engine, member: Member, plan: NodePlan, stat
     warn: (message) => engine.emit({ event: 'warning', node, message }),
   };
 }
+
+/** Checks the other members during a node's turn: see `checkPeers`. */
+export const checkPeersHealthy = ({ member, peers, engine }: NodeContext): Promise<true | string> =>
+  checkPeers(member, peers, engine, engine.plan.options);

@@ -1,5 +1,6 @@
+import { isReplaced } from '../../checks/survey/node-progress.js';
 import { isDrained } from '../../checks/views.js';
-import { isUpgrade } from '../../cluster/lock/run-kind.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { type BrokerProbe, isSameInstance } from '../../ssh/broker-service.js';
 import type { JobState } from '../../ssh/launcher.js';
 import type { InstalledPackages } from '../../ssh/packages/package-manager.js';
@@ -69,20 +70,6 @@ const isNewInstance = ({ instance }: BrokerProbe, before: string | undefined): b
 /** True if the target package is installed and its install job is neither running nor failed. */
 function isOnTarget(installed: InstalledPackages, candidate: string | undefined, install: JobState): boolean {
   return installed.version === candidate && install.state !== 'running' && install.state !== 'failed';
-}
-
-/** True if the broker started after the target package was installed or, in a restart, is a new process. */
-export function isReplaced(
-  probe: BrokerProbe,
-  instance: string | undefined,
-  installed: InstalledPackages | undefined,
-  candidate: string | undefined,
-): boolean {
-  if (probe.instance === undefined) return false;
-  if (installed === undefined) return instance === undefined || !isSameInstance(probe.instance, instance);
-  if (probe.version !== undefined && probe.version !== installed.rabbitmq) return false;
-  // Both times come from that machine's clock, in whole seconds.
-  return installed.version === candidate && (probe.startedAt ?? 0) >= installed.installedAt - 1;
 }
 
 function phaseOf(probe: BrokerProbe, jobs: Jobs, replaced: boolean, willStart: boolean): Phase {

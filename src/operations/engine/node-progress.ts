@@ -1,29 +1,8 @@
-import type { LockRecord } from '../../cluster/lock/lock-record.js';
-import { isUpgrade } from '../../cluster/lock/run-kind.js';
-import { membershipStates, type NodeState, nodeStates } from '../../cluster/lock/state-name.js';
-import type { NodeProgress } from './event.js';
+import type { LockRecord } from '../../cluster/runs/lock-record.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { membershipStates, type NodeState, nodeStates } from '../../cluster/runs/state-name.js';
 import type { RecordedRun } from './journal.js';
-import { isReplaced } from './node-facts.js';
 import type { NodePlan, Plan } from './plan.js';
-import type { RunOptions } from './run-options.js';
-import type { MemberSurvey, Survey } from './survey.js';
-
-/** Returns a node's progress before the run starts. In a restart every node gets a turn. */
-export function initialProgress(
-  { probe, installed, candidate, overview }: MemberSurvey,
-  { kind }: RunOptions,
-): NodeProgress {
-  if (!isUpgrade(kind) || probe === undefined || installed === undefined || candidate === undefined) return 'to-do';
-  const isRunning = probe.service === 'active' || (probe.service === 'unknown' && overview !== undefined);
-  if (isRunning && isReplaced(probe, undefined, installed, candidate)) return 'done';
-  return installed.version === candidate ? 'half-way' : 'to-do';
-}
-
-/** Returns the members that get a turn: selected and not yet done. */
-export const pendingMembers = ({ members }: Survey, options: RunOptions): readonly MemberSurvey[] =>
-  members.filter(
-    (surveyed) => (options.nodes?.includes(surveyed.name) ?? true) && initialProgress(surveyed, options) !== 'done',
-  );
 
 /**
  * Adds the progress from the journal and the lock to a plan. Finished nodes are not inspected again; all others are, if

@@ -1,7 +1,7 @@
-import type { NodeState } from '../../cluster/lock/state-name.js';
+import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import type { NodeState } from '../../cluster/runs/state-name.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
 import type { Engine } from './engine.js';
-import type { NodeProgress } from './event.js';
 import { type NodeContext, nodeContext } from './node-context.js';
 import type { NodeFacts } from './node-facts.js';
 import { Paused } from './paused.js';

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { type Clock, suspendedMs } from '../../clock.js';
-import { thisOwner } from '../../cluster/lock/lock-record.js';
-import { mayBeStopped } from '../../cluster/lock/run-kind.js';
+import { thisOwner } from '../../cluster/runs/lock-record.js';
+import type { Member, RunNodes } from '../../cluster/runs/member.js';
+import { mayBeStopped } from '../../cluster/runs/run-kind.js';
 import { CliError, FileError } from '../../errors.js';
 import { lockOnceInstalled } from '../install/first-node.js';
-import type { Member, RunNodes } from '../member.js';
 import { openRenderer, type Renderer } from '../progress/renderer.js';
 import { isRestoredLock, lockWhileUp } from '../stopping/lock.js';
 import { OutageLock } from '../stopping/outage-lock.js';

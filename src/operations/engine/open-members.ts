@@ -2,6 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ManagementApi } from '../../api/management-api.js';
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
+import type { Member } from '../../cluster/runs/member.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { hostOf, isThisMachine, thisMachine } from '../../config/node-name.js';
 import { CliError, Defect, Interrupted, Unavailable } from '../../errors.js';
 import { type BrokerService, nodeBroker } from '../../ssh/broker-service.js';
@@ -18,8 +20,6 @@ import {
 } from '../../ssh/packages/command.js';
 import { dnfPackages } from '../../ssh/packages/dnf.js';
 import { detectPackageManager, type PackageManager } from '../../ssh/packages/package-manager.js';
-import type { Member } from '../member.js';
-import type { RunOptions } from './run-options.js';
 
 /**
  * Returns all members with the interfaces to their machines. Only asks the cluster for the member names, and throws if

@@ -1,11 +1,11 @@
 import type { Cluster } from '../../cluster/cluster.js';
-import { changesMembers, mayBeStopped } from '../../cluster/lock/run-kind.js';
+import type { RunNodes } from '../../cluster/runs/member.js';
+import { changesMembers, mayBeStopped } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { headOf, hostOf, matchingNode } from '../../config/node-name.js';
 import { CheckFailed, UsageError } from '../../errors.js';
-import type { RunNodes } from '../member.js';
 import { discoverMembers } from '../stopping/discover-members.js';
 import { openMembers, openOutsiders } from './open-members.js';
-import type { RunOptions } from './run-options.js';
 
 /**
  * Opens all nodes involved in a run. Only asks the cluster for its members, and throws if that fails. Throws

@@ -1,4 +1,4 @@
-import type { StateName } from '../../cluster/lock/state-name.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
 import { CliError, type ErrorFacts } from '../../errors.js';
 
 /** Why a run stopped where it did: the state, or `canary`, `interrupted`, `lock`. */

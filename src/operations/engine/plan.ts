@@ -1,10 +1,11 @@
-import type { ClusterState } from '../../cluster/lock/state-name.js';
+import type { Baseline } from '../../checks/survey/baseline.js';
+import type { FaultTolerance } from '../../checks/survey/fault-tolerance.js';
+import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import type { RestoredStart } from '../../checks/survey/start-order.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { ClusterState } from '../../cluster/runs/state-name.js';
 import type { Package, PackageChange } from '../../ssh/packages/package-manager.js';
-import type { FaultTolerance } from '../membership/fault-tolerance.js';
 import type { ShardLayout } from '../sharded-queue/layout.js';
-import type { Baseline } from './baseline.js';
-import type { NodeProgress } from './event.js';
-import type { RunOptions } from './run-options.js';
 
 /** The plan for one node. */
 export interface NodePlan {
@@ -74,11 +75,3 @@ export const installsFirstNode = ({ options, nodes, members }: Plan): boolean =>
 /** True if all work in the plan is already done. */
 export const nothingToDo = ({ nodes, toDo = [] }: Plan): boolean =>
   toDo.length === 0 && nodes.every(({ standing }) => standing === 'done');
-
-/** How a cluster starts from the copies of a cold backup. */
-export interface RestoredStart {
-  /** With Khepri: the nodes that start in parallel to form a majority. The others follow one at a time. */
-  readonly majority: readonly string[];
-  /** With Mnesia: the node that boots without waiting for the others. */
-  readonly forced?: string;
-}

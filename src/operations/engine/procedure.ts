@@ -1,12 +1,12 @@
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import type { NodeProgress } from '../../checks/survey/node-progress.js';
 import type { NodeView } from '../../checks/views.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { Member, RunNodes } from '../member.js';
-import type { Verdict } from '../preflight/verdict.js';
+import type { Member, RunNodes } from '../../cluster/runs/member.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { NodeStatus, RunStatus } from '../progress/status-text.js';
 import type { Engine } from './engine.js';
-import type { NodeProgress } from './event.js';
 import type { NodePlan, Plan } from './plan.js';
-import type { RunOptions } from './run-options.js';
 
 /**
  * The behaviour specific to one kind of run. The engine provides the rest: confirmation, lock, journal, node order,

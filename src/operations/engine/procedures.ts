@@ -1,4 +1,4 @@
-import type { RunKind } from '../../cluster/lock/run-kind.js';
+import type { RunKind } from '../../cluster/runs/run-kind.js';
 import { addNode } from '../add-node/procedure.js';
 import { allAtOnce } from '../all-at-once/procedure.js';
 import { backup } from '../backup/procedure.js';

@@ -1,18 +1,19 @@
 import { commandToType } from '../../advice.js';
 import { getGlobalParameter } from '../../api/parameters.js';
+import { withoutQueues } from '../../checks/survey/baseline.js';
 import {
   heartbeatIntervalMs,
   isDeadHere,
   type LockRecord,
   lockParameter,
   lockRecordOf,
-} from '../../cluster/lock/lock-record.js';
-import { commandOf, mayBeStopped, type RunKind } from '../../cluster/lock/run-kind.js';
+} from '../../cluster/runs/lock-record.js';
+import { commandOf, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
+import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, Interrupted, Locked } from '../../errors.js';
 import { visible } from '../../format/visible.js';
 import { quoteWords } from '../../ssh/quote.js';
 import { type OperationFlags, overridesOf, timeoutsOf } from '../operation-flags.js';
-import { withoutQueues } from './baseline.js';
 import { claimWithLock, claimWithoutLock } from './claim.js';
 import type { Engine, RunConsole } from './engine.js';
 import type { RunEvent } from './event.js';
@@ -25,7 +26,6 @@ import { openRunNodes } from './open-run-nodes.js';
 import type { Plan } from './plan.js';
 import { readClusterLock, readStoredPlan } from './read-lock.js';
 import { isPlanMissing, lockedBy } from './run-lock.js';
-import type { Override, RunOptions } from './run-options.js';
 
 export interface ResumableRun {
   readonly run: string;

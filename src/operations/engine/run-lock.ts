@@ -9,9 +9,9 @@ import {
   lockParameter,
   lockRecordOf,
   planParameter,
-} from '../../cluster/lock/lock-record.js';
-import { commandOf } from '../../cluster/lock/run-kind.js';
-import type { StateName } from '../../cluster/lock/state-name.js';
+} from '../../cluster/runs/lock-record.js';
+import { commandOf } from '../../cluster/runs/run-kind.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
 import { CliError, Locked } from '../../errors.js';
 import type { Plan } from './plan.js';
 

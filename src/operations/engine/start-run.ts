@@ -1,9 +1,10 @@
 import { commandOnMachine } from '../../advice.js';
-import type { LockRecord } from '../../cluster/lock/lock-record.js';
-import { isUpgrade } from '../../cluster/lock/run-kind.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import type { LockRecord } from '../../cluster/runs/lock-record.js';
+import type { RunNodes } from '../../cluster/runs/member.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
-import type { RunNodes } from '../member.js';
-import type { Verdict } from '../preflight/verdict.js';
 import { blockersIn, planJson, planText } from '../progress/plan-text.js';
 import { openRenderer } from '../progress/renderer.js';
 import { runTextsOf } from '../progress/run-texts.js';
@@ -21,7 +22,6 @@ import { procedureOf } from './procedures.js';
 import { readClusterLock } from './read-lock.js';
 import { lockMachine } from './resume-run.js';
 import { lockedBy } from './run-lock.js';
-import type { RunOptions } from './run-options.js';
 
 /**
  * Plans a run, prints the plan, asks for confirmation and executes it. Changes nothing if there is a blocker or the

@@ -1,9 +1,9 @@
 import { commandToType } from '../../advice.js';
 import { drainedNodes, viewFrom } from '../../checks/views.js';
-import { heartbeatIntervalMs, isDeadHere, type LockRecord } from '../../cluster/lock/lock-record.js';
-import { commandOf, type RunKind } from '../../cluster/lock/run-kind.js';
+import { heartbeatIntervalMs, isDeadHere, type LockRecord } from '../../cluster/runs/lock-record.js';
+import { type Member, memberNamed } from '../../cluster/runs/member.js';
+import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
 import { CliError } from '../../errors.js';
-import { type Member, memberNamed } from '../member.js';
 import { type NodeStatus, type RunStatus, statusJson, statusText } from '../progress/status-text.js';
 import { type Claim, claimWithLock, claimWithoutLock } from './claim.js';
 import type { RunConsole } from './engine.js';

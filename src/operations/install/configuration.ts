@@ -1,5 +1,5 @@
-import type { QueryableMember } from '../member.js';
-import type { RunFinding } from '../preflight/verdict.js';
+import type { RunFinding } from '../../checks/preflight/verdict.js';
+import type { QueryableMember } from '../../cluster/runs/member.js';
 import {
   environmentFile,
   type FileAction,

@@ -1,5 +1,5 @@
+import type { QueryableMember } from '../../cluster/runs/member.js';
 import { becomeRabbitmq, wrapAsRabbitmq } from '../../ssh/sudo.js';
-import type { QueryableMember } from '../member.js';
 import { dropInDirectory, runScript, startBlock } from './machine.js';
 import { type Reference, referencesIn } from './settings-text.js';
 

@@ -1,12 +1,12 @@
 import { getCurrentUser } from '../../api/who-am-i.js';
+import type { RunFinding } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import type { QueryableMember } from '../../cluster/runs/member.js';
 import { TimedOut, UsageError } from '../../errors.js';
 import { runCtlOrThrow, userExists } from '../create-cluster/users.js';
 import type { NodeContext } from '../engine/node-context.js';
 import type { ClusterLock } from '../engine/run-lock.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
-import type { QueryableMember } from '../member.js';
-import type { RunFinding } from '../preflight/verdict.js';
 import { type Files, pluginsFile } from './files.js';
 
 /** Creates the user that rabbitctl logs in with on the first node of a new cluster, and takes the lock there. */

@@ -1,6 +1,6 @@
 import { BlockList, isIP } from 'node:net';
+import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { hostOf } from '../../config/node-name.js';
-import type { RunFinding } from '../preflight/verdict.js';
 import type { InstallTarget } from './machine.js';
 
 /** A line for /etc/hosts on the machine of `node`. */

@@ -1,10 +1,10 @@
+import type { QueryableMember } from '../../cluster/runs/member.js';
 import { hostOf } from '../../config/node-name.js';
 import { CheckFailed } from '../../errors.js';
 import { brokerUnit } from '../../ssh/broker-service.js';
 import type { ExecOptions } from '../../ssh/host.js';
 import { firstInstallScript } from '../../ssh/packages/first-install.js';
 import { runAsRoot } from '../../ssh/sudo.js';
-import type { QueryableMember } from '../member.js';
 
 /** The progress of an installation. `started` is recorded before the first start, which creates the data. */
 export const stages = ['claimed', 'installed', 'configured', 'started'] as const;

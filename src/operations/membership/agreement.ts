@@ -1,11 +1,11 @@
+import { readLocalView } from '../../checks/survey/local-view.js';
+import { listCopiesOn, queueTitle } from '../../checks/survey/queue-copies.js';
+import type { Survey } from '../../checks/survey/survey.js';
 import { type NodeView, viewFrom } from '../../checks/views.js';
 import { TimedOut } from '../../errors.js';
 import type { NodeContext } from '../engine/node-context.js';
 import { Paused } from '../engine/paused.js';
-import type { Survey } from '../engine/survey.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
-import { readLocalView } from './local-view.js';
-import { listCopiesOn, queueTitle } from './replicas.js';
 
 /**
  * Waits until the members and the joined node all see the same cluster, fully running and unpartitioned. Ignores other

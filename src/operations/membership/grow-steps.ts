@@ -4,19 +4,26 @@ import { asRecord } from '../../api/shapes.js';
 import { isSyncing } from '../../checks/mirrors.js';
 import { runsAtLeast } from '../../checks/node-queries.js';
 import { initialSyncPending } from '../../checks/quorum.js';
+import {
+  isReplicated,
+  listAllCopies,
+  listCopiesOn,
+  type QueueCopies,
+  queueKey,
+  queueTitle,
+} from '../../checks/survey/queue-copies.js';
 import { viewFrom } from '../../checks/views.js';
+import type { Member, QueryableMember } from '../../cluster/runs/member.js';
+import { replacedNode } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { parseToolJson } from '../../ssh/rabbitmqctl.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-context.js';
 import type { Step } from '../engine/node-turn.js';
-import { replacedNode } from '../engine/run-options.js';
-import type { Member, QueryableMember } from '../member.js';
 import { changeReplicas, type ReplicaChangeFailure } from './change-replicas.js';
 import type { JoinFacts } from './join-steps.js';
 import { leavingNodeContext } from './leave-rollback.js';
 import { isDeferredUntilForget, needsNodeForMajority } from './leave-steps.js';
-import { isReplicated, listAllCopies, listCopiesOn, type QueueCopies, queueKey, queueTitle } from './replicas.js';
 
 /** Selects the quorum queues and streams that need a replica on a node. */
 export type ReplicaFilter = (queue: QueueCopies) => boolean;

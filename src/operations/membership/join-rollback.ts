@@ -1,4 +1,6 @@
-import type { NodeState } from '../../cluster/lock/state-name.js';
+import { isApplicationRunning } from '../../checks/survey/local-view.js';
+import { memberNamed } from '../../cluster/runs/member.js';
+import type { NodeState } from '../../cluster/runs/state-name.js';
 import { CliError } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
@@ -6,10 +8,8 @@ import { type NodeContext, nodeContext } from '../engine/node-context.js';
 import { Paused } from '../engine/paused.js';
 import type { NodePlan } from '../engine/plan.js';
 import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.js';
-import { memberNamed } from '../member.js';
 import type { NodeStatus } from '../progress/status-text.js';
 import { readJoinFacts } from './join-steps.js';
-import { isApplicationRunning } from './local-view.js';
 import { runStepTool } from './run-step-tool.js';
 
 /** Rollback of a join: a member stays a member. A node that was stopped for joining is started standalone, possibly empty. */

@@ -1,17 +1,16 @@
 import { createHash } from 'node:crypto';
 import { commandToType } from '../../advice.js';
+import { inspectMachine } from '../../checks/survey/join-survey.js';
+import { isApplicationRunning } from '../../checks/survey/local-view.js';
 import { viewFrom } from '../../checks/views.js';
+import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { runAsRabbitmq } from '../../ssh/sudo.js';
 import { runJob } from '../engine/job.js';
-import type { NodeContext } from '../engine/node-context.js';
+import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import type { Step } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
-import type { Member } from '../member.js';
-import { checkPeersHealthy } from '../steps/peer-health.js';
 import { awaitSeenByAll } from './agreement.js';
-import { inspectMachine } from './join-survey.js';
-import { isApplicationRunning } from './local-view.js';
 import { runStepTool } from './run-step-tool.js';
 
 /** A joining node's progress, as the members see it. */

@@ -1,12 +1,12 @@
 import { allReplicasCommand } from '../../checks/replica-commands.js';
 import { isDrained } from '../../checks/views.js';
-import type { NodeState } from '../../cluster/lock/state-name.js';
+import { memberNamed } from '../../cluster/runs/member.js';
+import type { NodeState } from '../../cluster/runs/state-name.js';
 import type { Engine } from '../engine/engine.js';
 import { type NodeContext, nodeContext } from '../engine/node-context.js';
 import { Paused } from '../engine/paused.js';
 import type { NodePlan } from '../engine/plan.js';
 import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.js';
-import { memberNamed } from '../member.js';
 import type { NodeStatus } from '../progress/status-text.js';
 import { revive } from '../steps/drain.js';
 import { probeIfReachable, readLeaveFacts } from './leave-steps.js';

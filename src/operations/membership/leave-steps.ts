@@ -1,14 +1,19 @@
+import {
+  isReplicated,
+  listCopiesOn,
+  majorityOf,
+  type QueueCopies,
+  queueTitle,
+} from '../../checks/survey/queue-copies.js';
 import { isDrained, viewFrom } from '../../checks/views.js';
 import { CheckFailed } from '../../errors.js';
 import { runJob } from '../engine/job.js';
 import { isUnreachable, maySkipNode } from '../engine/machine-failure.js';
-import type { NodeContext } from '../engine/node-context.js';
+import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import type { Step } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.js';
-import { checkPeersHealthy } from '../steps/peer-health.js';
 import { changeReplicas, type ReplicaChangeFailure } from './change-replicas.js';
-import { isReplicated, listCopiesOn, majorityOf, type QueueCopies, queueTitle } from './replicas.js';
 import { runStepTool } from './run-step-tool.js';
 
 /** A leaving node's progress, as its peers see it. */

@@ -3,7 +3,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
 import { listEveryQueue, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
-import type { ClusterState } from '../../cluster/lock/state-name.js';
+import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { type CliError, TimedOut, Unavailable } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';

@@ -7,7 +7,7 @@ import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { PolicyCopy } from '../../cluster/definitions/quorum/policy-copies.js';
 import type { Settings } from '../../cluster/definitions/quorum/settings.js';
-import type { ClusterState } from '../../cluster/lock/state-name.js';
+import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { DataError } from '../../errors.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 

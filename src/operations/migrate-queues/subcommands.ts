@@ -1,9 +1,9 @@
 import { joinNames } from '../../checks/message-parts.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import type { Result } from '../../format/result.js';
 import { readClusterLock, readStoredPlan } from '../engine/read-lock.js';
 import { lockedBy } from '../engine/run-lock.js';
-import type { RunOptions } from '../engine/run-options.js';
 import { type OperationInput, operation, withArguments } from '../operation.js';
 import { type Action, defaultOperationFlags, runOptionsOf } from '../operation-flags.js';
 import type { Selection } from './plan/vhost-plan.js';

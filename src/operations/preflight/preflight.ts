@@ -1,20 +1,30 @@
+import { commandToType } from '../../advice.js';
 import { errorWithHint } from '../../checks/message-parts.js';
+import { canDrainQueues, diskOfMachines, promotion, reachAndInstall } from '../../checks/preflight/all-at-once.js';
+import { capacity, shape } from '../../checks/preflight/capacity.js';
+import { clients, declarations } from '../../checks/preflight/clients.js';
+import {
+  alarms,
+  initialSync,
+  leaders,
+  membership,
+  metadataStore,
+  vhosts,
+} from '../../checks/preflight/cluster-health.js';
+import { deprecatedFeatures } from '../../checks/preflight/deprecated-features.js';
+import { disk } from '../../checks/preflight/disk.js';
+import { erlang } from '../../checks/preflight/erlang.js';
+import { flags } from '../../checks/preflight/features.js';
+import { packages, sharedPackages } from '../../checks/preflight/packages.js';
+import { reach } from '../../checks/preflight/reach.js';
+import { mirrorSync, mirrors, quorum } from '../../checks/preflight/replicas.js';
+import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
+import { lasting } from '../../checks/preflight/stopping.js';
+import type { Check, Verdict } from '../../checks/preflight/verdict.js';
+import { path, versions } from '../../checks/preflight/versions.js';
+import type { Survey } from '../../checks/survey/survey.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
-import type { RunOptions } from '../engine/run-options.js';
-import type { Survey } from '../engine/survey.js';
-import { capacity, shape } from './capacity.js';
-import { clients, declarations } from './clients.js';
-import { alarms, initialSync, leaders, membership, metadataStore, vhosts } from './cluster-health.js';
-import { deprecatedFeatures } from './deprecated-features.js';
-import { disk } from './disk.js';
-import { erlang } from './erlang.js';
-import { flags } from './features.js';
-import { packages, sharedPackages } from './packages.js';
-import { reach } from './reach.js';
-import { mirrorSync, mirrors, quorum } from './replicas.js';
-import { config, nodeCleanup, partitionHandling, ramNodes } from './settings.js';
-import type { Check, Verdict } from './verdict.js';
-import { path, versions } from './versions.js';
 
 /** The checks for upgrades and restarts, in display order. */
 export const rollingChecks: Readonly<Record<string, Check>> = {
@@ -59,4 +69,42 @@ function uncheckedVerdict(check: string, error: CliError): Verdict {
   const { node } = error;
   const message = `could not be checked: ${errorWithHint(error)}`;
   return { check, level: 'blocker', message, ...(node !== undefined && { node }) };
+}
+
+/** These checks concern a cluster that serves with mixed versions, or with one node down. */
+const rollingOnly = ['shape', 'versions', 'quorum', 'mirror-sync', 'initial-sync', 'capacity', 'partition-handling'];
+
+export const allAtOnceChecks: Readonly<Record<string, Check>> = {
+  ...Object.fromEntries(Object.entries(rollingChecks).filter(([name]) => !rollingOnly.includes(name))),
+  ...{ reach: reachAndInstall, disk: diskOfMachines, mirrors: promotion, lasting, 'drain-queues': canDrainQueues },
+};
+
+/** The checks of a rolling upgrade. A lasting blocker advises --all-at-once if the same check passes with that option. */
+export const rollingUpgradeChecks: Readonly<Record<string, Check>> = Object.fromEntries(
+  Object.entries(rollingChecks).map(([name, check]) => [
+    name,
+    [...rollingOnly, 'reach', 'path', 'shared-packages'].includes(name)
+      ? withAdvice(check, allAtOnceChecks[name])
+      : check,
+  ]),
+);
+
+function withAdvice(check: Check, counterpart: Check | undefined): Check {
+  return async (survey, options) => {
+    const verdicts = await check(survey, options);
+    const isSolvable = (verdict: Verdict) =>
+      verdict.level === 'blocker' &&
+      verdict.lasting !== 'transient' &&
+      !verdict.message.startsWith('could not be checked') &&
+      !options.overrides.some((override) => override === verdict.override);
+    if (!verdicts.some(isSolvable)) return verdicts;
+    const remaining = await counterpart?.(survey, { ...options, kind: 'upgrade-all-at-once' });
+    if (remaining?.some(({ level }) => level === 'blocker')) return verdicts;
+    const how =
+      options.commands === undefined
+        ? commandToType('rolling-upgrade', ['plan'], { to: options.target, 'all-at-once': true })
+        : 'add --all-at-once';
+    const advice = `Or upgrade with one outage of the whole cluster: ${how}`;
+    return verdicts.map((one) => (isSolvable(one) ? { ...one, message: `${one.message}\n${advice}` } : one));
+  };
 }

@@ -1,4 +1,4 @@
-import { clusterStates, type StateName } from '../../cluster/lock/state-name.js';
+import { clusterStates, type StateName } from '../../cluster/runs/state-name.js';
 import type { Package } from '../../ssh/packages/package-manager.js';
 import type { RunEvent } from '../engine/event.js';
 

@@ -1,7 +1,8 @@
-import type { StateName } from '../../cluster/lock/state-name.js';
+import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
 import { folded, paragraph, textWidth, wrapped } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
-import type { NodeProgress, RunEvent } from '../engine/event.js';
+import type { RunEvent } from '../engine/event.js';
 import { afterwardsText } from './membership-text.js';
 import type { RunCommands } from './renderer.js';
 

@@ -1,4 +1,4 @@
-import type { StateName } from '../../cluster/lock/state-name.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
 import type { Package } from '../../ssh/packages/package-manager.js';
 import type { RunEvent } from '../engine/event.js';

@@ -1,9 +1,9 @@
 import { joinNames } from '../../checks/message-parts.js';
 import { allReplicasCommand, growCommand, maxAdvisedCommands, replicaCommand } from '../../checks/replica-commands.js';
+import type { FaultTolerance, MissingReplicas } from '../../checks/survey/fault-tolerance.js';
+import { majorityOf } from '../../checks/survey/queue-copies.js';
 import { counted } from '../../format/prose.js';
 import { installsFirstNode, type Plan } from '../engine/plan.js';
-import type { FaultTolerance, MissingReplicas } from '../membership/fault-tolerance.js';
-import { majorityOf } from '../membership/replicas.js';
 
 /** Describes the members and fault tolerance: `then` in a plan, `now` after the run. */
 export function afterwardsText(afterwards: FaultTolerance, when: 'then' | 'now'): string {

@@ -1,9 +1,9 @@
-import { changesMembers, isUpgrade, mayBeStopped, targetsOneNode } from '../../cluster/lock/run-kind.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import { changesMembers, isUpgrade, mayBeStopped, targetsOneNode } from '../../cluster/runs/run-kind.js';
+import { overrides, type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
 import { type Grouped, groupByMessage } from '../../format/grouped.js';
 import { counted, folded, paragraph } from '../../format/prose.js';
 import { type NodePlan, nothingToDo, type Plan } from '../engine/plan.js';
-import { overrides, type RunOptions, replacedNode } from '../engine/run-options.js';
-import type { Verdict } from '../preflight/verdict.js';
 import { afterwardsText } from './membership-text.js';
 import { changesText } from './package-text.js';
 import { type Json, plainJson } from './plain-json.js';

@@ -1,9 +1,9 @@
 import { commandToType } from '../../advice.js';
-import { isUpgrade, type RunKind } from '../../cluster/lock/run-kind.js';
+import type { MembershipSummary } from '../../checks/survey/fault-tolerance.js';
+import { isUpgrade, type RunKind } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import type { Plan } from '../engine/plan.js';
-import type { RunOptions } from '../engine/run-options.js';
-import type { MembershipSummary } from '../membership/fault-tolerance.js';
 import { shardingTexts } from '../sharded-queue/texts.js';
 import { joinText, missingReplicasText } from './membership-text.js';
 

@@ -1,11 +1,11 @@
-import type { LockRecord } from '../../cluster/lock/lock-record.js';
-import type { RunKind } from '../../cluster/lock/run-kind.js';
-import type { StateName } from '../../cluster/lock/state-name.js';
+import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import type { LockRecord } from '../../cluster/runs/lock-record.js';
+import type { RunKind } from '../../cluster/runs/run-kind.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { quoteWords } from '../../ssh/quote.js';
 import type { Claim } from '../engine/claim.js';
-import type { NodeProgress } from '../engine/event.js';
 import { type Json, plainJson } from './plain-json.js';
 import type { RunCommands } from './renderer.js';
 import { runTitle } from './words.js';

@@ -1,5 +1,5 @@
-import { commandOf, type RunKind } from '../../cluster/lock/run-kind.js';
-import type { StateName } from '../../cluster/lock/state-name.js';
+import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
 
 /** Describes each state for users who have not read the documentation. */
 export const stateDescriptions: Readonly<Record<StateName, string>> = {

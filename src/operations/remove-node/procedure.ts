@@ -1,28 +1,24 @@
-import type { Baseline } from '../engine/baseline.js';
-import { takeBaseline } from '../engine/baseline.js';
+import { membership, vhosts } from '../../checks/preflight/cluster-health.js';
+import { leavingNodeChecks } from '../../checks/preflight/leaving-node.js';
+import { reach } from '../../checks/preflight/reach.js';
+import { redundancy } from '../../checks/preflight/replicas.js';
+import type { Check } from '../../checks/preflight/verdict.js';
+import type { Baseline } from '../../checks/survey/baseline.js';
+import { takeBaseline } from '../../checks/survey/baseline.js';
+import { type MembershipChange, predictFaultTolerance } from '../../checks/survey/fault-tolerance.js';
+import { type LeavingNode, surveyLeavingNode } from '../../checks/survey/leave-survey.js';
+import { takeSurvey } from '../../checks/survey/take-survey.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import { nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
 import type { NodePlan } from '../engine/plan.js';
 import type { Procedure } from '../engine/procedure.js';
-import type { RunOptions } from '../engine/run-options.js';
-import { takeSurvey } from '../engine/take-survey.js';
 import { withTimeLimit } from '../engine/wait-until.js';
 import { awaitForgotten, withoutNodes } from '../membership/agreement.js';
-import {
-  type MembershipChange,
-  predictFaultTolerance,
-  recordMembershipSummary,
-} from '../membership/fault-tolerance.js';
 import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../membership/leave-rollback.js';
 import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
-import { type LeavingNode, surveyLeavingNode } from '../membership/leave-survey.js';
-import { membership, vhosts } from '../preflight/cluster-health.js';
-import { leavingNodeChecks } from '../preflight/leaving-node.js';
 import { preflight } from '../preflight/preflight.js';
-import { reach } from '../preflight/reach.js';
-import { redundancy } from '../preflight/replicas.js';
-import type { Check } from '../preflight/verdict.js';
-import { release } from '../steps/after-nodes.js';
+import { recordMembershipSummary, release } from '../steps/after-nodes.js';
 import { saveInitialDefinitions } from '../steps/before-nodes.js';
 import { verify } from '../steps/verify.js';
 

@@ -1,8 +1,21 @@
 import { commandToType } from '../../advice.js';
+import { membership, metadataStore, vhosts } from '../../checks/preflight/cluster-health.js';
+import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
+import { replacedChecks, withUnmovableCopies } from '../../checks/preflight/leaving-node.js';
+import { reach } from '../../checks/preflight/reach.js';
+import { redundancy } from '../../checks/preflight/replicas.js';
+import type { Check } from '../../checks/preflight/verdict.js';
+import { versions } from '../../checks/preflight/versions.js';
+import { takeBaseline } from '../../checks/survey/baseline.js';
+import { type MembershipChange, predictFaultTolerance } from '../../checks/survey/fault-tolerance.js';
+import { type JoiningNode, surveyJoiningNodes } from '../../checks/survey/join-survey.js';
+import { type LeavingNode, surveyLeavingNode } from '../../checks/survey/leave-survey.js';
+import { isReplicated, queueKey } from '../../checks/survey/queue-copies.js';
+import { takeSurvey } from '../../checks/survey/take-survey.js';
 import { viewFrom } from '../../checks/views.js';
+import { type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
 import { joiningNodePlan, joinProgress } from '../add-node/procedure.js';
-import { takeBaseline } from '../engine/baseline.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-context.js';
@@ -10,15 +23,8 @@ import { nodeConditions, type Step, type Turn, turnRunner } from '../engine/node
 import { Paused } from '../engine/paused.js';
 import type { NodePlan } from '../engine/plan.js';
 import type { Procedure } from '../engine/procedure.js';
-import { type RunOptions, replacedNode } from '../engine/run-options.js';
-import { takeSurvey } from '../engine/take-survey.js';
 import { withTimeLimit } from '../engine/wait-until.js';
 import { awaitForgotten, awaitSeenByAll, withoutNodes } from '../membership/agreement.js';
-import {
-  type MembershipChange,
-  predictFaultTolerance,
-  recordMembershipSummary,
-} from '../membership/fault-tolerance.js';
 import {
   addReplicas,
   awaitSync,
@@ -28,21 +34,11 @@ import {
 } from '../membership/grow-steps.js';
 import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../membership/join-rollback.js';
 import { type JoinFacts, joinSteps, readJoinFacts } from '../membership/join-steps.js';
-import { type JoiningNode, surveyJoiningNodes } from '../membership/join-survey.js';
 import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../membership/leave-rollback.js';
 import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
-import { type LeavingNode, surveyLeavingNode } from '../membership/leave-survey.js';
-import { isReplicated, queueKey } from '../membership/replicas.js';
-import { membership, metadataStore, vhosts } from '../preflight/cluster-health.js';
-import { joiningNodeChecks } from '../preflight/joining-node.js';
-import { replacedChecks, withUnmovableCopies } from '../preflight/leaving-node.js';
 import { preflight } from '../preflight/preflight.js';
-import { reach } from '../preflight/reach.js';
-import { redundancy } from '../preflight/replicas.js';
-import type { Check } from '../preflight/verdict.js';
-import { versions } from '../preflight/versions.js';
 import { leavingNodePlan, withoutLostQueues } from '../remove-node/procedure.js';
-import { release } from '../steps/after-nodes.js';
+import { recordMembershipSummary, release } from '../steps/after-nodes.js';
 import { saveInitialDefinitions } from '../steps/before-nodes.js';
 import { verify } from '../steps/verify.js';
 

@@ -1,14 +1,14 @@
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
 import { seriesOf } from '../../checks/tables/upgrade-path.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import type { Member } from '../../cluster/runs/member.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError, DataError } from '../../errors.js';
 import type { BackedUpNode, Manifest } from '../backup/manifest.js';
 import { findCustomBase, findCustomDataLocation, isDataRestored } from '../backup/node-data.js';
 import { verifyBackupParts } from '../backup/verify.js';
 import { openOutsiders } from '../engine/open-members.js';
-import type { RunOptions } from '../engine/run-options.js';
-import type { Member } from '../member.js';
-import type { Verdict } from '../preflight/verdict.js';
-import { readStoppedMachine } from '../stopping/stopped-machine.js';
 
 /** A node of the backup, and whether its data is already restored. */
 export interface DataNode {

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { importWithoutGrants } from '../../cluster/definitions/import.js';
+import type { RestorePart } from '../../cluster/runs/run-options.js';
 import { readingFile, writingFile } from '../../file-error.js';
 import { archiveFiles, listConfigurationFiles, restoreFiles } from '../backup/configuration.js';
 import { type BackedUpNode, readManifest } from '../backup/manifest.js';
@@ -10,7 +11,6 @@ import type { NodeContext } from '../engine/node-context.js';
 import type { Step, Turn } from '../engine/node-turn.js';
 import { nodeConditions } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
-import type { RestorePart } from '../engine/run-options.js';
 import { findChangedFiles, isImported, previewRestoreImport, readBackupDefinitions } from './survey.js';
 
 export interface RestoreFacts {

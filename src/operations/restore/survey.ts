@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { getCurrentUser } from '../../api/who-am-i.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
 import { seriesOf } from '../../checks/tables/upgrade-path.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -15,14 +16,13 @@ import { belongsToLink, hasLinkExchanges, withoutLinkExchanges } from '../../clu
 import { type PlacedDefinitions, placeDefinitions } from '../../cluster/definitions/placement.js';
 import { loadDefinitions, requireDefinitions } from '../../cluster/definitions/read-definitions.js';
 import { type DefinitionsSource, fileSource } from '../../cluster/definitions/source.js';
-import { lockParameter, planParameter } from '../../cluster/lock/lock-record.js';
+import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
+import type { Member, QueryableMember } from '../../cluster/runs/member.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
 import { listConfigurationFiles } from '../backup/configuration.js';
 import type { BackedUpNode, Manifest } from '../backup/manifest.js';
 import { verifyBackupParts } from '../backup/verify.js';
-import type { RunOptions } from '../engine/run-options.js';
-import type { Member, QueryableMember } from '../member.js';
-import type { Verdict } from '../preflight/verdict.js';
 
 /** Checks that the backup is intact and matches the target nodes. */
 export async function backupVerdicts(

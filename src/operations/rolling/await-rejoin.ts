@@ -2,17 +2,17 @@ import { commandToType } from '../../advice.js';
 import { raisedAlarms } from '../../checks/alarms.js';
 import { listLeaderlessQueues } from '../../checks/leaders.js';
 import { mirrorCritical } from '../../checks/mirrors.js';
+import { explainNoAnswer } from '../../checks/peer-health.js';
 import { type CriticalQueue, findUnderReplicated, initialSyncPending, quorumCritical } from '../../checks/quorum.js';
 import { viewFrom } from '../../checks/views.js';
+import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-context.js';
 import type { Step } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
-import type { Member } from '../member.js';
 import { mirrorSynchroniser } from '../steps/await-replicas.js';
 import { revive } from '../steps/drain.js';
-import { explainNoAnswer } from '../steps/peer-health.js';
 import { withEmptyNodeCheck } from './start.js';
 
 /** Waits until all nodes see the same members, all running, none drained or partitioned. */

@@ -1,5 +1,6 @@
 import { open, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, DataError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
@@ -11,7 +12,6 @@ import { readData, rethrowAsDamagedCopy } from '../backup/verify.js';
 import type { NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import type { Step } from '../engine/node-turn.js';
-import type { RunOptions } from '../engine/run-options.js';
 import { createDataCopy, dropDataCopy, hasDataCopy, prepareDataCopy, wantsDataCopy } from '../steps/data-copy.js';
 import { checkBrokerDown } from './stop.js';
 

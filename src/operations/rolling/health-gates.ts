@@ -2,13 +2,12 @@ import { commandToType } from '../../advice.js';
 import { raisedAlarms } from '../../checks/alarms.js';
 import { viewFrom } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import { isUpgrade } from '../../cluster/lock/run-kind.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { rabbitVersion } from '../../ssh/packages/package-version.js';
-import type { NodeContext } from '../engine/node-context.js';
+import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import type { Step } from '../engine/node-turn.js';
-import { checkPeersHealthy } from '../steps/peer-health.js';
 
 /** Checks before a node is changed: this run holds the lock, all other members are healthy, and there is no alarm. */
 export const gate: Step = {

@@ -1,7 +1,7 @@
-import { rollingUpgradeChecks } from '../all-at-once/plan.js';
 import { makePlan } from '../engine/make-plan.js';
 import { turnRunner } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
+import { rollingUpgradeChecks } from '../preflight/preflight.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
 import { holdPackages, saveInitialDefinitions, stagePackages } from '../steps/before-nodes.js';
 import { passTrial } from '../trial/upgrade-trial.js';

@@ -1,9 +1,11 @@
 import { commandToType } from '../../advice.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
+import { isApplicationRunning, readLocalView } from '../../checks/survey/local-view.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { viewFrom } from '../../checks/views.js';
-import { isUpgrade } from '../../cluster/lock/run-kind.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';
 import { brokerUnit } from '../../ssh/broker-service.js';
 import { runAsRoot } from '../../ssh/sudo.js';
@@ -14,8 +16,6 @@ import { stateProvingBoot } from '../engine/node-progress.js';
 import type { Step } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
-import type { Member } from '../member.js';
-import { isApplicationRunning, readLocalView } from '../membership/local-view.js';
 import { dropDataCopy, wantsDataCopy } from '../steps/data-copy.js';
 import { ifUnreachable } from '../stopping/unreachable.js';
 

@@ -1,14 +1,14 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
+import { isReplaced, type NodeProgress } from '../../checks/survey/node-progress.js';
 import { viewFrom } from '../../checks/views.js';
-import { isUpgrade } from '../../cluster/lock/run-kind.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CliError } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
-import type { NodeProgress } from '../engine/event.js';
 import { nodeContext } from '../engine/node-context.js';
-import { inspectNode, isReplaced } from '../engine/node-facts.js';
+import { inspectNode } from '../engine/node-facts.js';
 import type { NodePlan } from '../engine/plan.js';
 import type { NodeStatusInput } from '../engine/procedure.js';
-import type { Member } from '../member.js';
 import type { NodeStatus } from '../progress/status-text.js';
 import { rollbackCommands } from './rollback.js';
 

@@ -1,10 +1,9 @@
 import { viewFrom } from '../../checks/views.js';
 import { runJob } from '../engine/job.js';
-import type { NodeContext } from '../engine/node-context.js';
+import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import type { Step } from '../engine/node-turn.js';
 import { dropDataCopy, wantsDataCopy } from '../steps/data-copy.js';
-import { checkPeersHealthy } from '../steps/peer-health.js';
 import { ifUnreachable } from '../stopping/unreachable.js';
 
 /** Checks the other members again, then stops the broker through its service. */

@@ -1,11 +1,11 @@
-import { isUpgrade } from '../../cluster/lock/run-kind.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import type { Hook } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { localHost } from '../../ssh/local.js';
 import { runJob } from '../engine/job.js';
 import type { NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase, inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { nodeConditions, type Step, type Turn, type TurnFailure } from '../engine/node-turn.js';
-import type { Hook } from '../engine/run-options.js';
 import { awaitMirrors, awaitQuorum } from '../steps/await-replicas.js';
 import { stageAgain } from '../steps/before-nodes.js';
 import { drain, moveLeaders, revive, verifyDrain } from '../steps/drain.js';

@@ -8,16 +8,17 @@ import { getOverview } from '../../api/overview.js';
 import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import { deleteExchange } from '../../api/topology.js';
+import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
+import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { ShardingOptions } from '../../cluster/runs/run-options.js';
 import { hashExchangeType, parseShardName, shardName } from '../../cluster/shards.js';
 import { Defect } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import type { Abort, ClusterProcedure } from '../engine/procedure.js';
 import { withTimeLimit } from '../engine/wait-until.js';
-import type { QueryableMember } from '../member.js';
-import { type RunFinding, toVerdicts } from '../preflight/verdict.js';
 import { ifUnreachable } from '../stopping/unreachable.js';
-import type { ShardingOptions, ShardLayout } from './layout.js';
+import type { ShardLayout } from './layout.js';
 import {
   awaitEmptyShards,
   createBindings,

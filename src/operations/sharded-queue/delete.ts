@@ -4,14 +4,15 @@ import { printJson } from '../../api/json.js';
 import { isFound } from '../../api/not-found.js';
 import type { Queue } from '../../api/queues.js';
 import { deleteExchange } from '../../api/topology.js';
+import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
+import type { ShardingOptions } from '../../cluster/runs/run-options.js';
 import { hashExchangeType } from '../../cluster/shards.js';
 import { CheckFailed, Defect, TimedOut } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import type { ClusterProcedure } from '../engine/procedure.js';
 import { withTimeLimit } from '../engine/wait-until.js';
-import { type RunFinding, toVerdicts } from '../preflight/verdict.js';
-import type { ShardingOptions, ShardLayout } from './layout.js';
+import type { ShardLayout } from './layout.js';
 import {
   awaitEmptyShards,
   contentOf,

@@ -1,9 +1,9 @@
 import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { type JsonCommandArgument, parseObjectArgument } from '../../api/json-argument.js';
-import type { ShardingKind } from '../../cluster/lock/run-kind.js';
+import type { ShardingKind } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
-import type { RunOptions } from '../engine/run-options.js';
 import { actions, defaultOperationFlags, type OperationFlags, runOptionsOf } from '../operation-flags.js';
 
 /** Each of the two commands has a subset. */

@@ -1,16 +1,3 @@
-/** The command line of a run on a sharded queue. */
-export interface ShardingOptions {
-  readonly vhost: string;
-  readonly name: string;
-  /** --if-exists or --if-not-exists. */
-  readonly conditional: boolean;
-  /** The remaining fields are for a declaration. */
-  readonly shards?: number;
-  /** JSON text, which keeps the types of numbers in the journal. */
-  readonly queueArguments?: string;
-  readonly exchangeArguments?: string;
-}
-
 /** The objects that a run creates or deletes. A deletion stores them, so that `abort` can create them again. */
 export interface ShardLayout {
   readonly vhost: string;

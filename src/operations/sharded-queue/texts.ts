@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import type { Plan } from '../engine/plan.js';
-import type { RunOptions } from '../engine/run-options.js';
 
 /** The `RunTexts` of both operations. */
 export const shardingTexts = {

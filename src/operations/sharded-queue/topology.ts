@@ -15,7 +15,7 @@ import {
   exchangeItems,
   type QueueDefinition,
 } from '../../api/topology.js';
-import type { ClusterState } from '../../cluster/lock/state-name.js';
+import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { isServing, parseShardName } from '../../cluster/shards.js';
 import { CheckFailed, Defect } from '../../errors.js';
 import { counted } from '../../format/prose.js';

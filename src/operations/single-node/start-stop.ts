@@ -2,23 +2,22 @@ import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
 import { joinNames, queueName } from '../../checks/message-parts.js';
+import { brokerFindings } from '../../checks/preflight/reach.js';
 import { quorumCriticalByTool } from '../../checks/quorum.js';
+import { isApplicationRunning } from '../../checks/survey/local-view.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { systemClock } from '../../clock.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
-import { mayStartDuringRun } from '../../cluster/lock/lock-record.js';
+import { mayStartDuringRun } from '../../cluster/runs/lock-record.js';
+import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, Interrupted, NotPermitted, TimedOut, Unavailable } from '../../errors.js';
 import type { Result } from '../../format/result.js';
-import type { BrokerProbe } from '../../ssh/broker-service.js';
+import { type BrokerProbe, isDown, isKnownDown, unverifiedMessage } from '../../ssh/broker-service.js';
 import { openOutsiders } from '../engine/open-members.js';
 import { fullName } from '../engine/open-run-nodes.js';
 import { readClusterLock } from '../engine/read-lock.js';
 import { lockedBy } from '../engine/run-lock.js';
-import type { Member } from '../member.js';
-import { isApplicationRunning } from '../membership/local-view.js';
 import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../operation-flags.js';
-import { brokerFindings } from '../preflight/reach.js';
-import { isDown, isKnownDown, unverifiedMessage } from '../stopping/is-down.js';
 
 /** The input of the `start-node` and `stop-node` commands. */
 export interface BrokerCommandInput {

@@ -1,16 +1,15 @@
 import { commandToType } from '../../advice.js';
 import { joinNames } from '../../checks/message-parts.js';
+import { majorityOf } from '../../checks/survey/queue-copies.js';
+import { type RestoredStart, type StartOrder, type StoppedNode, startOrder } from '../../checks/survey/start-order.js';
+import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
+import { type Member, memberNamed } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
+import { isDown } from '../../ssh/broker-service.js';
 import { runAsRabbitmq } from '../../ssh/sudo.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-context.js';
-import type { RestoredStart } from '../engine/plan.js';
 import { isRetryableAfterStart, waitUntil } from '../engine/wait-until.js';
-import { type Member, memberNamed } from '../member.js';
-import { majorityOf } from '../membership/replicas.js';
-import { isDown } from '../stopping/is-down.js';
-import { readStoppedMachine } from '../stopping/stopped-machine.js';
-import { type StartOrder, type StoppedNode, startOrder } from './start-order.js';
 
 /**
  * The start order after `restore --data`; undefined if the usual order applies.

@@ -1,6 +1,10 @@
 import { deleteGlobalParameter } from '../../api/parameters.js';
-import { lockParameter, planParameter } from '../../cluster/lock/lock-record.js';
+import { startChecks } from '../../checks/preflight/starting.js';
+import { type StartingNode, startOrder, surveyStartingNode } from '../../checks/survey/start-order.js';
+import type { StoppedMachine } from '../../checks/survey/stopped-machine.js';
+import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
 import { CliError } from '../../errors.js';
+import { deleteRestoreMarkers } from '../backup/node-data.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import { turnRunner } from '../engine/node-turn.js';
@@ -10,14 +14,12 @@ import type { Procedure } from '../engine/procedure.js';
 import { lockedBy } from '../engine/run-lock.js';
 import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
 import { preflight } from '../preflight/preflight.js';
-import { startChecks } from '../preflight/starting.js';
 import { release } from '../steps/after-nodes.js';
 import { verify } from '../steps/verify.js';
+import { deleteStopRecord } from '../stop-cluster/stop-record.js';
 import { isRestoredLock } from '../stopping/lock.js';
 import { launchStartJobs, stopEnd, stopStatus } from '../stopping/rollback.js';
-import { deleteRestoreMarkers, deleteStopRecord, type StoppedMachine } from '../stopping/stopped-machine.js';
 import { restoredDetails, restoredOrder, revokeBootAlone } from './after-restore.js';
-import { type StartingNode, startOrder, surveyStartingNode } from './start-order.js';
 import { checkViewsAgree, startTurn } from './steps.js';
 
 /** Starts all stopped nodes: the last to stop first, or all in parallel if they wait for each other. */

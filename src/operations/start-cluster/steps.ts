@@ -1,5 +1,7 @@
 import { commandToType } from '../../advice.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
+import { forceBootWarning } from '../../checks/preflight/starting.js';
+import { isApplicationRunning, readLocalView } from '../../checks/survey/local-view.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { runAsRoot } from '../../ssh/sudo.js';
@@ -8,7 +10,6 @@ import type { NodeContext } from '../engine/node-context.js';
 import type { Turn } from '../engine/node-turn.js';
 import { nodeConditions } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
-import { isApplicationRunning, readLocalView } from '../membership/local-view.js';
 import { ifUnreachable } from '../stopping/unreachable.js';
 import { allowBootAlone, awaitElections, revokeBootAlone } from './after-restore.js';
 
@@ -100,10 +101,6 @@ async function findPausedNodes(members: readonly NodeContext['member'][]): Promi
 
 const pausedNodeHint = (name: string): string =>
   `${name} may be waiting for it (cluster_partition_handling). To start ${name} without it: ${commandToType('start_app', [], { node: name })}\n`;
-
-/** The warning against force_boot, shown wherever a user might consider it. */
-export const forceBootWarning = (others: readonly string[]): string =>
-  `Do not use force_boot: a forced node does not wait for ${others.join(' and ') || 'the other nodes'}, so any newer data there is lost. It is only for nodes whose peers are permanently gone`;
 
 /**
  * Returns true if each started node reports the full member list, all started nodes running and no partition; otherwise

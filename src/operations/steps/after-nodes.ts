@@ -2,7 +2,11 @@ import { commandToType } from '../../advice.js';
 import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
 import { path } from '../../api/management-api.js';
 import { listQueues } from '../../api/queues.js';
-import { isUpgrade } from '../../cluster/lock/run-kind.js';
+import { computeFaultTolerance, replicasMissingOn } from '../../checks/survey/fault-tolerance.js';
+import { listAllCopies } from '../../checks/survey/queue-copies.js';
+import { viewFrom } from '../../checks/views.js';
+import { type Member, memberNamed, type QueryableMember } from '../../cluster/runs/member.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { type CliError, TimedOut } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
@@ -11,7 +15,6 @@ import { allowsUnreachedNode, isUnreachable, maySkipNode } from '../engine/machi
 import { nodeContext } from '../engine/node-context.js';
 import type { NodePlan } from '../engine/plan.js';
 import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
-import { type Member, memberNamed } from '../member.js';
 import { dropDataCopy, findDataCopy, wantsDataCopy } from './data-copy.js';
 import { verify } from './verify.js';
 
@@ -167,4 +170,23 @@ async function enable(engine: Engine, name: string, timeout: number): Promise<vo
   const report = (reason: string) => emit({ event: 'waiting', state: 'flags', reason });
   await engine.stopwatch.waiting(() => waitUntil(isOn, { clock, signal, timeout, report, every: 1000 }));
   emit({ event: 'note', message: `feature flag ${name} is enabled` });
+}
+
+/** Inspects the cluster again for the run's final summary. Throws API errors. */
+export async function recordMembershipSummary(engine: Engine): Promise<void> {
+  const { plan, outsiders } = engine;
+  const [outsider] = outsiders;
+  // Plans written by an older rabbitctl lack `afterwards`.
+  if (outsider === undefined || plan.afterwards === undefined) return;
+  const { membersBefore: before, needsMajority } = plan.afterwards;
+  const query = async (peer: QueryableMember) => Promise.all([viewFrom(peer), listAllCopies(peer)]);
+  const [views, queues] = await engine.fromPeers(outsider, query);
+  const after = views.map(({ name }) => name).toSorted();
+  const joined = outsiders.map(({ name }) => name).filter((name) => after.includes(name));
+  engine.closing = {
+    afterwards: computeFaultTolerance(queues, { before, after, needsMajority }),
+    missing: joined
+      .map((node) => ({ node, queues: replicasMissingOn(node, queues) }))
+      .filter((entry) => entry.queues.length > 0),
+  };
 }

@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { exportDefinitions } from '../../api/definitions.js';
 import { parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
-import { lockParameter, planParameter } from '../../cluster/lock/lock-record.js';
-import { isUpgrade } from '../../cluster/lock/run-kind.js';
+import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CliError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
@@ -14,7 +15,6 @@ import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-context.js';
 import type { NodePlan } from '../engine/plan.js';
-import type { Member } from '../member.js';
 
 /** Downloads what the nodes still need, several at a time: a repository that is down stops the run before the first node stops. */
 export async function stagePackages(engine: Engine): Promise<void> {

@@ -1,11 +1,11 @@
 import { seriesOf } from '../../checks/tables/upgrade-path.js';
-import { isUpgrade } from '../../cluster/lock/run-kind.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsRoot, wrapAsRabbitmq } from '../../ssh/sudo.js';
 import type { NodeContext } from '../engine/node-context.js';
 import type { NodePlan } from '../engine/plan.js';
-import type { RunOptions } from '../engine/run-options.js';
-import type { Member } from '../member.js';
 
 /**
  * A new release series may convert a node's data on its first start, even a failed one (observed: 4.3.6 migrates 4.0.5

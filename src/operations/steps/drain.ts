@@ -5,14 +5,13 @@ import { expectList } from '../../api/shapes.js';
 import { askNodeTool, runningVersion, runsAtLeast } from '../../checks/node-queries.js';
 import { drainedNodes, isDrained } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
+import type { Member } from '../../cluster/runs/member.js';
 import { TimedOut, Unavailable } from '../../errors.js';
-import type { NodeContext } from '../engine/node-context.js';
+import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import type { Step } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
-import type { Member } from '../member.js';
 import { checkQuorumSafe } from './await-replicas.js';
-import { checkPeersHealthy } from './peer-health.js';
 
 /**
  * Puts the node into maintenance mode: clients and leaders move to other nodes. The state that its peers see decides

@@ -1,9 +1,15 @@
 import { commandToType } from '../../advice.js';
 import { joinNames, queueName } from '../../checks/message-parts.js';
-import { commandOf } from '../../cluster/lock/run-kind.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import {
+  type Baseline,
+  missingFrom,
+  missingQueues,
+  takeBaseline,
+  withoutQueues,
+} from '../../checks/survey/baseline.js';
+import { commandOf } from '../../cluster/runs/run-kind.js';
 import { Interrupted, TimedOut } from '../../errors.js';
-import type { Baseline } from '../engine/baseline.js';
-import { compareBaseline, missingQueues, takeBaseline, withoutQueues } from '../engine/baseline.js';
 import type { Engine } from '../engine/engine.js';
 import { Paused } from '../engine/paused.js';
 import { waitUntil } from '../engine/wait-until.js';
@@ -93,3 +99,61 @@ function notCompared({ plan }: Engine): string {
     ? 'not compared with the previous state: only stop-cluster records it, and only until the nodes are started again'
     : 'not compared with the previous state: it is recorded only on another machine';
 }
+
+/** Compares two baselines. Missing queues, leaders and members are blockers; other changes are only reported. */
+export function compareBaseline(before: Baseline, after: Baseline): readonly Verdict[] {
+  const check = 'verify';
+  const gone = missingQueues(before, after).map(nameOf);
+  const leaderless = missingFrom(after.leaderless, before.leaderless).map(nameOf);
+  const members = missingFrom(before.members, after.members);
+  const blocker = (names: readonly string[], what: string): Verdict[] =>
+    names.length === 0 ? [] : [{ check, level: 'blocker', message: `${what}: ${joinNames(names)}` }];
+  const versions = [...new Set(Object.values(after.versions))];
+  const summary = `${after.queues.length} durable queues (${before.queues.length} before), ${after.connections} connections (${before.connections}), leaders ${leadersText(after)} (${leadersText(before)}), ${versions.join(' and ')}. Messages according to the statistics, which lag behind: ${after.messages} (${before.messages})`;
+  return [
+    ...blocker(gone, 'queues that existed before are missing'),
+    ...blocker(leaderless, 'queues have lost their leader'),
+    ...blocker(members, 'previous members are missing'),
+    ...messageDropWarnings(before, after),
+    ...mirrorWarnings(before, after),
+    ...idleNodeWarnings(before, after),
+    ...(versions.length > 1
+      ? [{ check, level: 'warning', message: `members run ${versions.join(' and ')}` } as const]
+      : []),
+    { check, level: 'ok', message: summary },
+  ];
+}
+
+/** A steep drop is only a warning: consumers keep taking messages, and statistics lag after a restart. */
+function messageDropWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
+  if (after.messages >= before.messages / 2) return [];
+  const message = `the statistics count ${after.messages} messages, down from ${before.messages}. They lag behind after a restart, and consumers take messages: check again in a minute (${commandToType('list_queues', ['name', 'messages'])})`;
+  return [{ check: 'verify', level: 'warning', message }];
+}
+
+/** Warns about newly unsynchronised mirrors. Those on the nodes restarted last are still empty. */
+function mirrorWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
+  const names = missingFrom(after.unsynchronised ?? [], before.unsynchronised ?? []).map(nameOf);
+  if (names.length === 0) return [];
+  const message = `some mirrors of ${joinNames(names)} are no longer synchronised. When the queue can be blocked for a while: ${commandToType('sync_queue', ['NAME'])}`;
+  return [{ check: 'verify', level: 'warning', message }];
+}
+
+/** Warns about nodes that no longer lead any queue. Ignores nodes that led only a few, where this can be chance. */
+function idleNodeWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
+  const idle = after.members.filter((name) => (before.leaders[name] ?? 0) >= 3 && (after.leaders[name] ?? 0) === 0);
+  if (idle.length === 0) return [];
+  const message = `${joinNames(idle)} ${idle.length === 1 ? 'leads' : 'lead'} no queue any more: ${commandToType('rebalance-leaders')}`;
+  return [{ check: 'verify', level: 'warning', message }];
+}
+
+function nameOf(identity: string): string {
+  const [vhost, name] = identity.split('\0');
+  return queueName(vhost, name);
+}
+
+const leadersText = ({ leaders }: Baseline): string =>
+  Object.entries(leaders)
+    .toSorted()
+    .map(([node, count]) => `${node}: ${count}`)
+    .join(', ') || 'none';

@@ -1,7 +1,13 @@
 import { commandToType } from '../../advice.js';
+import { stopChecks } from '../../checks/preflight/stopping.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import { majorityOf } from '../../checks/survey/queue-copies.js';
+import type { StopRecord } from '../../checks/survey/stopped-machine.js';
+import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
 import { viewFrom } from '../../checks/views.js';
-import { thisOwner } from '../../cluster/lock/lock-record.js';
+import { thisOwner } from '../../cluster/runs/lock-record.js';
 import { CliError } from '../../errors.js';
+import { checkBrokerDown, isDown, isKnownDown, unverifiedMessage } from '../../ssh/broker-service.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
@@ -11,16 +17,11 @@ import { nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import type { NodePlan } from '../engine/plan.js';
 import type { Procedure } from '../engine/procedure.js';
-import type { MemberSurvey, Survey } from '../engine/survey.js';
 import { withTimeLimit } from '../engine/wait-until.js';
-import { majorityOf } from '../membership/replicas.js';
-import { stopChecks } from '../preflight/stopping.js';
-import type { Verdict } from '../preflight/verdict.js';
 import { release } from '../steps/after-nodes.js';
 import { saveInitialDefinitions } from '../steps/before-nodes.js';
-import { checkBrokerDown, isDown, isKnownDown, unverifiedMessage } from '../stopping/is-down.js';
 import { stopEnd, stopRollback, stopStatus } from '../stopping/rollback.js';
-import { type StopRecord, writeStopRecord } from '../stopping/stopped-machine.js';
+import { writeStopRecord } from './stop-record.js';
 
 /** A node's progress in stop-cluster. It comes from its machine, because the other nodes may be down. */
 export interface StopFacts {

@@ -1,8 +1,8 @@
+import { readStoppedMachine, type StoppedMachine } from '../../checks/survey/stopped-machine.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { memberNames } from '../../cluster/members.js';
 import { isFullName } from '../../config/node-name.js';
 import { CliError } from '../../errors.js';
-import { readStoppedMachine, type StoppedMachine } from './stopped-machine.js';
 import { mayBeUnreachable } from './unreachable.js';
 
 /**

@@ -1,8 +1,8 @@
-import type { LockRecord } from '../../cluster/lock/lock-record.js';
+import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
+import type { LockRecord } from '../../cluster/runs/lock-record.js';
+import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CliError, Locked } from '../../errors.js';
 import type { ClusterLock, RunLock } from '../engine/run-lock.js';
-import type { QueryableMember } from '../member.js';
-import { readStoppedMachine } from './stopped-machine.js';
 import { mayBeUnreachable } from './unreachable.js';
 
 /**

@@ -1,13 +1,13 @@
 import { parseJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Clock } from '../../clock.js';
-import { heartbeatIntervalMs, type LockRecord, lockRecordOf } from '../../cluster/lock/lock-record.js';
-import type { StateName } from '../../cluster/lock/state-name.js';
+import { heartbeatIntervalMs, type LockRecord, lockRecordOf } from '../../cluster/runs/lock-record.js';
+import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
 import { CheckFailed, CliError, Locked } from '../../errors.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import type { Plan } from '../engine/plan.js';
 import { type ClusterLock, lockedBy } from '../engine/run-lock.js';
-import type { QueryableMember } from '../member.js';
 import { ifUnreachable } from './unreachable.js';
 
 /**

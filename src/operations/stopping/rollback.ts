@@ -1,15 +1,16 @@
+import { isApplicationRunning } from '../../checks/survey/local-view.js';
+import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
+import { memberNamed } from '../../cluster/runs/member.js';
 import { CliError } from '../../errors.js';
+import { isDown } from '../../ssh/broker-service.js';
 import type { Engine } from '../engine/engine.js';
 import { jobName, runJob } from '../engine/job.js';
 import { nodeContext } from '../engine/node-context.js';
 import { Paused } from '../engine/paused.js';
 import type { NodePlan } from '../engine/plan.js';
 import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.js';
-import { memberNamed } from '../member.js';
-import { isApplicationRunning } from '../membership/local-view.js';
 import type { NodeStatus } from '../progress/status-text.js';
-import { isDown } from './is-down.js';
-import { deleteStopRecord, readStoppedMachine } from './stopped-machine.js';
+import { deleteStopRecord } from '../stop-cluster/stop-record.js';
 
 /** Restarts a node that this run stopped or found half stopped. A node that was down before the run stays down. */
 export async function stopRollback(engine: Engine, node: NodePlan): Promise<Rollback> {

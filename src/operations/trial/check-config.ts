@@ -1,5 +1,5 @@
 import type { Node } from '../../cluster/cluster.js';
-import { defaultTimeouts } from '../../cluster/lock/state-name.js';
+import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { DataError, Unavailable } from '../../errors.js';
 import { type Result, value } from '../../format/result.js';
 import { runTrial } from './run-trial.js';

@@ -1,6 +1,6 @@
+import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { counted } from '../../format/prose.js';
 import { redactText } from '../../ssh/redact.js';
-import type { RunFinding } from '../preflight/verdict.js';
 import type { AgentEvent } from './agent.js';
 import { explainBootFailure, refusesConfigText } from './boot-failure.js';
 import { type ConfigFile, secretHider } from './config-files.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { findCustomBase, findCustomDataLocation } from '../../../src/operations/backup/node-data.js';
-import { member } from '../preflight/surveys.js';
+import { member } from '../../checks/preflight/surveys.js';
 
 const placeBy = (stdout: string) =>
   findCustomDataLocation(member('rabbit@mq1', { tools: { rabbitctl: { code: 0, stdout } } }).member);

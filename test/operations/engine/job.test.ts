@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import type { Member } from '../../../src/cluster/runs/member.js';
 import { CheckFailed, Locked, Unavailable } from '../../../src/errors.js';
 import type { Engine } from '../../../src/operations/engine/engine.js';
 import { jobName, runJob } from '../../../src/operations/engine/job.js';
@@ -6,7 +7,6 @@ import { nodeContext } from '../../../src/operations/engine/node-context.js';
 import { Stopwatch } from '../../../src/operations/engine/open-engine.js';
 import { Paused } from '../../../src/operations/engine/paused.js';
 import type { NodePlan } from '../../../src/operations/engine/plan.js';
-import type { Member } from '../../../src/operations/member.js';
 import type { JobState, Launcher } from '../../../src/ssh/launcher.js';
 import { handClock } from '../parameter-store.js';
 

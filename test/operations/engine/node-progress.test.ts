@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { LockRecord } from '../../../src/cluster/lock/lock-record.js';
+import type { LockRecord } from '../../../src/cluster/runs/lock-record.js';
 import type { RecordedRun } from '../../../src/operations/engine/journal.js';
 import { withProgress } from '../../../src/operations/engine/node-progress.js';
 import type { Plan } from '../../../src/operations/engine/plan.js';

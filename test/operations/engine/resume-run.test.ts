@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { lockParameter } from '../../../src/cluster/lock/lock-record.js';
+import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
 import { CheckFailed, Locked } from '../../../src/errors.js';
 import { recordedRuns } from '../../../src/operations/engine/journal.js';
 import { leftoverHoldWarnings } from '../../../src/operations/engine/start-run.js';
@@ -10,8 +10,8 @@ vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
 vi.mock('../../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/lock/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/lock/lock-record.js')>()),
+vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
 }));
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { lockParameter, mayStartDuringRun, planParameter } from '../../../src/cluster/lock/lock-record.js';
+import { lockParameter, mayStartDuringRun, planParameter } from '../../../src/cluster/runs/lock-record.js';
 import { Locked, Unavailable } from '../../../src/errors.js';
 import type { Plan } from '../../../src/operations/engine/plan.js';
 import { RunLock } from '../../../src/operations/engine/run-lock.js';

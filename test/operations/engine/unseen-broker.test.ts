@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../../src/cluster/cluster.js';
+import type { Member } from '../../../src/cluster/runs/member.js';
+import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { Interrupted, Unavailable } from '../../../src/errors.js';
 import { openOutsiders } from '../../../src/operations/engine/open-members.js';
-import type { RunOptions } from '../../../src/operations/engine/run-options.js';
-import type { Member } from '../../../src/operations/member.js';
 import { leaveSteps } from '../../../src/operations/membership/leave-steps.js';
-import { isKnownDown } from '../../../src/operations/stopping/is-down.js';
+import { isKnownDown } from '../../../src/ssh/broker-service.js';
 
 // A broker with custom commands that its machine does not show, such as one in a container.
 

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { allAtOnceChecks, rollingUpgradeChecks } from '../../../src/operations/all-at-once/plan.js';
-import type { Survey } from '../../../src/operations/engine/survey.js';
+import { readStoppedMachine } from '../../../src/checks/survey/stopped-machine.js';
+import type { Survey } from '../../../src/checks/survey/survey.js';
 import { defaultOperationFlags, runOptionsOf } from '../../../src/operations/operation-flags.js';
-import { readStoppedMachine } from '../../../src/operations/stopping/stopped-machine.js';
-import { type Facts, member, survey, three, upgradeTo, verdictLines } from './surveys.js';
+import { allAtOnceChecks, rollingUpgradeChecks } from '../../../src/operations/preflight/preflight.js';
+import { type Facts, member, survey, three, upgradeTo, verdictLines } from '../../checks/preflight/surveys.js';
 
 async function blockers(check: string, surveyed: Survey, to: string, allAtOnce: boolean) {
   const options = upgradeTo(to, allAtOnce ? { kind: 'upgrade-all-at-once' } : {});

@@ -1,7 +1,15 @@
 import { expect, test } from 'vitest';
 import { Unavailable } from '../../../src/errors.js';
 import { applyOverrides, preflight } from '../../../src/operations/preflight/preflight.js';
-import { failedCheck, member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
+import {
+  failedCheck,
+  member,
+  restart,
+  survey,
+  three,
+  upgradeTo,
+  verdictLines,
+} from '../../checks/preflight/surveys.js';
 
 const checksOf = async (...args: Parameters<typeof preflight>) => [
   ...new Set((await preflight(...args)).map(({ check }) => check)),

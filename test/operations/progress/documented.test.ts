@@ -1,16 +1,16 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { overrides } from '../../../src/cluster/runs/run-options.js';
 import {
   clusterStates,
   defaultTimeouts,
   membershipStates,
   nodeStates,
   restoreStates,
-} from '../../../src/cluster/lock/state-name.js';
+} from '../../../src/cluster/runs/state-name.js';
 import type { RunEvent } from '../../../src/operations/engine/event.js';
 import { exitCodeOf } from '../../../src/operations/engine/execute.js';
-import { overrides } from '../../../src/operations/engine/run-options.js';
 import { root } from '../../surface/source-imports.js';
 
 const doc = [

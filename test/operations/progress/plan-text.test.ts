@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import type { Verdict } from '../../../src/checks/preflight/verdict.js';
+import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import type { NodePlan, Plan } from '../../../src/operations/engine/plan.js';
-import type { RunOptions } from '../../../src/operations/engine/run-options.js';
-import type { Verdict } from '../../../src/operations/preflight/verdict.js';
 import { planJson, planText } from '../../../src/operations/progress/plan-text.js';
 
 const options: RunOptions = {

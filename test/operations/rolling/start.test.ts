@@ -5,8 +5,8 @@ vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
 vi.mock('../../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/lock/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/lock/lock-record.js')>()),
+vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
 }));
 

@@ -1,12 +1,12 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { CliError } from '../../../src/errors.js';
 import { abortRun } from '../../../src/operations/engine/abort-run.js';
 import type { RunConsole } from '../../../src/operations/engine/engine.js';
 import type { RunEvent } from '../../../src/operations/engine/event.js';
 import type { ChangedOptions } from '../../../src/operations/engine/resume-run.js';
 import { resumeRun } from '../../../src/operations/engine/resume-run.js';
-import type { RunOptions } from '../../../src/operations/engine/run-options.js';
 import { startRun } from '../../../src/operations/engine/start-run.js';
 import { showStatus } from '../../../src/operations/engine/status.js';
 import { type Fate, Killed, Life } from './life.js';

@@ -14,8 +14,8 @@ vi.mock('../../../src/operations/backup/verify.js', async (original) => ({
 vi.mock('../../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('./simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/lock/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/lock/lock-record.js')>()),
+vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('./owner.js')).thisSimulatedOwner,
 }));
 

@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
+import type { Override } from '../../../src/cluster/runs/run-options.js';
 import type { NodeContext } from '../../../src/operations/engine/node-context.js';
 import { Stopwatch } from '../../../src/operations/engine/open-engine.js';
-import type { Override } from '../../../src/operations/engine/run-options.js';
 import { createDataCopy } from '../../../src/operations/steps/data-copy.js';
 import { BrokerHome } from '../broker-home.js';
 

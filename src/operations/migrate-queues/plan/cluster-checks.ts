@@ -1,8 +1,8 @@
 import { commandToType } from '../../../advice.js';
 import type { ClusterNode } from '../../../api/nodes.js';
+import { type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
 import { counted } from '../../../format/prose.js';
-import { type RunFinding, toVerdicts, type Verdict } from '../../preflight/verdict.js';
 import { measuringBytes, measuringPrefix } from './speed.js';
 import type { MigrationSurvey } from './survey.js';
 import { convertedQueues, type Selection, sizeText, type VhostPlan } from './vhost-plan.js';

@@ -1,6 +1,6 @@
+import type { Verdict } from '../../../checks/preflight/verdict.js';
 import type { Cluster } from '../../../cluster/cluster.js';
-import type { Override } from '../../engine/run-options.js';
-import type { Verdict } from '../../preflight/verdict.js';
+import type { Override } from '../../../cluster/runs/run-options.js';
 import { canMeasure, clusterVerdicts } from './cluster-checks.js';
 import { measureSpeed, referenceSpeed, type Speed } from './speed.js';
 import { type MigrationSurvey, takeMigrationSurvey } from './survey.js';

@@ -1,0 +1,102 @@
+import { commandToType } from '../../advice.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { listQueues, type Queue } from '../../api/queues.js';
+import { asRecord } from '../../api/shapes.js';
+import { runAsRoot } from '../../ssh/sudo.js';
+import { joinNames, queueName } from '../message-parts.js';
+import { hasStaleMirror } from '../mirrors.js';
+import type { MemberSurvey } from '../survey/survey.js';
+import { disk } from './disk.js';
+import { ownInstallation, reach } from './reach.js';
+import { answeringMembers, type Check, eachMember, type RunFinding, toVerdicts } from './verdict.js';
+
+/** Returns the members on a node's machine. The first one installs the packages and keeps the copy of the data. */
+export function onMachineOf(name: string, members: readonly MemberSurvey[]): readonly MemberSurvey[] {
+  const sees = (one: string, other: string) =>
+    members.some((member) => member.name === one && member.probe?.others?.includes(other));
+  // A machine also sees the brokers in its containers, but they do not see each other.
+  return members
+    .filter((member) => member.name === name || (sees(name, member.name) && sees(member.name, name)))
+    .toSorted((one, other) => Number(other.disk?.canBeKept === true) - Number(one.disk?.canBeKept === true));
+}
+
+/** One copy holds the data of all members on a machine. */
+export const diskOfMachines: Check = async (survey, options) => {
+  const members = survey.members.map((member) => {
+    if (member.disk?.data === undefined || !member.disk.canBeKept) return member;
+    const others = onMachineOf(member.name, survey.members).filter((other) => other !== member);
+    const taken = others.reduce((sum, other) => sum + (other.disk?.canBeKept ? (other.disk.data ?? 0) : 0), 0);
+    return { ...member, disk: { ...member.disk, free: Math.max(0, member.disk.free - taken) } };
+  });
+  return disk({ ...survey, members }, options);
+};
+
+/** A broker that was started by hand can be upgraded if it runs from the package. */
+export const reachAndInstall: Check = async (survey, options) => {
+  const byHand = survey.members.filter(({ probe }) => probe?.runner === 'itself' && options.packages !== 'command');
+  const { found } = await eachMember(byHand, async ({ member, name, probe }) => {
+    const [, pid = ''] = probe?.instance?.split(':') ?? [];
+    const argv = ['sh', '-c', obstacleScript, 'rabbitctl', pid];
+    const obstacle = (await runAsRoot(member.node.host, argv, { deadline: 60_000 })).stdout.trim();
+    return obstacle === '' ? [] : [{ level: 'blocker', node: name, message: `${obstacle}. ${ownInstallation}` }];
+  });
+  return [...(await reach(survey, options)), ...toVerdicts('reach', found, '', false)];
+};
+
+const obstacleScript = `
+if ! grep -qz '^ERL_LIBS=/usr/lib/rabbitmq/' "/proc/$1/environ"; then echo 'it does not run from the package rabbitmq-server'
+elif [ ! -d /run/systemd/system ]; then echo 'its machine has no systemd, so rabbitctl cannot keep the package from starting a broker'
+fi
+`;
+
+/** By default, a queue with stale mirrors stops with its leader and loses nothing. */
+export const promotion: Check = ({ queues = [] }) => {
+  const found = queues
+    .filter((queue) => asRecord(queue.effective_policy_definition)['ha-promote-on-shutdown'] === 'always')
+    .filter(hasStaleMirror)
+    .map(
+      ({ vhost, name = '' }): RunFinding => ({
+        level: 'blocker',
+        message: `${queueName(vhost, name)} would lose messages: its policy promotes an unsynchronised mirror when the leader stops. Synchronise it: ${commandToType('sync_queue', [name], { vhost })}`,
+      }),
+    );
+  return toVerdicts('mirrors', found, '', false);
+};
+
+/** Consumers do not empty a stream. A queue of unknown length counts as filled. */
+export async function filledQueues(api: ManagementApi): Promise<readonly Queue[]> {
+  const queues = await listQueues(api, undefined, ['type', 'messages', 'consumers']);
+  return queues.filter(({ type, messages }) => type !== 'stream' && messages !== 0);
+}
+
+export const queuesWithLengths = (queues: readonly Queue[]): string =>
+  joinNames(queues.map(({ vhost, name, messages }) => `${queueName(vhost, name)} (${messages ?? 'length unknown'})`));
+
+/** Checks that publishers can be blocked and admitted again, and that each filled queue has a consumer. */
+export const canDrainQueues: Check = async ({ members }, options) => {
+  const [via] = answeringMembers(members);
+  if (options.drainQueues !== true || via === undefined) return [];
+  const found = answeringMembers(members)
+    .filter(({ disk }) => typeof disk?.freeLimit !== 'number')
+    .map(
+      ({ name }): RunFinding => ({
+        ...{ level: 'blocker', node: name },
+        message:
+          'its disk_free_limit is unknown, and --drain-queues needs it to block publishers. Stop the publishers yourself, and omit that option',
+      }),
+    );
+  const filled = await filledQueues(via.member.node.api);
+  const unknown = filled.filter(
+    ({ messages, consumers }) => typeof messages !== 'number' || typeof consumers !== 'number',
+  );
+  if (unknown.length > 0) {
+    const message = `--drain-queues needs the number of messages and consumers, and these queues lack statistics: ${queuesWithLengths(unknown)}. If they are new, retry in a few seconds. Otherwise enable the management statistics, or omit that option`;
+    found.push({ level: 'blocker', message });
+  }
+  const unread = filled.filter((queue) => queue.consumers === 0 && !unknown.includes(queue));
+  if (unread.length > 0) {
+    const message = `these queues have messages and no consumer, so they will not become empty: ${queuesWithLengths(unread)}. Start their consumers`;
+    found.push({ level: 'blocker', message, override: 'queued-messages' });
+  }
+  return toVerdicts('drain-queues', found, 'every queue with messages has a consumer');
+};

@@ -1,0 +1,102 @@
+import { type Connection, connectionItems } from '../../api/connections.js';
+import { asRecord } from '../../api/shapes.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import { findNewRefusals } from '../../cluster/definitions/refusals.js';
+import type { CliError } from '../../errors.js';
+import { askEach } from '../each-node.js';
+import { errorWithHint, joinNames } from '../message-parts.js';
+import { refusedDefinitions } from '../refused-definitions.js';
+import { type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.js';
+import { entersSpan, seriesOf, type VersionSpan } from '../tables/upgrade-path.js';
+import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';
+
+/** Warns about connected clients that the target refuses or treats differently. */
+export const clients: Check = async (survey, options) => {
+  const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
+  const [via] = answeringMembers(survey.members);
+  if (from === undefined || to === undefined || via === undefined) return [];
+  const changes = clientChanges.filter((change) => entersSpan(change, from, to));
+  if (changes.length === 0) return [];
+  const { found } = await askEach([via], (member) => affectedClients(member, changes), unchecked);
+  return toVerdicts('clients', found, `no connected client has a known problem with ${to}`);
+};
+
+/** Warns about queues and policies that clients could not declare again in a new series. */
+export const declarations: Check = async (survey, options) => {
+  const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
+  const [via] = answeringMembers(survey.members);
+  if (from === undefined || to === undefined || via === undefined || seriesOf(from) === seriesOf(to)) return [];
+  const ask = async ({ member }: MemberSurvey) => {
+    // The check `deprecated-features` reports the refusals that a setting lifts.
+    const refused = await refusedDefinitions(member.node.api, (kind, object) =>
+      findNewRefusals(kind, object, { version: from }, { version: to }).filter(({ feature }) => feature === undefined),
+    );
+    return refused.map(({ effect, objects, problem, remedy }) =>
+      warning(
+        `${to} ${effect === 'uncertain' ? 'may refuse' : 'refuses'} to declare ${objects}: ${problem}. ${remedy}`,
+      ),
+    );
+  };
+  const { found } = await askEach([via], ask, unchecked);
+  return toVerdicts('declarations', found, `no queue or policy has a known problem with ${to}`);
+};
+
+/** These checks never block, even if they fail. */
+const unchecked = (_: MemberSurvey, error: CliError): RunFinding =>
+  warning(`could not be checked: ${errorWithHint(error)}`);
+
+interface ClientChange extends VersionSpan {
+  readonly affects: (connection: Connection) => boolean;
+  readonly problem: string;
+}
+
+const clientChanges: readonly ClientChange[] = [
+  {
+    ...{ since: '4.1.0', affects: hasSmallFrames },
+    problem:
+      'clients with a frame_max below 8192, the default of amqplib before 0.10.7, cannot connect any more: upgrade them or raise their frame_max (release notes 4.1.0)',
+  },
+  {
+    ...{ since: '4.2.0', affects: ({ protocol = '' }) => /AMQP 1[-.]0/.test(protocol) },
+    problem:
+      'AMQP 1.0 messages without a header section are not durable any more: make sure that publishers set durable (release notes 4.2.0)',
+  },
+];
+
+/** An old amqplib keeps working if the application has raised its frame_max. */
+function hasSmallFrames({ protocol = '', frame_max: size, client_properties: properties }: Connection): boolean {
+  if (!protocol.startsWith('AMQP 0')) return false;
+  if (typeof size === 'number') return size > 0 && size < 8192;
+  const { product, version } = asRecord(properties);
+  return product === 'amqplib' && compareVersions(String(version), '0.10.7') < 0;
+}
+
+const columns = ['name', 'user', 'peer_host', 'protocol', 'frame_max', 'client_properties'];
+
+async function affectedClients(
+  { member }: MemberSurvey,
+  changes: readonly ClientChange[],
+): Promise<readonly RunFinding[]> {
+  const groups = changes.map((change) => ({ ...change, names: new Set<string>() }));
+  let undescribed = 0;
+  for await (const connections of connectionItems(member.node.api, columns)) {
+    for (const connection of connections) {
+      if (connection.protocol === undefined) undescribed++;
+      for (const { affects, names } of groups) if (affects(connection)) names.add(clientName(connection));
+    }
+  }
+  return groups.flatMap(({ problem, names }) => {
+    if (names.size > 0) return [warning(`${problem}. Connected now: ${joinNames([...names])}`)];
+    return undescribed === 0
+      ? []
+      : [warning(`${problem}. The server has no details on ${undescribed} of its connections`)];
+  });
+}
+
+function clientName({ name, user, peer_host: host, client_properties: properties }: Connection): string {
+  const { product, version } = asRecord(properties);
+  const library = [product, version].filter((part) => typeof part === 'string').join(' ');
+  return `${user} from ${host ?? name}${library && ` (${library.slice(0, 60)})`}`;
+}
+
+const warning = (message: string): RunFinding => ({ level: 'warning', message });

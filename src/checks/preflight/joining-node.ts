@@ -1,0 +1,212 @@
+import { commandToType } from '../../advice.js';
+import { hasFeature } from '../../cluster/capabilities.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { isDown } from '../../ssh/broker-service.js';
+import { errorWithHint, joinNames, queueName } from '../message-parts.js';
+import type { JoiningNode } from '../survey/join-survey.js';
+import { runningVersions } from '../survey/survey.js';
+import { seriesOf } from '../tables/upgrade-path.js';
+import { brokerFindings } from './reach.js';
+import { type Check, missingDataBlockers, type RunFinding, toVerdicts } from './verdict.js';
+
+type Checks = Readonly<Record<string, Check>>;
+
+/** Checks for joining nodes, based on what each node and its machine report. */
+export const joiningNodeChecks = (nodes: readonly JoiningNode[]): Checks => ({
+  newcomer: (_, options) =>
+    toVerdicts(
+      'newcomer',
+      nodes.flatMap((joining) => readinessFindings(joining, options)),
+      'the node is running and belongs to no other cluster',
+    ),
+  'newcomer-data': () =>
+    toVerdicts('newcomer-data', nodes.flatMap(data), 'the node has no data to lose', allSeen(nodes)),
+  'newcomer-version': (survey) => {
+    const versions = runningVersions(survey);
+    const fine = `it runs ${versions.join(' and ')}, too`;
+    const found = nodes.flatMap((joining) => version(joining, versions));
+    return toVerdicts('newcomer-version', found, fine, allSeen(nodes));
+  },
+  cookie: (_, { syncCookie }) => {
+    const found = nodes.flatMap((joining) => cookie(joining, syncCookie === true));
+    return toVerdicts('cookie', found, 'the same Erlang cookie everywhere', allSeen(nodes));
+  },
+  network: () => {
+    const allTried = allSeen(nodes) && !nodes.some(isStopped);
+    return toVerdicts('network', nodes.flatMap(network), 'every host resolves and reaches the others', allTried);
+  },
+  plugins: () => toVerdicts('plugins', nodes.flatMap(plugins), 'the same plugins everywhere', allSeen(nodes)),
+});
+
+/** Checks that the cluster can have a RAM node. */
+export const ramSupport: Check = (survey) => {
+  const version = runningVersions(survey).find((running) => !hasFeature(running, 'ram_nodes'));
+  const hasKhepri = survey.flags?.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
+  const subject = version === undefined ? hasKhepri && 'a cluster with Khepri' : `RabbitMQ ${version}`;
+  const found: readonly RunFinding[] = subject
+    ? [{ level: 'blocker', message: `${subject} has no RAM nodes: omit --ram` }]
+    : missingDataBlockers(survey, 'flags');
+  return toVerdicts('ram', found, 'the cluster supports RAM nodes');
+};
+
+const allSeen = (nodes: readonly JoiningNode[]): boolean => nodes.every(({ machine }) => machine !== undefined);
+
+const findingFor = ({ member }: JoiningNode, level: RunFinding['level'], message: string): RunFinding => ({
+  ...{ level, message },
+  node: member.name,
+});
+
+/** True if the whole broker is stopped, including the Erlang runtime. */
+const isStopped = ({ probe }: JoiningNode): boolean => probe !== undefined && isDown(probe);
+
+function readinessFindings(joining: JoiningNode, options: RunOptions): readonly RunFinding[] {
+  const { member, problem, runs, view } = joining;
+  if (problem !== undefined) return [findingFor(joining, 'blocker', errorWithHint(problem))];
+  if (runs === false) return notRunning(joining, options);
+  const others = view?.members.filter((name) => name !== member.name) ?? [];
+  const [other] = others;
+  if (other === undefined) return [];
+  const remove = commandToType('remove-node', [member.name], { node: other });
+  return [
+    findingFor(
+      joining,
+      'blocker',
+      `is in a cluster already, with ${joinNames(others)}. First remove it there: ${remove}`,
+    ),
+  ];
+}
+
+/** Only a running node can list its queues and users. */
+function notRunning(joining: JoiningNode, options: RunOptions): readonly RunFinding[] {
+  const { name, node } = joining.member;
+  const { probe } = joining;
+  if (probe?.service === 'unknown') return brokerFindings({ name, machine: node.host.name, probe }, options, '');
+  if (probe?.service === 'activating' || probe?.service === 'deactivating') {
+    const words = probe.service === 'activating' ? 'starting' : 'stopping';
+    return [
+      {
+        ...findingFor(joining, 'blocker', `its broker is ${words}: wait until it has finished`),
+        lasting: 'transient',
+      },
+    ];
+  }
+  const [what, start] = isStopped(joining)
+    ? ['its broker is stopped', commandToType('start-node', [name])]
+    : ['its RabbitMQ application is stopped', commandToType('start_app', [], { node: name })];
+  return [findingFor(joining, 'blocker', `${what}, so its queues and users cannot be listed\nStart it: ${start}`)];
+}
+
+/** Joining permanently deletes the node's queues and replaces its users and virtual hosts with the cluster's. */
+function data(joining: JoiningNode): readonly RunFinding[] {
+  const { queues = [], users = [], vhosts = [] } = joining.data ?? {};
+  const names = joinNames(queues.map(({ vhost, name }) => queueName(vhost, name)));
+  const lost: RunFinding[] =
+    queues.length === 0
+      ? []
+      : [
+          {
+            ...findingFor(joining, 'blocker', `joining deletes its queues and their messages: ${names}`),
+            override: 'data-loss',
+          },
+        ];
+  const replaced = [
+    ...(users.length === 0 ? [] : [`users ${joinNames(users)}`]),
+    ...(vhosts.length === 0 ? [] : [`virtual hosts ${joinNames(vhosts)}`]),
+  ];
+  if (replaced.length === 0) return lost;
+  return [
+    ...lost,
+    findingFor(joining, 'warning', `its own ${replaced.join(' and ')} will be replaced by those of the cluster`),
+  ];
+}
+
+function version(joining: JoiningNode, versions: readonly string[]): readonly RunFinding[] {
+  const own = joining.view?.running[joining.member.name];
+  if (own === undefined || own === '' || versions.includes(own)) return [];
+  const message = `runs RabbitMQ ${own}, the cluster ${versions.join(' and ')}`;
+  if (versions.some((other) => seriesOf(other) === seriesOf(own))) return [findingFor(joining, 'warning', message)];
+  return [
+    { ...findingFor(joining, 'blocker', `${message}: install the cluster's version there`), override: 'version-skew' },
+  ];
+}
+
+/** Compares cookie hashes; the cookies themselves are not read. */
+function cookie(joining: JoiningNode, copied: boolean): readonly RunFinding[] {
+  const { machine, memberMachines } = joining;
+  if (machine === undefined) return [];
+  const cookies = new Set(memberMachines.map((peer) => peer.cookie));
+  const [theirs] = cookies;
+  if (cookies.size > 1 || theirs === undefined) {
+    const names = joinNames(
+      memberMachines.filter((peer) => peer.cookie !== theirs || theirs === undefined).map(({ member }) => member.name),
+    );
+    return [
+      findingFor(
+        joining,
+        'blocker',
+        `the cluster cookie could not be determined: ${names} ${theirs === undefined ? 'have no readable cookie' : 'have a different cookie from the first member'}`,
+      ),
+    ];
+  }
+  if (machine.cookie === theirs) return [];
+  const others = joining.probe?.others ?? [];
+  if (others.length > 0) return [findingFor(joining, 'blocker', sharedCookie(others))];
+  if (copied)
+    return [
+      findingFor(
+        joining,
+        'warning',
+        'its Erlang cookie differs: the run copies the cluster cookie there and restarts its broker',
+      ),
+    ];
+  return [
+    findingFor(
+      joining,
+      'blocker',
+      'its Erlang cookie differs from the cluster cookie: copy it there (/var/lib/rabbitmq/.erlang.cookie, owner rabbitmq, mode 400) and restart the node, or use --sync-cookie',
+    ),
+  ];
+}
+
+/** All brokers on a machine read the same cookie file at startup. */
+function sharedCookie(others: readonly string[]): string {
+  const single = others.length === 1;
+  return [
+    `its Erlang cookie differs from the cluster cookie. ${others.join(', ')} on the same machine ${single ? 'uses' : 'use'} the same cookie file: a new cookie would cut ${single ? 'it' : 'them'} off`,
+    `Stop ${single ? 'it' : 'them'} first. When started again, ${single ? 'it has' : 'they have'} the cookie of the cluster, too:`,
+    // A broker without a known name is listed by its process id.
+    ...others.filter((name) => name.includes('@')).map((name) => `  ${commandToType('stop-node', [name])}`),
+  ].join('\n');
+}
+
+function network(joining: JoiningNode): readonly RunFinding[] {
+  const { machine, memberMachines, otherJoiningMachines } = joining;
+  // A stopped broker's ports are closed. So may be epmd's, because the broker starts epmd.
+  const inbound = [...memberMachines, ...otherJoiningMachines].map((view) =>
+    isStopped(joining) ? { ...view, closed: [] } : view,
+  );
+  const views = machine === undefined ? [] : [machine, ...inbound];
+  return views.flatMap(({ member, unknown, closed }) => {
+    const finding = (message: string): RunFinding => ({ level: 'blocker', node: member.name, message });
+    return [
+      ...(unknown.length === 0
+        ? []
+        : [finding(`its machine cannot resolve ${unknown.join(', ')}: add it to DNS, or to /etc/hosts there`)]),
+      ...(closed.length === 0
+        ? []
+        : [finding(`its machine cannot reach ${closed.join(', ')}: nodes need 4369 (epmd) and 25672 both ways`)]),
+    ];
+  });
+}
+
+function plugins(joining: JoiningNode): readonly RunFinding[] {
+  const { machine, memberMachines } = joining;
+  if (machine === undefined) return [];
+  const theirs = [...new Set(memberMachines.flatMap((peer) => peer.plugins))];
+  const missing = theirs.filter(
+    (name) => memberMachines.every((peer) => peer.plugins.includes(name)) && !machine.plugins.includes(name),
+  );
+  if (missing.length === 0) return [];
+  const enable = commandToType('plugins enable', [...missing], { node: joining.member.name });
+  return [findingFor(joining, 'warning', `lacks plugins that all members have. To enable them: ${enable}`)];
+}

@@ -1,0 +1,129 @@
+import { commandToType } from '../../advice.js';
+import { errorWithHint, joinNames, queueName } from '../message-parts.js';
+import { maxAdvisedCommands, replicaCommand } from '../replica-commands.js';
+import type { LeavingNode } from '../survey/leave-survey.js';
+import { isReplicated, majorityOf, type QueueCopies } from '../survey/queue-copies.js';
+import type { MemberSurvey } from '../survey/survey.js';
+import { type Check, membersBefore, type RunFinding, toVerdicts } from './verdict.js';
+
+/** Checks for a leaving node and its queues. */
+export const leavingNodeChecks = (leaving: LeavingNode): Readonly<Record<string, Check>> => ({
+  leaver: () =>
+    toVerdicts('leaver', readinessFindings(leaving), leaving.runs ? 'the node is running and can leave' : 'it is down'),
+  'only-copy': ({ members }) =>
+    toVerdicts(
+      'only-copy',
+      onlyCopies(leaving, members),
+      'no queue exists only on this node',
+      leaving.copies !== undefined,
+    ),
+  majority: () =>
+    toVerdicts(
+      'majority',
+      majorities(leaving),
+      'every queue keeps its majority without this node',
+      leaving.copies !== undefined,
+    ),
+  discovery: ({ members }) => {
+    const { name } = leaving.member;
+    const host = name.slice(name.indexOf('@') + 1);
+    const naming = members
+      .filter(({ files }) => mentions(files?.['rabbitmq.conf'] ?? '', host))
+      .map((member) => member.name);
+    const message = `the settings of ${joinNames(naming)} name it for peer discovery: remove it there, or it rejoins when it starts without data`;
+    return toVerdicts(
+      'discovery',
+      naming.length === 0 ? [] : [{ level: 'warning', message }],
+      'no peer discovery setting names this node',
+    );
+  },
+});
+
+const mentions = (conf: string, host: string): boolean =>
+  conf.split('\n').some((line) => /^\s*cluster_formation\./.test(line) && line.includes(host));
+
+function readinessFindings({ member, runs, probe, problem, ownApplication }: LeavingNode): readonly RunFinding[] {
+  const blocker = (message: string): RunFinding => ({ level: 'blocker', node: member.name, message });
+  if (runs && problem !== undefined) {
+    return [
+      blocker(
+        `${errorWithHint(problem)}\nA running node can leave only if its machine is reachable. Stop it manually, then remove it as a stopped node`,
+      ),
+    ];
+  }
+  if (runs) return [];
+  if (problem !== undefined) {
+    const message = `its peers report it down, and its machine is unreachable (${problem.message}): it may still be running in isolation`;
+    return [{ ...blocker(message), override: 'unreached-node' }];
+  }
+  if (probe?.service === 'active' && ownApplication === true) {
+    return [
+      blocker(
+        'it is running, but its peers report it down: the cluster is partitioned. Fix the partition, or stop the node',
+      ),
+    ];
+  }
+  return [];
+}
+
+/** Names every queue that exists only on this node: the operator needs to know which would be lost. */
+function onlyCopies({ member, copies = [] }: LeavingNode, others: readonly MemberSurvey[]): readonly RunFinding[] {
+  const only = copies.filter(({ members }) => members.every((name) => name === member.name));
+  if (only.length === 0) return [];
+  const text = only.map((queue) => `${displayName(queue)} (${queue.type}, ${queue.messages} messages)`);
+  const message = `queues exist only on this node and would be lost: ${text.join(', ')}`;
+  const lines = [message, ...rescueAdvice(only, others)];
+  return [
+    { level: 'blocker', node: member.name, message: lines.join('\n'), lasting: 'structural', override: 'queue-loss' },
+  ];
+}
+
+/** Advises how to save replicated queues, and what to do about classic queues, which cannot be moved. */
+function rescueAdvice(only: readonly QueueCopies[], others: readonly MemberSurvey[]): readonly string[] {
+  const [to] = others;
+  const [classic, replicated] = [only.filter((queue) => !isReplicated(queue)), only.filter(isReplicated)];
+  if (to === undefined) return [];
+  const [first] = classic;
+  return [
+    ...(replicated.length === 0 ? [] : ['Give a quorum queue or a stream a replica elsewhere:']),
+    ...replicated.slice(0, maxAdvisedCommands).map((queue) => `  ${replicaCommand(queue, to.name)}`),
+    ...(first === undefined
+      ? []
+      : [
+          `A classic queue cannot be moved. Delete it, which loses its messages, and declare it on another node with the same arguments:`,
+          `  ${commandToType('delete_queue', [first.name], { vhost: first.vhost })}`,
+          `  ${commandToType('declare_queue', [first.name], { vhost: first.vhost, node: to.name, 'queue-type': 'classic' })}`,
+        ]),
+    ...(first !== undefined && membersBefore('4.0.0', others).length > 0
+      ? ['Or give it a mirror elsewhere by a policy (ha-mode): that keeps its messages.']
+      : []),
+  ];
+}
+
+/** Removing a replica needs the queue's majority, and the remaining replicas must have a majority too. */
+function majorities({ member, copies = [] }: LeavingNode): readonly RunFinding[] {
+  const others = (names: readonly string[]) => names.filter((name) => name !== member.name);
+  const replicated = copies.filter(({ type, members }) => type !== 'classic' && others(members).length > 0);
+  const without = replicated.filter(
+    ({ members, online }) =>
+      online.length < majorityOf(members.length) || others(online).length < majorityOf(others(members).length),
+  );
+  if (without.length === 0) return [];
+  const message = `queues would lose their majority: ${joinNames(without.map(displayName))}. Their other replicas are down: wait until they are back`;
+  return [{ level: 'blocker', node: member.name, message, lasting: 'transient' }];
+}
+
+const displayName = ({ vhost, name }: QueueCopies): string => queueName(vhost, name);
+
+/** Keeps only the queue copies that a replacement cannot move. Replicated queues move if the leaving node is running. */
+export const withUnmovableCopies = (leaving: LeavingNode): LeavingNode => ({
+  ...leaving,
+  copies: leaving.copies?.filter(({ type }) => type === 'classic' || !leaving.runs),
+});
+
+/** Checks for a node being replaced: the same as for a leaving node, but queues that move are not lost. */
+export function replacedChecks(leaving: LeavingNode): Readonly<Record<string, Check>> {
+  const checks = leavingNodeChecks(leaving);
+  const only = leavingNodeChecks(withUnmovableCopies(leaving))['only-copy'];
+  return only === undefined ? checks : { ...checks, 'only-copy': only };
+}

@@ -1,0 +1,139 @@
+import { commandToType } from '../../advice.js';
+import { tagHint } from '../../api/errors.js';
+import { changesMembers, mayBeStopped } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { BrokerProbe } from '../../ssh/broker-service.js';
+import { errorWithHint } from '../message-parts.js';
+import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey/survey.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
+
+/** Checks HTTP and SSH access to every node, root on the correct machine, and the permissions that a run needs. */
+export const reach: Check = (survey, options) =>
+  toVerdicts(
+    'reach',
+    [
+      ...survey.members.flatMap((member) => [
+        ...member.problems
+          .filter(({ what }) => accessProblems.has(what) && !(what === 'http' && isKnownToBeOut(member, survey)))
+          .map((problem) => problemFinding(member, problem, options)),
+        ...serviceFindings(member, options),
+      ]),
+      ...rightsFindings(survey),
+    ],
+    'every node answers over HTTP and SSH, with root access',
+  );
+
+const accessProblems: ReadonlySet<MemberTopic> = new Set(['http', 'ssh', 'sudo', 'files']);
+
+/** A node that is down or drained does not listen; the `membership` check reports that. */
+const isKnownToBeOut = ({ name }: MemberSurvey, { members }: Survey): boolean =>
+  members.some(({ view = [] }) => {
+    const seen = view.find((node) => node.name === name);
+    return seen?.running === false || seen?.being_drained === true;
+  });
+
+function problemFinding(
+  { name }: MemberSurvey,
+  problem: SurveyProblem<MemberTopic>,
+  { packages }: RunOptions,
+): RunFinding {
+  const message = errorWithHint(problem.error);
+  // Custom commands obtain root themselves. Without root, rabbitctl only skips checking the settings.
+  const onlySettings = packages === 'command' && (problem.what === 'files' || problem.what === 'sudo');
+  if (!onlySettings) return { level: 'blocker', node: name, message };
+  return { level: 'warning', node: name, message: `its settings and disks are not checked: ${message}` };
+}
+
+/** For a node that the run stops, checks that its broker is on this machine and can be stopped. */
+function serviceFindings(
+  { name, member, overview, probe, disk }: MemberSurvey,
+  options: RunOptions,
+): readonly RunFinding[] {
+  if (overview === undefined || probe === undefined || !isStopped(name, options)) return [];
+  const { name: machine } = member.node.host;
+  const blocker = (message: string): RunFinding => ({ level: 'blocker', node: name, message });
+  const wrong = `Does ssh.host name another machine? See where it is set: ${commandToType('settings')}`;
+  if (disk?.isHere === false) return [blocker(`${machine} has no data directory for this node. ${wrong}`)];
+  const { service, unit = 'its service' } = probe;
+  if (service === 'inactive' || service === 'failed') {
+    return [
+      blocker(
+        `the node answers, but ${unit} of ${machine} is ${service}, and no process there belongs to this node. ${wrong}`,
+      ),
+    ];
+  }
+  if (service === 'activating' || service === 'deactivating') {
+    return [{ ...blocker(`${unit} is ${service}: wait until it has finished`), lasting: 'transient' }];
+  }
+  return brokerFindings({ name, machine, probe }, options);
+}
+
+/** Only rolling operations stop members. Joining and leaving nodes have their own checks. */
+const isStopped = (name: string, { kind, nodes }: RunOptions): boolean =>
+  !changesMembers(kind) && kind !== 'drain-node' && (nodes?.includes(name) ?? true);
+
+/** The lock, definitions and feature flags require the administrator tag. */
+function rightsFindings({ user, problems }: Survey): readonly RunFinding[] {
+  if (user !== undefined && !user.tags.includes('administrator')) {
+    const message = `${user.name} may not take the lock, export definitions or enable feature flags\n${tagHint('administrator', user.name)}`;
+    return [{ level: 'blocker', message }];
+  }
+  return problems
+    .filter(({ what }) => what === 'user')
+    .map(({ error }) => ({ level: 'blocker', message: errorWithHint(error) }));
+}
+
+/** A node that a run stops or starts, with the probe of its broker. */
+export interface ManagedBroker {
+  readonly name: string;
+  /** Display name of its machine. */
+  readonly machine: string;
+  readonly probe: BrokerProbe | undefined;
+}
+
+/**
+ * Checks whether and how a run can stop and restart exactly this broker. Shared by all operations. `advice` is the advice
+ * if it cannot.
+ */
+export function brokerFindings(
+  { name, machine, probe }: ManagedBroker,
+  options: RunOptions,
+  advice = 'Specify how to stop and start it: --stop-command, --start-command and --version-command',
+): readonly RunFinding[] {
+  if (probe === undefined || options.packages === 'command') return [];
+  const finding = (level: RunFinding['level'], message: string): readonly RunFinding[] => [
+    { level, node: name, message },
+  ];
+  const { others = [] } = probe;
+  if (probe.service === 'unknown') {
+    const there = others.length === 0 ? 'No other broker runs there' : `Other brokers there: ${others.join(', ')}`;
+    return finding(
+      'blocker',
+      `${machine} has no broker ${name}: no process, no service, and no record of how it was started. ${there}. Is ssh.host right? See where it is set: ${commandToType('settings')}${advice === '' ? '' : `\n${advice}`}`,
+    );
+  }
+  if (probe.runner === 'container') {
+    return finding(
+      'blocker',
+      `it is the main program of a container, so the container itself must be stopped and started. ${advice}`,
+    );
+  }
+  if (probe.runner !== 'itself') return [];
+  if (options.kind === 'upgrade') {
+    return finding(
+      'blocker',
+      `it is not managed by systemd: rabbitctl cannot replace its packages. ${ownInstallation}`,
+    );
+  }
+  const untouched =
+    others.length === 0 || mayBeStopped(options.kind) || options.kind === 'upgrade-all-at-once'
+      ? ''
+      : `; ${others.join(', ')} on the same machine ${others.length === 1 ? 'is' : 'are'} not touched`;
+  return finding(
+    'warning',
+    `it is not managed by systemd: the run stops it with the node tool and restarts it with its current command and environment${untouched}`,
+  );
+}
+
+export const ownInstallation =
+  'Specify your own commands: --packages command with --install-command, --stop-command, --start-command and --version-command';

@@ -1,0 +1,109 @@
+import { commandToType } from '../../advice.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import { configuredFileFindings } from '../configured-files.js';
+import { pendingMembers } from '../survey/node-progress.js';
+import { hasKhepri, type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.js';
+import { type ConfigFinding, configFindings } from '../tables/config-rules.js';
+import { partitionHandlingOf, settingsOf } from '../tables/config-settings.js';
+import { pluginFindings, pluginsOf } from '../tables/plugins.js';
+import { type Check, eachMember, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
+
+/** Finds settings and plugins that prevent the target version from starting or change its behaviour. */
+export const config: Check = async (survey, options) => {
+  const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
+  if (from === undefined || to === undefined) return [];
+  const turns = pendingMembers(survey, options);
+  const named = await eachMember(turns, async ({ member, name, files }) =>
+    (await configuredFileFindings(member, files?.['rabbitmq.conf'] ?? '', from, to)).map((one) => onNode(name, one)),
+  );
+  const inTables = turns.flatMap(({ name, files }) => {
+    if (files === undefined) return [];
+    const plugins = pluginsOf(files.enabled_plugins);
+    const all = [...configFindings(files, from, to, plugins), ...pluginFindings(plugins, from, to)];
+    return all.map((one) => onNode(name, one));
+  });
+  // The override also covers files that cannot be inspected: the host of a container may have no user rabbitmq.
+  const found = [...inTables, ...named.found].map(overridable);
+  return toVerdicts(
+    'config',
+    found,
+    `no setting or plugin has a known problem with ${to}`,
+    areKnown(turns) && named.all,
+  );
+};
+
+const onNode = (node: string, { level, message }: ConfigFinding): RunFinding => ({ level, node, message });
+
+const overridable = (finding: RunFinding): RunFinding =>
+  finding.level === 'blocker' ? { ...finding, override: 'config-blockers' } : finding;
+
+/** Checks that peer discovery will not remove nodes that are down during the run. */
+export const nodeCleanup: Check = ({ members }) => {
+  const found = members.flatMap(({ name, files }): readonly RunFinding[] => {
+    if (files === undefined || !settingsOf(files).some(removesNodes)) return [];
+    const message =
+      'peer discovery removes nodes that are down: it may remove a node that the run has stopped. For this run, set cluster_formation.node_cleanup.only_log_warning = true';
+    return [{ level: 'blocker', node: name, message, override: 'node-cleanup' }];
+  });
+  return toVerdicts('node-cleanup', found, 'peer discovery does not remove nodes', areKnown(members));
+};
+
+/** True if the settings of all members are known. */
+const areKnown = (members: readonly MemberSurvey[]): boolean => members.every(({ files }) => files !== undefined);
+
+/** Source: rabbitmq_peer_discovery_common.schema; without it peer discovery only warns. */
+const removesNodes = ({ name, value }: { readonly name: string; readonly value: string }): boolean =>
+  value === 'false' && /(^|\.)cluster_formation\.node_cleanup\.(cleanup_)?only_log_warning$/.test(name);
+
+/** 4.3 drops RAM nodes, and Khepri turns them into disc nodes. */
+export const ramNodes: Check = (survey, options) => {
+  const to = targetVersion(survey, options);
+  const views = survey.members.find(({ view }) => view !== undefined)?.view ?? [];
+  const names = views.filter(({ type }) => type === 'ram').flatMap(({ name }) => name ?? []);
+  const gone = to !== undefined && compareVersions(to, '4.3.0') >= 0;
+  const level = gone ? 'blocker' : 'warning';
+  const found = names.map(
+    (node): RunFinding => ({
+      ...{
+        level,
+        node,
+        message: `is a RAM node. To make it a disc node, stop its application and run: ${commandToType('change_cluster_node_type', ['disc'], { node })}`,
+      },
+      ...(gone && { override: 'ram-nodes' as const }),
+    }),
+  );
+  return toVerdicts('ram-nodes', found, 'no RAM nodes');
+};
+
+/**
+ * With Mnesia, a node stops RabbitMQ when it sees too few peers, and treats a deliberately stopped peer as a partition
+ * (rabbit_node_monitor). With two nodes and pause_minority, stopping one stops both. Khepri ignores the setting.
+ */
+export const partitionHandling: Check = (survey, options) => {
+  if (hasKhepri(survey)) return [];
+  const { members } = survey;
+  return pendingMembers(survey, options).flatMap(({ name }): readonly Verdict[] => {
+    const others = members.filter((other) => other.name !== name);
+    const stopping = others.filter((other) => stopsWithout(name, other, members));
+    if (stopping.length === 0) return [];
+    const message = `${stopping.map((other) => other.name).join(', ')} ${pauseText(stopping.length)}`;
+    return [{ check: 'partition-handling', level: 'blocker', node: name, message, override: 'unavailable-queues' }];
+  });
+};
+
+const pauseText = (count: number): string =>
+  `${count === 1 ? 'stops' : 'stop'} RabbitMQ when this node is stopped (cluster_partition_handling): the cluster is unavailable until the node is back. For this run, set it to ignore in the configuration of all nodes, and at runtime: ${commandToType('eval', ['application:set_env(rabbit, cluster_partition_handling, ignore).'], { 'all-nodes': true })}`;
+
+function stopsWithout(name: string, { files }: MemberSurvey, members: readonly MemberSurvey[]): boolean {
+  if (files === undefined) return false;
+  const settings = settingsOf(files);
+  const { mode, term } = partitionHandlingOf(settings);
+  if (mode === 'pause_minority') return members.length === 2;
+  if (!mode.includes('pause_if_all_down')) return false;
+  const configured =
+    term === undefined
+      ? settings.filter((setting) => /\.pause_if_all_down\.nodes\./.test(setting.name)).map(({ value }) => value)
+      : (term.match(/[\w-]+@[\w.:-]+/g) ?? []);
+  const preferred = members.filter((member) => configured.includes(member.name));
+  return preferred.length > 0 && preferred.every((member) => member.name === name);
+}

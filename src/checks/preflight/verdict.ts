@@ -1,0 +1,79 @@
+import { compareVersions } from '../../cluster/capabilities.js';
+import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
+import { askEach } from '../each-node.js';
+import type { Finding, HealthFinding } from '../finding.js';
+import { errorWithHint } from '../message-parts.js';
+import type { MemberSurvey, Survey } from '../survey/survey.js';
+
+/** A finding before a run; its message includes the advice. A blocker stops the run before it changes anything. */
+export interface RunFinding extends Omit<Finding<'ok' | 'warning' | 'blocker'>, 'advice' | 'value' | 'names'> {
+  /** The option that turns this blocker into a warning. */
+  readonly override?: Override;
+}
+
+/** A finding as plans and journals store it. */
+export interface Verdict extends RunFinding {
+  /** The check: `path`, `flags`, `quorum` … */
+  readonly check: string;
+}
+
+/** A read-only check of one condition, mostly based on the survey. Throws only if a query to the cluster fails. */
+export type Check = (survey: Survey, options: RunOptions) => readonly Verdict[] | Promise<readonly Verdict[]>;
+
+/** Converts a check's findings to verdicts. Without findings, reports ok only if `seenAll` is true. */
+export function toVerdicts(
+  check: string,
+  found: readonly RunFinding[],
+  okMessage: string,
+  seenAll = true,
+): readonly Verdict[] {
+  if (found.length > 0) return found.map((verdict) => ({ check, ...verdict }));
+  return seenAll ? [{ check, level: 'ok', message: okMessage }] : [];
+}
+
+/** Returns blockers for cluster-wide data that the survey could not fetch, which prevents its check. */
+export const missingDataBlockers = ({ problems }: Survey, what: 'flags' | 'queues'): readonly RunFinding[] =>
+  problems
+    .filter((problem) => problem.what === what)
+    .map(({ error }) => ({ level: 'blocker', message: `could not be checked: ${errorWithHint(error)}` }));
+
+/** Converts a problem of the running cluster to a blocker. */
+export const asBlocker = ({ node, message, advice, lasting }: HealthFinding): RunFinding => ({
+  level: 'blocker',
+  ...(node !== undefined && { node }),
+  message: `${message}\n${advice}`,
+  ...(lasting !== undefined && { lasting }),
+});
+
+/** Returns the members that answer over HTTP. The `reach` check reports the others. */
+export const answeringMembers = (members: Survey['members']): readonly MemberSurvey[] =>
+  members.filter(({ overview }) => overview !== undefined);
+
+/** Returns the members that run `version` or later. A check that applies to no member is skipped. */
+export const membersSince = (version: string, members: readonly MemberSurvey[]): readonly MemberSurvey[] =>
+  members.filter(({ overview }) => compareVersions(overview?.rabbitmq_version ?? version, version) >= 0);
+
+/** Returns the members older than `version`. */
+export const membersBefore = (version: string, members: readonly MemberSurvey[]): readonly MemberSurvey[] =>
+  members.filter((member) => !membersSince(version, [member]).includes(member));
+
+export interface MemberFindings {
+  readonly found: readonly RunFinding[];
+  /** True if no member was skipped. */
+  readonly all: boolean;
+}
+
+/** Queries all members in parallel. A failed query is also a finding, unless the `reach` check reports its cause. */
+export async function eachMember(
+  members: readonly MemberSurvey[],
+  ask: (member: MemberSurvey) => Promise<readonly RunFinding[]>,
+): Promise<MemberFindings> {
+  const reachable = answeringMembers(members);
+  const { found, unchecked } = await askEach(reachable, ask, ({ name, problems }, error): RunFinding | undefined =>
+    // The node tool needs SSH and root, as the survey did.
+    problems.some(({ what }) => what === 'ssh' || what === 'sudo')
+      ? undefined
+      : { level: 'blocker', node: name, message: `could not be checked: ${errorWithHint(error)}` },
+  );
+  return { found, all: reachable.length === members.length && unchecked.length === 0 };
+}

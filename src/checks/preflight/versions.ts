@@ -1,0 +1,82 @@
+import { commandToType } from '../../advice.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import { comparePackageVersions } from '../../ssh/packages/package-version.js';
+import { pendingMembers } from '../survey/node-progress.js';
+import { type MemberSurvey, runningVersions, sourceVersion, targetVersion } from '../survey/survey.js';
+import { checkUpgradePath, type PathFacts, pathWarnings } from '../tables/upgrade-path.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
+
+/** All members run one version or, in a half-done upgrade, the source and target versions. */
+export const versions: Check = (survey, options) => {
+  const running = runningVersions(survey);
+  const others = running.filter((version) => version !== targetVersion(survey, options));
+  const text = running.join(' and ');
+  if (!isUpgrade(options.kind)) {
+    const message = `members run ${text}: an upgrade is unfinished. Finish it soon: ${upgradeTo(running.at(-1))}`;
+    const mixed: RunFinding[] = others.length > 1 ? [{ level: 'warning', message }] : [];
+    const hidden = survey.members.flatMap((member) => hiddenUpgrade(member, factsOf(survey)));
+    return toVerdicts('versions', [...mixed, ...hidden], `all run ${text}`);
+  }
+  const message = `members run ${text}: finish that upgrade first: ${upgradeTo(running.at(-1))}`;
+  return toVerdicts('versions', others.length > 1 ? [{ level: 'blocker', message }] : [], `all run ${text}`);
+};
+
+const upgradeTo = (version: string | undefined): string => commandToType('rolling-upgrade', [], { to: version });
+
+/** A restart starts the installed version, which may differ from the running one. */
+function hiddenUpgrade({ name, overview, installed }: MemberSurvey, facts: PathFacts): readonly RunFinding[] {
+  const [from, to] = [overview?.rabbitmq_version, installed?.rabbitmq];
+  if (from === undefined || to === undefined || compareVersions(from, to) === 0) return [];
+  const message = `runs ${from}, but the package on disk is ${installed?.version}: a restart starts that version`;
+  if (checkUpgradePath(from, to, facts).kind === 'legal') {
+    return [
+      {
+        level: 'warning',
+        node: name,
+        message: `${message}. To check that upgrade: ${commandToType('rolling-upgrade', ['plan'], { to })}`,
+      },
+    ];
+  }
+  const refused = `${message}, which is not supported. Reinstall the package of ${from}`;
+  return [{ level: 'blocker', node: name, message: refused, override: 'unsupported-path' }];
+}
+
+/** RabbitMQ supports the upgrade path, and no node is downgraded. */
+export const path: Check = (survey, options) => {
+  const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
+  const highest = runningVersions(survey).at(-1);
+  if (from === undefined || highest === undefined || to === undefined) return [];
+  if (checkUpgradePath(highest, to, factsOf(survey)).kind === 'downgrade') {
+    const message = `${highest} → ${to} is a downgrade, which RabbitMQ does not support. To roll back, create a new cluster or restore earlier backups of all nodes`;
+    return toVerdicts('path', [{ level: 'blocker', message }], '');
+  }
+  const lower = pendingMembers(survey, options).flatMap(lowerRevision);
+  if (lower.length > 0) return toVerdicts('path', lower, '');
+  const fullStop = options.kind === 'upgrade-all-at-once';
+  const warnings = pathWarnings(from, to, fullStop).map((message): RunFinding => ({ level: 'warning', message }));
+  const judged = checkUpgradePath(from, to, { ...factsOf(survey), fullStop });
+  if (judged.kind === 'illegal') {
+    const way = judged.chain.length > 0 ? `; the supported path: ${judged.chain.join(' → ')}` : '';
+    const message = `${from} → ${to} is not supported: ${judged.reason}${way}`;
+    return toVerdicts('path', [{ level: 'blocker', message, override: 'unsupported-path' }, ...warnings], '');
+  }
+  return toVerdicts('path', warnings, `${from} → ${to} is supported`);
+};
+
+/** Detects an older package revision of the same RabbitMQ version. */
+function lowerRevision({ name, installed, candidate }: MemberSurvey): readonly RunFinding[] {
+  const [has = ''] = installed?.version.split(' ') ?? [];
+  if (!/^\d/.test(has) || candidate === undefined || comparePackageVersions(candidate, has) >= 0) return [];
+  return [
+    {
+      level: 'blocker',
+      node: name,
+      message: `${has} → ${candidate} is a downgrade of the package. Specify a higher version with --to`,
+    },
+  ];
+}
+
+const factsOf = ({ flags = [] }: { readonly flags: readonly { name?: string; state?: string }[] | undefined }) => ({
+  khepri: flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled'),
+});

@@ -1,0 +1,88 @@
+import { getFullOverview, getOverview, identityColumns } from '../../api/overview.js';
+import { listQueues, type Queue } from '../../api/queues.js';
+import { asRecord } from '../../api/shapes.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { isLeaderless } from '../leaders.js';
+import { hasStaleMirror, syncsAutomatically } from '../mirrors.js';
+
+/** The state of the cluster before the run, for the final verification. */
+export interface Baseline {
+  /** Durable queues that outlive a restart, as `VHOST\0NAME`, sorted. */
+  readonly queues: readonly string[];
+  /** The `queues` that have no leader. */
+  readonly leaderless: readonly string[];
+  /** The `queues` with unsynchronised mirrors that do not synchronise automatically. */
+  readonly unsynchronised?: readonly string[];
+  readonly messages: number;
+  /** Leaders by node, of queues and streams of every type. */
+  readonly leaders: Readonly<Record<string, number>>;
+  readonly connections: number;
+  readonly members: readonly string[];
+  /** RabbitMQ's version by node. */
+  readonly versions: Readonly<Record<string, string>>;
+}
+
+/** Captures the current state of the cluster. API errors propagate. */
+export async function takeBaseline(cluster: Cluster, members: readonly Member[]): Promise<Baseline> {
+  const [queues, overview, versions] = await Promise.all([
+    listQueues(cluster.api, undefined, columns),
+    getFullOverview(cluster.api),
+    Promise.all(
+      members.map(async ({ name, node }) => {
+        const { rabbitmq_version: version = '' } = await getOverview(node.api, identityColumns);
+        return [name, version] as const;
+      }),
+    ),
+  ]);
+  const durable = queues.filter(outlivesRestart);
+  const mirrored = durable.filter((queue) => hasStaleMirror(queue) && !syncsAutomatically(queue));
+  return {
+    queues: durable.map(identityOf).toSorted(),
+    leaderless: durable.filter(isLeaderless).map(identityOf).toSorted(),
+    ...(mirrored.length > 0 && { unsynchronised: mirrored.map(identityOf).toSorted() }),
+    messages: overview.queue_totals?.messages ?? 0,
+    leaders: leadersOf(queues),
+    connections: overview.object_totals?.connections ?? 0,
+    members: members.map(({ name }) => name).toSorted(),
+    versions: Object.fromEntries(versions),
+  };
+}
+
+const columns = [
+  ...['type', 'node', 'leader', 'state', 'durable', 'auto_delete', 'exclusive'],
+  ...['arguments', 'effective_policy_definition', 'slave_nodes', 'synchronised_slave_nodes'],
+];
+
+/** Excludes queues that depend on their clients: exclusive, auto-delete and expiring ones, such as MQTT sessions. */
+const outlivesRestart = (queue: Queue): boolean =>
+  queue.durable === true && queue.auto_delete !== true && queue.exclusive !== true && !expires(queue);
+
+const expires = ({ arguments: args, effective_policy_definition: policy }: Queue): boolean =>
+  asRecord(args)['x-expires'] !== undefined || asRecord(policy).expires !== undefined;
+
+const identityOf = ({ vhost, name }: Queue): string => `${vhost}\0${name}`;
+
+function leadersOf(queues: readonly Queue[]): Readonly<Record<string, number>> {
+  const leaders: Record<string, number> = {};
+  for (const { leader, node } of queues) {
+    const at = leader ?? node;
+    if (at !== undefined) leaders[at] = (leaders[at] ?? 0) + 1;
+  }
+  return leaders;
+}
+
+/** Queues that were there before and are gone, as `VHOST\0NAME`. */
+export const missingQueues = (before: Baseline, after: Baseline): readonly string[] =>
+  missingFrom(before.queues, after.queues);
+
+/** Returns the baseline without the given queues. */
+export function withoutQueues(before: Baseline, gone: readonly string[]): Baseline {
+  return { ...before, queues: missingFrom(before.queues, gone), leaderless: missingFrom(before.leaderless, gone) };
+}
+
+/** Returns the `names` that are not in `present`. */
+export function missingFrom(names: readonly string[], present: readonly string[]): readonly string[] {
+  const known = new Set(present);
+  return names.filter((name) => !known.has(name));
+}

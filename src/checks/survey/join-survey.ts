@@ -1,0 +1,170 @@
+import { asRecord } from '../../api/shapes.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { hostOf } from '../../config/node-name.js';
+import { CheckFailed, CliError } from '../../errors.js';
+import type { BrokerProbe } from '../../ssh/broker-service.js';
+import { parseToolJson } from '../../ssh/rabbitmqctl.js';
+import { runAsRoot } from '../../ssh/sudo.js';
+import { isApplicationRunning, type LocalClusterView, readLocalView } from './local-view.js';
+
+/** The survey of a joining node. A field is undefined if it could not be fetched; `problem` says why. */
+export interface JoiningNode {
+  readonly member: Member;
+  readonly runs: boolean | undefined;
+  /** Its broker, and others on its machine. */
+  readonly probe: BrokerProbe | undefined;
+  readonly view: LocalClusterView | undefined;
+  readonly data: JoiningNodeData | undefined;
+  readonly machine: MachineView | undefined;
+  /** The members' machines and their connectivity to this node. */
+  readonly memberMachines: readonly MachineView[];
+  /** The machines of the other joining nodes. */
+  readonly otherJoiningMachines: readonly MachineView[];
+  readonly problem: CliError | undefined;
+}
+
+/** The data that a node would lose by joining. */
+export interface JoiningNodeData {
+  /** `orders in /shop`. */
+  readonly queues: readonly { readonly name: string; readonly vhost: string }[];
+  /** Excludes the defaults that every node starts with. */
+  readonly users: readonly string[];
+  readonly vhosts: readonly string[];
+}
+
+/** Surveys the joining nodes. Changes nothing and throws no CliError. */
+export async function surveyJoiningNodes(
+  joiningNodes: readonly Member[],
+  members: readonly Member[],
+): Promise<readonly JoiningNode[]> {
+  return Promise.all(
+    joiningNodes.map((member) =>
+      surveyJoiningNode(
+        member,
+        members,
+        joiningNodes.filter((other) => other !== member),
+      ),
+    ),
+  );
+}
+
+async function surveyJoiningNode(
+  member: Member,
+  members: readonly Member[],
+  others: readonly Member[],
+): Promise<JoiningNode> {
+  const emptySurvey = {
+    ...{ runs: undefined, probe: undefined, view: undefined, data: undefined, machine: undefined },
+    ...{ memberMachines: [], otherJoiningMachines: [] },
+  };
+  try {
+    // Inspect this machine first, to learn its node's port.
+    const [initialView, runs, probe] = await Promise.all([
+      inspectMachine(member, []),
+      isApplicationRunning(member),
+      member.service.probe(),
+    ]);
+    const targets = [addressOf(initialView)];
+    const [memberMachines, otherJoiningMachines] = await Promise.all([
+      Promise.all(members.map((peer) => inspectMachine(peer, targets))),
+      Promise.all(others.map((peer) => inspectMachine(peer, targets))),
+    ]);
+    const [machine, view, data] = await Promise.all([
+      inspectMachine(member, memberMachines.map(addressOf)),
+      runs ? readLocalView(member) : undefined,
+      runs ? readNodeData(member) : undefined,
+    ]);
+    return { member, runs, probe, view, data, machine, memberMachines, otherJoiningMachines, problem: undefined };
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return { member, ...emptySurvey, problem: error };
+  }
+}
+
+const addressOf = ({ member, port }: MachineView) => ({ name: member.name, port });
+
+async function readNodeData(member: Member): Promise<JoiningNodeData> {
+  // Without a formatter: that would put the document into a string.
+  const { stdout } = await member.node.tool('rabbitmqctl', ['export_definitions', '-'], {
+    quiet: true,
+    deadline: 120_000,
+  });
+  const json = asRecord(parseToolJson(stdout));
+  // Missing output does not mean that the node is empty.
+  if (!Array.isArray(json.queues)) {
+    throw new CheckFailed(
+      `the data of ${member.name} could not be checked: export_definitions returned no queue list`,
+      {
+        node: member.name,
+      },
+    );
+  }
+  const rows = (key: string) => (Array.isArray(json[key]) ? json[key].map(asRecord) : []);
+  return {
+    queues: rows('queues').map(({ name, vhost }) => ({ name: String(name), vhost: String(vhost) })),
+    users: rows('users').flatMap(({ name }) => (name === 'guest' ? [] : [String(name)])),
+    vhosts: rows('vhosts').flatMap(({ name }) => (name === '/' ? [] : [String(name)])),
+  };
+}
+
+/** The facts about a machine that determine whether its node can cluster with others. */
+export interface MachineView {
+  readonly member: Member;
+  /** SHA-256 of its Erlang cookie; undefined when it has none. */
+  readonly cookie: string | undefined;
+  readonly plugins: readonly string[];
+  /** The node's distribution port according to epmd; defaults to 25672. */
+  readonly port: number;
+  /** Peer hosts that the machine cannot resolve, and peer ports that it cannot reach. */
+  readonly unknown: readonly string[];
+  readonly closed: readonly string[];
+}
+
+/** Inspects a machine as root: its cookie (hash only) and its connectivity to these hosts. Throws the errors of `runAsRoot`. */
+export async function inspectMachine(
+  member: Member,
+  targets: readonly { readonly name: string; readonly port: number }[],
+): Promise<MachineView> {
+  const targetArgs = targets.flatMap(({ name, port }) => [hostOf(name), String(port)]);
+  const shortName = member.name.split('@')[0] ?? 'rabbit';
+  const argv = ['sh', '-c', machineScript, 'rabbitctl', shortName, ...targetArgs];
+  const { stdout, stderr, code } = await runAsRoot(member.node.host, argv, { deadline: 60_000 });
+  if (code !== 0) {
+    throw new CheckFailed(`the machine of ${member.name} could not be checked`, {
+      node: member.name,
+      hint: stderr.trim(),
+    });
+  }
+  const facts = stdout.split('\n').map((line) => line.split(' '));
+  const valuesOf = (key: string) => facts.filter(([first]) => first === key).map(([, ...rest]) => rest.join(' '));
+  return {
+    member,
+    cookie: valuesOf('cookie')[0] || undefined,
+    plugins: valuesOf('plugins')[0]?.match(/\w+/g) ?? [],
+    port: Number(valuesOf('port')[0]) || 25672,
+    unknown: valuesOf('unknown'),
+    closed: valuesOf('closed'),
+  };
+}
+
+// $1 is the node name before the @; pairs of host and port follow. Tests ports with bash, because other tools may be
+// missing.
+const machineScript = `
+name=$1; shift
+for file in ~rabbitmq/.erlang.cookie /var/lib/rabbitmq/.erlang.cookie; do
+  [ -r "$file" ] && { echo "cookie $(sha256sum < "$file" | cut -d' ' -f1)"; break; }
+done
+echo "plugins $(tr -d '\\n' < /etc/rabbitmq/enabled_plugins 2>/dev/null)"
+echo "port $(epmd -names 2>/dev/null | sed -n "s/^name $name at port //p")"
+while [ $# -gt 1 ]; do
+  if getent ahosts "$1" >/dev/null; then
+    for port in 4369 "$2"; do
+      command -v bash >/dev/null && { timeout 5 bash -c 'exec 3<>"/dev/tcp/$1/$2"' bash "$1" "$port" 2>/dev/null || echo "closed $1:$port"; }
+    done
+  else
+    echo "unknown $1"
+  fi
+  shift 2
+done
+exit 0
+`;

@@ -1,0 +1,135 @@
+import type { QueryableMember } from '../../cluster/runs/member.js';
+import { CheckFailed } from '../../errors.js';
+import { findBroker } from '../../ssh/broker-scripts.js';
+import { runAsRoot } from '../../ssh/sudo.js';
+import type { Baseline } from './baseline.js';
+
+/** Cluster facts read from a node's machine, whether or not the cluster runs. */
+export interface StoppedMachine {
+  /** The members in RabbitMQ's cluster_nodes.config; empty without that file, as with Khepri only. */
+  readonly members: readonly string[];
+  /** The nodes that ran when this one stopped, including itself; for a running node, those that run now. Mnesia only. */
+  readonly ranWith: readonly string[];
+  /** True if the metadata is in Khepri; undefined if unknown. */
+  readonly khepri: boolean | undefined;
+  /** The stop-cluster record; undefined if the stop finished and the node has started since. */
+  readonly record: StopRecord | undefined;
+  /** True if the data was restored and no start-cluster has finished since. Any run that it records dates from the backup. */
+  readonly restored: boolean;
+  /** The time of the machine's latest restore, in ms since 1970. */
+  readonly restoredAt?: number;
+  /** Set if this node's data was restored and no start-cluster has finished since. */
+  readonly copy?: RestoredCopy;
+}
+
+export interface RestoredCopy {
+  readonly directory: string;
+  /** The node's last write before it was copied, in seconds since 1970. */
+  readonly writtenAt: number;
+  /** No broker has changed the data since the restore. */
+  readonly isUnchanged: boolean;
+  readonly isRamNode: boolean;
+}
+
+/** Inspects a node's data over SSH; the broker need not run. Throws the errors of `runAsRoot`. */
+export async function readStoppedMachine({ name, node }: QueryableMember): Promise<StoppedMachine> {
+  const argv = ['sh', '-c', stoppedScript, 'rabbitctl', name, stopRecordFile];
+  const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 60_000 });
+  if (code !== 0)
+    throw new CheckFailed(`the data of ${name} could not be checked`, { node: name, hint: stderr.trim() });
+  const line = (key: string) =>
+    stdout
+      .split('\n')
+      .find((text) => text.startsWith(`${key} `))
+      ?.slice(key.length + 1);
+  const flags = line('flags') ?? '';
+  const storedRecord = parseStopRecord(line('record'));
+  // The record may belong to another cluster that has a node on this machine and was stopped later.
+  const record = storedRecord?.order.includes(name) ? storedRecord : undefined;
+  // The second list holds the disc nodes. A RAM node has no schema file either, and streams also use `coordination`.
+  const discNodes = namesIn(line('members')?.split(']')[1]);
+  const isRamNode = discNodes.length > 0 && !discNodes.includes(name);
+  const hasNoMnesia = line('mnesia') === 'none' && !isRamNode;
+  const writtenAt = Number.parseFloat(line('written') ?? '');
+  const copy = { directory: line('directory') ?? '', writtenAt, isUnchanged: line('changed') === undefined, isRamNode };
+  const restoreTimes = [...stdout.matchAll(/^restored (\d+)$/gm)].map(([, seconds]) => Number(seconds) * 1000);
+  return {
+    members: namesIn(line('members')),
+    ranWith: namesIn(line('ran')),
+    khepri: /\bkhepri_db\b/.test(flags) || hasNoMnesia ? true : flags === '' ? undefined : false,
+    record: record?.done === true && line('started') !== undefined ? undefined : record,
+    restored: line('restored') !== undefined,
+    ...(restoreTimes.length > 0 && { restoredAt: Math.max(...restoreTimes) }),
+    ...(Number.isFinite(writtenAt) && { copy }),
+  };
+}
+
+/** Returns the distinct node names in `{[rabbit@mq1,'rabbit@mq-2'],[…]}`. */
+const namesIn = (text = ''): readonly string[] => [
+  ...new Set([...text.matchAll(/[0-9A-Za-z_-]+@[0-9A-Za-z._:-]+/g)].map(([name]) => name)),
+];
+
+// $1 is the node, $2 the stop record file. The data directory comes from the settings, the node's service or its start
+// record.
+const stoppedScript = `
+node=$1
+${findBroker}
+find_broker
+conf=/etc/rabbitmq/rabbitmq-env.conf
+[ -n "$service" ] || [ ! -f "$record" ] || conf=$record
+settings=$(cat "$conf" 2>/dev/null; echo; service_environment)
+set_in() { printf '%s\\n' "$settings" | sed -n "s/^ *\\\\(export \\\\)\\\\{0,1\\\\}\\\\(RABBITMQ_\\\\)\\\\{0,1\\\\}$1=//p" | tail -1 | tr -d "\\"'"; }
+base=$(set_in MNESIA_BASE) data=$(set_in MNESIA_DIR)
+data=\${data:-\${base:-/var/lib/rabbitmq/mnesia}/$1}
+report() { [ ! -r "$2" ] || printf '%s %s\\n' "$1" "$(tr -d '\\n' < "$2")"; }
+report members "$data/cluster_nodes.config"
+report ran "$data/nodes_running_at_shutdown"
+report flags "$data-feature_flags"
+[ ! -d "$data/coordination" ] || [ -e "$data/schema.DAT" ] || echo 'mnesia none'
+# Data newer than the stop record means that the broker has run since.
+if [ -r "$2" ] && [ -n "$(find "$data" -type f -newer "$2" -print 2>/dev/null | head -1)" ]; then echo 'started since'; fi
+report record "$2"
+for mark in /var/lib/rabbitmq/mnesia/rabbitctl-restored-*; do
+  [ -e "$mark" ] || continue
+  echo "restored $(date -r "$mark" +%s)"
+  grep -qxF -- "$node" "$mark" && [ -d "$data" ] || continue
+  grep '^written ' "$mark"
+  [ -z "$(find "$data" -type f ! -name force_load -newer "$mark" -print -quit)" ] || echo 'changed since'
+done
+printf 'directory %s\\n' "$data"
+exit 0
+`;
+
+/**
+ * The record that stop-cluster writes to every machine, so that the cluster can be started from anywhere. Contains no
+ * secrets.
+ */
+export interface StopRecord {
+  readonly version: 1;
+  readonly run: string;
+  readonly cluster: string;
+  /** User and host, such as `deploy on bastion`. */
+  readonly by: string;
+  readonly begun: string;
+  /** Every member in the order in which they stop; those that were down before come first. */
+  readonly order: readonly string[];
+  /** True once all members are down; false during the stop or if it never finished. */
+  readonly done: boolean;
+  /** The state of the cluster before the stop. */
+  readonly baseline?: Baseline;
+  /** Set if `rolling-upgrade --all-at-once` stops the cluster. */
+  readonly upgrade?: true;
+}
+
+/** Stored beside the data, so that it survives a reboot. */
+export const stopRecordFile = '/var/lib/rabbitmq/rabbitctl-stop.json';
+
+/** Parses a record. Returns undefined if it is missing or invalid. */
+export function parseStopRecord(text: string | undefined): StopRecord | undefined {
+  try {
+    const record = JSON.parse(text ?? '') as Partial<StopRecord> | null;
+    return record?.version === 1 && Array.isArray(record.order) ? (record as StopRecord) : undefined;
+  } catch {
+    return undefined;
+  }
+}

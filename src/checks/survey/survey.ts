@@ -1,0 +1,109 @@
+import type { FeatureFlag } from '../../api/feature-flags.js';
+import type { ClusterNode } from '../../api/nodes.js';
+import type { Overview } from '../../api/overview.js';
+import type { Queue } from '../../api/queues.js';
+import type { CurrentUser } from '../../api/who-am-i.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { CliError } from '../../errors.js';
+import type { BrokerProbe } from '../../ssh/broker-service.js';
+import type { InstalledPackages, PackageChange } from '../../ssh/packages/package-manager.js';
+import { rabbitVersion } from '../../ssh/packages/package-version.js';
+import { partitionHandlingOf, settingsOf } from '../tables/config-settings.js';
+import { distinctVersions } from '../versions.js';
+
+/** The facts about one member before any change. A field is undefined if it could not be fetched; `problems` says why. */
+export interface MemberSurvey {
+  readonly member: Member;
+  readonly name: string;
+  /** From its own listener. */
+  readonly overview: Overview | undefined;
+  /** All nodes as this one sees them. */
+  readonly view: readonly ClusterNode[] | undefined;
+  readonly probe: BrokerProbe | undefined;
+  readonly installed: InstalledPackages | undefined;
+  /** The exact package version that the target resolves to on this machine. Undefined for a restart. */
+  readonly candidate: string | undefined;
+  /** The package changes that installing the candidate would make. */
+  readonly changes: readonly PackageChange[] | undefined;
+  /** Contents of the node's configuration files. Never shown, because they may hold secrets. */
+  readonly files: Readonly<Record<'rabbitmq.conf' | 'advanced.config' | 'enabled_plugins', string>> | undefined;
+  readonly disk: Disk | undefined;
+  readonly problems: readonly SurveyProblem<MemberTopic>[];
+}
+
+/** In bytes. */
+export interface Disk {
+  /** Size of the data directory; undefined if it is missing or takes too long to measure. */
+  readonly data: number | undefined;
+  /** Free space on the data's file system. */
+  readonly free: number;
+  /** With less free space, RabbitMQ blocks publishers on all nodes. Undefined if the node does not report it. */
+  readonly freeLimit?: number;
+  /** Free space for downloading and unpacking packages. */
+  readonly freeForPackages: number;
+  /** Whether the data directory that the node reports exists here. If not, this is another node's machine. */
+  readonly isHere: boolean | undefined;
+  /**
+   * Whether the data can be kept for a rollback: it must be in the packages' default location, not behind a symlink or
+   * on its own disk.
+   */
+  readonly canBeKept: boolean;
+}
+
+/** In reporting order, root causes first: a failure of the machine also fails the package queries. */
+export const memberTopics = ['http', 'ssh', 'sudo', 'files', 'packages', 'candidate'] as const;
+export type MemberTopic = (typeof memberTopics)[number];
+export type ClusterTopic = 'flags' | 'queues' | 'user';
+
+export interface SurveyProblem<What> {
+  readonly what: What;
+  readonly error: CliError;
+}
+
+/** The input of the checks, collected from all members in parallel. */
+export interface Survey {
+  readonly members: readonly MemberSurvey[];
+  readonly flags: readonly FeatureFlag[] | undefined;
+  readonly queues: readonly Queue[] | undefined;
+  /** The authenticated user of the HTTP API. */
+  readonly user: CurrentUser | undefined;
+  readonly problems: readonly SurveyProblem<ClusterTopic>[];
+}
+
+/** Returns the node's RABBITMQ_MNESIA_BASE, if it is not the packages' default. */
+export function customDataBase({ name, view }: MemberSurvey): string | undefined {
+  const directory = view?.find((node) => node.name === name)?.db_dir;
+  if (!directory?.endsWith(`/${name}`)) return undefined;
+  const base = directory.slice(0, -name.length - 1);
+  return base === '/var/lib/rabbitmq/mnesia' ? undefined : base;
+}
+
+/** Returns the RabbitMQ version of the target; undefined for a restart or if unknown. */
+export function targetVersion({ members }: Survey, { kind, target }: RunOptions): string | undefined {
+  if (!isUpgrade(kind)) return undefined;
+  const candidate = members.find((member) => member.candidate !== undefined)?.candidate ?? target ?? '';
+  const version = rabbitVersion(candidate);
+  return /^\d+\.\d+\.\d+/.test(version) ? version : undefined;
+}
+
+/** Returns the distinct running versions, lowest first. */
+export function runningVersions({ members }: Survey): readonly string[] {
+  return distinctVersions(members.map(({ overview }) => overview?.rabbitmq_version));
+}
+
+/** Returns the lowest running version; undefined if no node reports one. */
+export const sourceVersion = (survey: Survey): string | undefined => runningVersions(survey)[0];
+
+export const hasKhepri = (survey: Survey): boolean =>
+  survey.flags?.some(({ name, state }) => name === 'khepri_db' && state === 'enabled') === true ||
+  compareVersions(sourceVersion(survey) ?? '0.0.0', '4.3.0') >= 0;
+
+/** True if the cluster serves only while a majority of its nodes runs: with Khepri or pause_minority. */
+export const needsMajority = (survey: Survey): boolean =>
+  hasKhepri(survey) ||
+  survey.members.some(
+    ({ files }) => files !== undefined && partitionHandlingOf(settingsOf(files)).mode === 'pause_minority',
+  );

@@ -1,0 +1,148 @@
+import { listFeatureFlags } from '../../api/feature-flags.js';
+import { type ClusterNode, listNodes } from '../../api/nodes.js';
+import { getOverview } from '../../api/overview.js';
+import { listQueues } from '../../api/queues.js';
+import { getCurrentUser } from '../../api/who-am-i.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { CheckFailed, CliError, NotPermitted } from '../../errors.js';
+import { runAsRoot } from '../../ssh/sudo.js';
+import {
+  type ClusterTopic,
+  type MemberSurvey,
+  type MemberTopic,
+  memberTopics,
+  type Survey,
+  type SurveyProblem,
+} from './survey.js';
+
+/**
+ * Collects the input of the checks from all members in parallel, and changes nothing. A failed query is recorded as a
+ * problem of the member or the cluster. Only bugs throw.
+ */
+export async function takeSurvey(cluster: Cluster, members: readonly Member[], options: RunOptions): Promise<Survey> {
+  const attempts = new ProblemCollector<ClusterTopic>();
+  const [surveys, flags, queues, user] = await Promise.all([
+    Promise.all(members.map((member) => surveyOf(member, options))),
+    attempts.attempt('flags', listFeatureFlags(cluster.api)),
+    attempts.attempt('queues', listQueues(cluster.api, undefined, queueColumns)),
+    attempts.attempt('user', getCurrentUser(cluster.api)),
+  ]);
+  return { members: surveys, flags, queues, user, problems: attempts.problems };
+}
+
+const queueColumns = [
+  ...['type', 'state', 'node', 'leader', 'members', 'durable', 'auto_delete', 'exclusive'],
+  ...['online', 'slave_nodes', 'synchronised_slave_nodes', 'effective_policy_definition', 'messages'],
+];
+
+const nodeColumns = [
+  ...['name', 'type', 'running', 'being_drained', 'partitions', 'uptime', 'enabled_plugins', 'config_files', 'db_dir'],
+  ...['mem_used', 'mem_limit', 'fd_used', 'fd_total', 'disk_free_limit', 'log_files'],
+];
+
+async function surveyOf(member: Member, { kind, target }: RunOptions): Promise<MemberSurvey> {
+  const { name, node, packages } = member;
+  const attempts = new ProblemCollector<MemberTopic>();
+  const wanted = isUpgrade(kind) ? target : undefined;
+  const viewed = attempts.attempt('http', listNodes(node.api, nodeColumns));
+  const [overview, view, probe, machine, installed, candidate] = await Promise.all([
+    attempts.attempt('http', getOverview(node.api)),
+    viewed,
+    attempts.attempt('ssh', member.service.probe()),
+    // The node reports the location of its files.
+    viewed.then((view) => attempts.attempt('files', machineFacts(member, ownRow(name, view)))),
+    attempts.attempt('packages', packages.installed()),
+    wanted === undefined ? undefined : attempts.attempt('candidate', packages.candidate(wanted)),
+  ]);
+  const changes = candidate === undefined ? undefined : await attempts.attempt('packages', packages.changes(candidate));
+  return {
+    ...{ member, name, overview, view, probe, installed, candidate, changes },
+    ...{ files: machine?.files, disk: machine?.disk, problems: distinctProblems(attempts.problems) },
+  };
+}
+
+const ownRow = (name: string, view: readonly ClusterNode[] = []) => view.find((node) => node.name === name);
+
+/** Collects the errors of failed queries. */
+class ProblemCollector<What> {
+  readonly problems: SurveyProblem<What>[] = [];
+
+  async attempt<T>(what: What, query: Promise<T>): Promise<T | undefined> {
+    try {
+      return await query;
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error;
+      this.problems.push({ what, error });
+      return undefined;
+    }
+  }
+}
+
+/** Deduplicates problems by message, regardless of which query failed first. */
+function distinctProblems(problems: readonly SurveyProblem<MemberTopic>[]): readonly SurveyProblem<MemberTopic>[] {
+  const rank = ({ what }: SurveyProblem<MemberTopic>) => memberTopics.indexOf(what);
+  const byCause = new Map<string, SurveyProblem<MemberTopic>>();
+  for (const problem of problems.map(classifyProblem).toSorted((one, other) => rank(one) - rank(other))) {
+    if (!byCause.has(problem.error.message)) byCause.set(problem.error.message, problem);
+  }
+  return [...byCause.values()];
+}
+
+function classifyProblem({ what, error }: SurveyProblem<MemberTopic>): SurveyProblem<MemberTopic> {
+  return { what: error instanceof NotPermitted && (what === 'ssh' || what === 'files') ? 'sudo' : what, error };
+}
+
+type MachineFacts = Required<Pick<MemberSurvey, 'files' | 'disk'>>;
+
+/**
+ * Reads the broker's settings and disk space in one round trip. Uses the paths that the node reports, or the packages'
+ * defaults. Throws the errors of `runAsRoot`.
+ */
+export async function machineFacts({ node, name }: Member, nodeInfo: ClusterNode = {}): Promise<MachineFacts> {
+  const directory = nodeInfo.db_dir ?? '/var/lib/rabbitmq/mnesia';
+  const argv = ['sh', '-c', script, 'rabbitctl', directory, ...(nodeInfo.config_files ?? [])];
+  const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 60_000 });
+  if (code !== 0) throw new CheckFailed(`the settings of ${name} cannot be read`, { node: name, hint: stderr.trim() });
+  const [, conf = '', terms = '', plugins = '', data = '', free = '', freeForPackages = '', place, usual = ''] =
+    stdout.split(mark);
+  return {
+    files: {
+      ...{ 'rabbitmq.conf': conf, 'advanced.config': terms },
+      enabled_plugins: nodeInfo.enabled_plugins?.join('\n') ?? plugins,
+    },
+    disk: {
+      data: data.trim() === '' ? undefined : bytes(data),
+      ...{ free: bytes(free), freeForPackages: bytes(freeForPackages) },
+      ...(nodeInfo.disk_free_limit !== undefined && { freeLimit: nodeInfo.disk_free_limit }),
+      isHere: nodeInfo.db_dir === undefined || place === undefined ? undefined : place.trim() === 'here',
+      canBeKept: usual.trim() === 'usual',
+    },
+  };
+}
+
+/** Converts the kB of df and du to bytes. */
+const bytes = (text: string): number => Number(text.trim()) * 1024;
+
+/** A separator that cannot occur in a config file. */
+const mark = '\u0001rabbitctl\u0001\n';
+
+// $1 is the data directory. The rest are the config files in load order, if the broker reports them.
+const script = `
+mark() { printf '\\001rabbitctl\\001\\n'; }
+data=$1; shift
+[ $# -gt 0 ] || set -- /etc/rabbitmq/rabbitmq.conf /etc/rabbitmq/conf.d/*.conf /etc/rabbitmq/advanced.config
+mark; for file; do case $file in *.conf) cat -- "$file" 2>/dev/null && echo;; esac; done
+mark; for file; do case $file in *.conf) ;; *) cat -- "$file" 2>/dev/null && echo;; esac; done
+mark; cat /etc/rabbitmq/enabled_plugins 2>/dev/null
+near=$data; while [ ! -d "$near" ]; do near=$(dirname -- "$near"); done
+mark; [ ! -d "$data" ] || timeout 30 du -sk -- "$data" 2>/dev/null | cut -f1
+mark; df -Pk -- "$near" 2>/dev/null | awk 'NR==2 { print $4 }'
+mark; df -Pk /usr /var/cache/apt/archives /var/cache/dnf 2>/dev/null | awk 'NR>1 { print $4 }' | sort -n | head -1
+mark; if [ -d "$data" ]; then echo here; else echo elsewhere; fi
+home=$(readlink -f /var/lib/rabbitmq) all=$home/mnesia
+mark; case $(readlink -f -- "$data") in "$all" | "$all"/*) [ "$(stat -c %d "$home")" != "$(stat -c %d "$all")" ] || echo usual;; esac
+exit 0
+`;

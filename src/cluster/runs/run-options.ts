@@ -1,0 +1,121 @@
+import type { CommandTemplates } from '../../ssh/packages/command.js';
+import type { RunKind } from './run-kind.js';
+import type { StateName } from './state-name.js';
+
+/** Blockers that the operator may override. Each has an `--allow-…` option and is written to the journal. */
+export const overrides = {
+  'unsupported-path': 'continue even if RabbitMQ does not support this upgrade path',
+  'unsupported-erlang': 'continue even if RabbitMQ does not support the Erlang version',
+  'flags-off': 'continue even if feature flags that the target requires are disabled',
+  'config-blockers': 'continue even if settings or plugins are known to break the target version',
+  'failed-trial': 'continue even if the trial boot of the target version fails',
+  'unavailable-queues': 'continue even if queues with too few replicas will be temporarily unavailable',
+  'deprecated-features': 'continue even if features that the target denies are in use',
+  'no-way-back': 'continue even if node data cannot be kept for a rollback',
+  'small-disk': 'continue even if the disk appears to be too small',
+  'low-capacity': 'continue even if the other nodes may be too small for the load',
+  'node-cleanup': 'continue even if peer discovery may remove a stopped node',
+  'queued-messages': 'continue even if messages remain in the queues',
+  'ram-nodes': 'continue even if the cluster has RAM nodes',
+  'data-loss': 'continue even if queues on the joining node will be deleted',
+  'queue-loss': 'continue even if queues that exist only on the leaving node will be lost',
+  'message-loss': 'continue even if messages will be deleted',
+  'unreached-node': 'continue even if the node is unreachable and may still be running',
+  'version-skew': 'continue even if a node runs a different RabbitMQ series than expected',
+  'missing-queues': 'continue even if queues that existed before the run are missing',
+  'missing-messages': 'continue even if messages expire, or exceed a length limit, while they move',
+} as const;
+
+export type Override = keyof typeof overrides;
+
+/** A user-supplied program that runs before or after each node's turn. */
+export interface Hook {
+  readonly argv: readonly string[];
+  readonly where: 'local' | 'node';
+}
+
+/** A part of a backup. */
+export type RestorePart = 'definitions' | 'configuration' | 'data';
+
+/** The options of a run. The journal and the lock store them, so that a resumed run uses the same. Contains no secrets. */
+export interface RunOptions {
+  readonly kind: RunKind;
+  /** `4.0.9` or `4.0.9-1`; none for a restart. */
+  readonly target?: string;
+  /** Node names. Default: all members. */
+  readonly nodes?: readonly string[];
+  /** Ask for confirmation after this many nodes. */
+  readonly canary?: number;
+  /** Seconds. */
+  readonly soak: number;
+  readonly hookBefore?: Hook;
+  readonly hookAfter?: Hook;
+  /** How many hosts download at a time. */
+  readonly parallelStage: number;
+  /** Boot the target version in isolation before the first turn. Plans stored without this field have no trial. */
+  readonly trial?: boolean;
+  /** With --all-at-once: block publishers and wait for empty queues before the outage. */
+  readonly drainQueues?: boolean;
+  /** Seconds by state, where they differ from the defaults. */
+  readonly timeouts: Readonly<Partial<Record<StateName, number>>>;
+  readonly packages: 'auto' | 'apt' | 'dnf' | 'command';
+  readonly commands?: CommandTemplates;
+  /** Leave the package on hold after the run. */
+  readonly hold: boolean;
+  /** Local directory for the definitions exported before the run and, with `coldBackup`, each node's data directory. */
+  readonly backupDir?: string;
+  readonly coldBackup: boolean;
+  /** Include the Erlang cookie and private keys in a backup. */
+  readonly withSecrets?: boolean;
+  /** The parts to restore from `backupDir`. */
+  readonly restores?: readonly RestorePart[];
+  readonly overrides: readonly Override[];
+  readonly featureFlags: 'ask' | 'enable' | 'leave';
+  readonly sharding?: ShardingOptions;
+  /** For migrate-queues: the selected queues, or how a migration to a new virtual host ends. */
+  readonly migration?: Readonly<Partial<Record<'vhost' | 'pattern' | 'policy' | 'into', string | undefined>>> & {
+    readonly drop?: readonly string[] | undefined;
+    readonly end?: 'finish' | 'return' | undefined;
+  };
+  /** Name of the new cluster. */
+  readonly clusterName?: string;
+  /** Local definitions file to import into the new cluster. */
+  readonly definitions?: string;
+  /** Administrator to create in the new cluster. The password comes from a file or a prompt, never from an option. */
+  readonly admin?: string;
+  readonly adminPasswordFile?: string;
+  /** What to do with the user guest. */
+  readonly guest?: 'keep' | 'delete' | 'change-password';
+  readonly guestPasswordFile?: string;
+  /** Synchronise mirrors (before 4.0) that are not already synchronising. Their queues are blocked meanwhile. */
+  readonly syncMirrors?: boolean;
+  /** Give a node that joins the Erlang cookie of the cluster. */
+  readonly syncCookie?: boolean;
+  /** Install RabbitMQ on the nodes that are not members. */
+  readonly install?: boolean;
+  /** The version for the first node of a new cluster. Default: the one that apt prefers. */
+  readonly installVersion?: string;
+  /** Join as a RAM node. */
+  readonly ram?: boolean;
+  /** Give a node that joins a replica of each quorum queue and stream. */
+  readonly withReplicas?: boolean;
+  /** Also enable khepri_db, which is irreversible. */
+  readonly khepri: boolean;
+}
+
+/** The command line of a run on a sharded queue. */
+export interface ShardingOptions {
+  readonly vhost: string;
+  readonly name: string;
+  /** --if-exists or --if-not-exists. */
+  readonly conditional: boolean;
+  /** The remaining fields are for a declaration. */
+  readonly shards?: number;
+  /** JSON text, which keeps the types of numbers in the journal. */
+  readonly queueArguments?: string;
+  readonly exchangeArguments?: string;
+}
+
+/** Returns the node that `replace-node` replaces. It may be down or drained before its turn. */
+export const replacedNode = ({ kind, nodes = [] }: RunOptions): string | undefined =>
+  kind === 'replace-node' ? nodes[0] : undefined;

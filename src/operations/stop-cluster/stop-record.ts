@@ -1,0 +1,27 @@
+import { type StopRecord, stopRecordFile } from '../../checks/survey/stopped-machine.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { CheckFailed } from '../../errors.js';
+import { runAsRabbitmq } from '../../ssh/sudo.js';
+
+/** Writes the record atomically. Throws CheckFailed and the errors of `runAsRabbitmq`. */
+export const writeStopRecord = (member: Member, record: StopRecord): Promise<void> =>
+  runRecordScript(member, writeRecordScript, JSON.stringify(record));
+
+/** Deletes the record once the cluster runs again. Throws like `writeStopRecord`. */
+export const deleteStopRecord = (member: Member): Promise<void> => runRecordScript(member, 'rm -f -- "$1"');
+
+async function runRecordScript({ name, node }: Member, script: string, input = ''): Promise<void> {
+  const argv = ['sh', '-c', script, 'rabbitctl', stopRecordFile];
+  const { code, stderr } = await runAsRabbitmq(node.host, argv, { deadline: 60_000, input });
+  if (code === 0) return;
+  throw new CheckFailed(`${stopRecordFile} cannot be written on the machine of ${name}`, {
+    node: name,
+    hint: stderr.trim(),
+  });
+}
+
+// Two nodes on one machine write the same record concurrently.
+const writeRecordScript = `
+umask 077; new=$1.$$
+cat > "$new" && sync "$new" && mv -f "$new" "$1"
+`;

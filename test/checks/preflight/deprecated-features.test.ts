@@ -1,0 +1,75 @@
+import { expect, test } from 'vitest';
+import { deprecatedFeatures } from '../../../src/checks/preflight/deprecated-features.js';
+import { deniedSince } from '../../../src/checks/tables/features.js';
+import { type Facts, member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
+
+const uses = (name: string) => ({ answers: { 'deprecated-features/used': [{ name }] } });
+const permits = (conf: string) => ({ files: { 'rabbitmq.conf': conf, 'advanced.config': '', enabled_plugins: '' } });
+
+const linesOf = async (facts: Facts, target = '4.3.6') =>
+  verdictLines(await deprecatedFeatures(survey([member('rabbit@mq1', facts)]), upgradeTo(target)));
+const logs = (lines: string) => ({ tools: { 'rabbitmq-server': { code: 0, stdout: `2030-01-10\n${lines}` } } });
+
+test('says what the broker cannot detect, as a warning if the target denies it', async () => {
+  expect(await linesOf({}, '4.2.9')).toEqual([expect.stringMatching(/^ok: .*cannot detect global_qos/)]);
+  expect(await linesOf(logs(''))).toEqual([
+    expect.stringMatching(/^warning: the broker cannot tell .*deprecated_features\.permit\.amqp_address_v1/),
+  ]);
+  expect((await linesOf({}))[0]).toMatch(/^warning rabbit@mq1: its log was not searched/);
+});
+
+test('a recent log entry blocks, and an old one warns', async () => {
+  expect(await linesOf(logs('global_qos 2030-01-01\nglobal_qos 2030-01-10\namqp_address_v1 2030-01-09'))).toEqual([
+    expect.stringMatching(/^blocker: global_qos .*rabbit@mq1 on 2030-01-10/),
+    expect.stringMatching(/^warning: amqp_address_v1 was logged/),
+    expect.stringContaining('whether clients use queue_master_locator, amqp_filter_set_bug,'),
+  ]);
+});
+
+test.each([true, false])('reads the permission %s from advanced.config', async (permitted) => {
+  const terms = `[{rabbit, [{permit_deprecated_features, #{other=>true, global_qos => ${permitted}}}]}].`;
+  const [line] = await linesOf({
+    ...logs('global_qos 2030-01-11'),
+    files: { ...permits('').files, 'advanced.config': terms },
+  });
+  expect(line).toMatch(permitted ? /^warning/ : /^blocker/);
+});
+
+test.each([
+  ['4.3.6-1', 'Debian OpenStack <team+openstack@tracker.debian.org>', /^warning: .*Debian's package/],
+  ['4.3.0-2', 'Debian OpenStack <team+openstack@tracker.debian.org>', /^blocker/],
+  ['4.3.6-1', 'RabbitMQ Team <info@rabbitmq.com>', /^blocker/],
+])('transient queues with %s of %s', async (candidate, maintainer, verdict) => {
+  const tools = { 'apt-cache': { code: 0, stdout: `Package: rabbitmq-server\nMaintainer: ${maintainer}\n` } };
+  expect((await linesOf({ ...uses('transient_nonexcl_queues'), candidate, tools }))[0]).toMatch(verdict);
+});
+
+test.each(Object.entries(deniedSince))('%s: denied from its version on, deprecated before', async (name, { since }) => {
+  const judge = async (target: string) =>
+    verdictLines(await deprecatedFeatures(three(uses(name)), upgradeTo(target)))[0];
+  expect(await judge(since)).toMatch(/^blocker: .*\[deprecated-features\]$/s);
+  expect((await judge(since))?.includes('rabbitctl migrate-queues plan')).toBe(name === 'classic_queue_mirroring');
+  expect(await judge('3.13.7')).toBe(`warning: ${name} is in use but deprecated: a later version will remove it`);
+});
+
+test('only warns if every node permits the feature, unless it was removed', async () => {
+  const queue = {
+    ...uses('transient_nonexcl_queues'),
+    ...permits('deprecated_features.permit.transient_nonexcl_queues = true'),
+  };
+  const judge = async (facts: ReturnType<typeof survey>) =>
+    verdictLines(await deprecatedFeatures(facts, upgradeTo('4.3.5')))[0];
+  expect(await judge(three(queue))).toMatch(/^warning/);
+  expect(await judge(survey([member('rabbit@mq1', queue), member('rabbit@mq2')]))).toMatch(/^blocker/);
+  const ram = { ...uses('ram_node_type'), ...permits('deprecated_features.permit.ram_node_type = true') };
+  expect(await judge(three(ram))).toMatch(/^blocker/);
+});
+
+test('warns about an unknown feature, and skips versions that cannot report features', async () => {
+  expect(verdictLines(await deprecatedFeatures(three(uses('new_one')), upgradeTo('4.3.5')))[0]).toMatch(
+    /^warning: new_one/,
+  );
+  const old = three({ answers: { 'deprecated-features/used': undefined } });
+  expect(await deprecatedFeatures(old, upgradeTo('3.13.7'))).toEqual([]);
+  expect(await deprecatedFeatures(three(uses('global_qos')), restart())).toEqual([]);
+});

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import { flags } from '../../../src/checks/preflight/features.js';
+import { NotPermitted } from '../../../src/errors.js';
+import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
+
+const flag = (name: string, state: string, stability = 'stable') => ({ name, state, stability });
+const judge = async (version: string, target: string | undefined, ...known: readonly ReturnType<typeof flag>[]) =>
+  verdictLines(await flags(three({ version }, { flags: known }), target === undefined ? restart() : upgradeTo(target)));
+
+test('passes if all stable flags are enabled, and ignores experimental flags', async () => {
+  expect(await judge('4.0.5', '4.0.9', flag('a', 'enabled'), flag('khepri_db', 'disabled', 'experimental'))).toEqual([
+    'ok: every stable feature flag is on',
+  ]);
+});
+
+test('names a disabled stable flag and the command to enable it', async () => {
+  expect(await judge('4.0.5', '4.0.9', flag('a', 'disabled'), flag('b', 'disabled'))).toEqual([
+    'blocker: stable feature flags are off: a, b\nTurn them on when all nodes are up:\nrabbitctl enable_feature_flag a\nrabbitctl enable_feature_flag b [flags-off]',
+  ]);
+  expect(await judge('4.0.5', undefined, flag('a', 'disabled'))).toEqual([expect.stringMatching(/^warning: stable/)]);
+});
+
+test('blocks on disabled flags that the target requires', async () => {
+  expect(await judge('4.2.8', '4.3.5', flag('rabbitmq_4.2.0', 'disabled'), flag('a', 'disabled'))).toEqual([
+    expect.stringMatching(
+      /^blocker: 4\.3\.5 requires feature flags that are off: rabbitmq_4\.2\.0\. .*\[flags-off\]$/s,
+    ),
+    expect.stringMatching(/^blocker: stable feature flags are off: a\n/),
+  ]);
+});
+
+test('blocks without an override if the target would take the Mnesia metadata from all nodes', async () => {
+  expect(await judge('4.1.8', '4.3.5', flag('khepri_db', 'disabled', 'experimental'))).toEqual([
+    expect.stringMatching(
+      /^blocker: 4\.3\.5 keeps metadata only in Khepri.*enable_feature_flag --experimental khepri_db$/s,
+    ),
+  ]);
+});
+
+test('does not require flags of the newer version in a partly upgraded cluster', async () => {
+  const members = [member('rabbit@mq1', { version: '4.0.5' }), member('rabbit@mq2', { version: '4.1.8' })];
+  const mixed = survey(members, { flags: [flag('rabbitmq_4.1.0', 'disabled')] });
+  expect(verdictLines(await flags(mixed, upgradeTo('4.1.8')))).toEqual([expect.stringMatching(/^ok/)]);
+});
+
+test('does not assume that unreadable flags are enabled', async () => {
+  const error = new NotPermitted('mon may not', { hint: 'the tag administrator' });
+  const unknown = three({}, { flags: undefined, problems: [{ what: 'flags', error }] });
+  expect(verdictLines(await flags(unknown, upgradeTo('4.0.9')))).toEqual([
+    'blocker: could not be checked: mon may not\nthe tag administrator',
+  ]);
+});

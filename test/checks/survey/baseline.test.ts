@@ -1,0 +1,79 @@
+import { expect, test } from 'vitest';
+import { type Baseline, takeBaseline } from '../../../src/checks/survey/baseline.js';
+import type { Cluster } from '../../../src/cluster/cluster.js';
+import type { Member } from '../../../src/cluster/runs/member.js';
+import { compareBaseline } from '../../../src/operations/steps/verify.js';
+import { api, verdictLines } from '../preflight/surveys.js';
+
+const durable = { durable: true, auto_delete: false, exclusive: false, type: 'classic', state: 'running' };
+
+test('records durable queues that outlive their clients, all leaders and node versions', async () => {
+  const queues = [
+    { ...durable, vhost: '/', name: 'b', node: 'rabbit@mq1' },
+    { ...durable, vhost: '/', name: 'a', type: 'quorum', exclusive: null, leader: 'rabbit@mq2', state: 'minority' },
+    { ...durable, vhost: '/', name: 'mine', exclusive: true, node: 'rabbit@mq1' },
+    { ...durable, vhost: '/', name: 'passing', auto_delete: true, node: 'rabbit@mq1' },
+    { ...durable, vhost: '/', name: 'transient', durable: false, node: 'rabbit@mq1' },
+    { ...durable, vhost: '/', name: 'session', arguments: { 'x-expires': 60_000 }, node: 'rabbit@mq1' },
+    { ...durable, vhost: '/', name: 'by policy', effective_policy_definition: { expires: 9 }, node: 'rabbit@mq1' },
+  ];
+  const members = ['rabbit@mq2', 'rabbit@mq1'].map((name) => ({ name, node: { api: api({}, '4.0.5') } }));
+  const cluster = { api: api({ queues }, '4.0.5') } as unknown as Cluster;
+  expect(await takeBaseline(cluster, members as unknown as readonly Member[])).toEqual({
+    ...{ queues: ['/\0a', '/\0b'], leaderless: ['/\0a'], messages: 0, connections: 0 },
+    leaders: { 'rabbit@mq1': 6, 'rabbit@mq2': 1 },
+    members: ['rabbit@mq1', 'rabbit@mq2'],
+    versions: { 'rabbit@mq1': '4.0.5', 'rabbit@mq2': '4.0.5' },
+  });
+});
+
+const before: Baseline = {
+  ...{ queues: ['/\0a', '/shop\0b'], leaderless: [], messages: 7, connections: 3, leaders: { 'rabbit@mq1': 2 } },
+  members: ['rabbit@mq1', 'rabbit@mq2'],
+  versions: { 'rabbit@mq1': '4.0.5', 'rabbit@mq2': '4.0.5' },
+};
+const versions = { 'rabbit@mq1': '4.0.9', 'rabbit@mq2': '4.0.9' };
+
+test('reports the totals if nothing is missing', () => {
+  const after = { ...before, versions, messages: 0, connections: 1, leaders: {}, queues: [...before.queues, '/\0new'] };
+  expect(verdictLines(compareBaseline(before, after))).toEqual([
+    'warning: the statistics count 0 messages, down from 7. They lag behind after a restart, and consumers take messages: check again in a minute (rabbitctl list_queues name messages)',
+    'ok: 3 durable queues (2 before), 1 connections (3), leaders none (rabbit@mq1: 2), 4.0.9. Messages according to the statistics, which lag behind: 0 (7)',
+  ]);
+});
+
+test('reports a node that no longer leads a queue', () => {
+  const led = { ...before, leaders: { 'rabbit@mq1': 3, 'rabbit@mq2': 3 } };
+  expect(verdictLines(compareBaseline(led, { ...led, versions, leaders: { 'rabbit@mq1': 6 } }))[0]).toBe(
+    'warning: rabbit@mq2 leads no queue any more: rabbitctl rebalance-leaders',
+  );
+});
+
+test('a missing or leaderless queue is a blocker; mixed versions are a warning', () => {
+  const mixed = { 'rabbit@mq1': '4.0.9', 'rabbit@mq2': '4.0.5' };
+  const after = { ...before, queues: ['/\0a'], leaderless: ['/\0a'], members: ['rabbit@mq1'], versions: mixed };
+  expect(verdictLines(compareBaseline(before, after)).slice(0, -1)).toEqual([
+    'blocker: queues that existed before are missing: b in /shop',
+    'blocker: queues have lost their leader: a',
+    'blocker: previous members are missing: rabbit@mq2',
+    'warning: members run 4.0.9 and 4.0.5',
+  ]);
+});
+
+test('ignores a queue that had no leader before the run', () => {
+  const lame = { ...before, leaderless: ['/\0a'] };
+  expect(verdictLines(compareBaseline(lame, { ...lame, versions }))).toEqual([expect.stringMatching(/^ok/)]);
+});
+
+test('truncates a long list of names', () => {
+  const queues = Array.from({ length: 12 }, (_, at) => `/\0q${at}`);
+  const [verdict] = verdictLines(compareBaseline({ ...before, queues }, { ...before, queues: [] }));
+  expect(verdict).toMatch(/q0, q1, q2, q3, q4 and 7 more$/);
+});
+
+test('mirrors that the restarts have left empty are reported', () => {
+  const after = { ...before, versions, unsynchronised: ['/\0a', '/shop\0b'] };
+  expect(verdictLines(compareBaseline({ ...before, unsynchronised: ['/\0a'] }, after))[0]).toMatch(
+    /^warning: some mirrors of b in \/shop are no longer synchronised\. When the queue can be blocked for a while: rabbitctl sync_queue NAME/,
+  );
+});
