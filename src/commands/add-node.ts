@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { addNodeFlags, nodeArguments } from '../cli/flags/operations.js';
 import type { Result } from '../format/result.js';
-import { validateNodeInput } from '../operations/node-arguments.js';
+import { validateNodeInput } from '../operations/options/node-arguments.js';
 
 export default class AddNode extends BaseCommand<typeof AddNode> {
   static override readonly section = 'whole_cluster';

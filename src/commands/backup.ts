@@ -25,6 +25,6 @@ export default class Backup extends BaseCommand<typeof Backup> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/backup/run-backup.js')).runBackup(this.context);
+    return (await import('../operations/backup-operation.js')).runBackup(this.context);
   }
 }

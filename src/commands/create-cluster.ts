@@ -3,7 +3,7 @@ import { BaseCommand } from '../cli/base-command.js';
 import { clusterArguments, createClusterFlags } from '../cli/flags/operations.js';
 import { FileError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { validateNodeInput } from '../operations/node-arguments.js';
+import { validateNodeInput } from '../operations/options/node-arguments.js';
 
 export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override readonly section = 'whole_cluster';

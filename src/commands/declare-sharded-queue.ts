@@ -5,7 +5,7 @@ import { checkNewName, count, jsonOption } from '../cli/flags/topology.js';
 import { oneOf, option, vhost, withDefault } from '../cli/input.js';
 import { shardName } from '../cluster/shards.js';
 import type { Result } from '../format/result.js';
-import { checkOptions } from '../operations/operation-flags.js';
+import { checkOptions } from '../operations/options/operation-flags.js';
 import { parseShardingInput } from '../operations/sharded-queue/input.js';
 
 export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShardedQueue> {

@@ -3,7 +3,7 @@ import { shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operation
 import { ifExists } from '../cli/flags/scripts.js';
 import { flag, vhost } from '../cli/input.js';
 import type { Result } from '../format/result.js';
-import { checkOptions } from '../operations/operation-flags.js';
+import { checkOptions } from '../operations/options/operation-flags.js';
 import { parseShardingInput } from '../operations/sharded-queue/input.js';
 
 export default class DeleteShardedQueue extends BaseCommand<typeof DeleteShardedQueue> {

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { drainNodeFlags, nodeArguments } from '../cli/flags/operations.js';
 import type { Result } from '../format/result.js';
-import { validateNodeInput } from '../operations/node-arguments.js';
+import { validateNodeInput } from '../operations/options/node-arguments.js';
 
 export default class DrainNode extends BaseCommand<typeof DrainNode> {
   static override readonly section = 'whole_cluster';

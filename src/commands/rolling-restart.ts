@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
 import type { Result } from '../format/result.js';
-import { runOptionsOf, validateOperationInput } from '../operations/operation-flags.js';
+import { runOptionsOf, validateOperationInput } from '../operations/options/operation-flags.js';
 
 export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   static override readonly section = 'whole_cluster';

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { rollingArguments, rollingFlags, upgradeFlags } from '../cli/flags/rolling.js';
 import type { Result } from '../format/result.js';
-import { runOptionsOf, validateOperationInput } from '../operations/operation-flags.js';
+import { runOptionsOf, validateOperationInput } from '../operations/options/operation-flags.js';
 
 const { to, ...otherUpgradeFlags } = upgradeFlags;
 
@@ -36,7 +36,7 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   // Loads the implementation lazily.
   async run(): Promise<Result> {
     const to = this.#listsVersions()
-      ? await (await import('../operations/rolling/choose-target.js')).chooseTarget(this.context)
+      ? await (await import('../operations/choose-upgrade-target.js')).chooseTarget(this.context)
       : this.flags.to;
     return (await import('../operations/operation.js')).operation('upgrade', this.context, () =>
       runOptionsOf('upgrade', { ...this.flags, to }),

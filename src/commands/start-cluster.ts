@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { startFlags, stopArguments } from '../cli/flags/operations.js';
 import type { Result } from '../format/result.js';
-import { stopOptionsOf, validateStopInput } from '../operations/operation-flags.js';
+import { stopOptionsOf, validateStopInput } from '../operations/options/operation-flags.js';
 
 export default class StartCluster extends BaseCommand<typeof StartCluster> {
   static override readonly section = 'whole_cluster';

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { stopArguments, stopFlags } from '../cli/flags/operations.js';
 import type { Result } from '../format/result.js';
-import { stopOptionsOf, validateStopInput } from '../operations/operation-flags.js';
+import { stopOptionsOf, validateStopInput } from '../operations/options/operation-flags.js';
 
 export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override readonly section = 'whole_cluster';

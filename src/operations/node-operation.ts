@@ -3,12 +3,12 @@ import { memberNames } from '../cluster/members.js';
 import type { NodeKind } from '../cluster/runs/run-kind.js';
 import { isFullName } from '../config/node-name.js';
 import type { Result } from '../format/result.js';
-import { type RecordedRun, stateDirectory, unfinishedRun } from './engine/journal.js';
-import { fullName } from './engine/open-run-nodes.js';
-import { installsFirstNode } from './engine/plan.js';
 import { readMachine } from './install/machine.js';
-import { type NodeOperationFlags, nodeOptionsOf, parseNodeArguments } from './node-arguments.js';
+import { fullName } from './nodes/open-run-nodes.js';
 import { type OperationInput, operation, withArguments } from './operation.js';
+import { type NodeOperationFlags, nodeOptionsOf, parseNodeArguments } from './options/node-arguments.js';
+import { type RecordedRun, stateDirectory, unfinishedRun } from './records/journal.js';
+import { installsFirstNode } from './records/plan.js';
 
 /** The command input of a node operation. */
 export type NodeOperationInput = Omit<OperationInput, 'args'> & {

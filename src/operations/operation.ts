@@ -9,15 +9,15 @@ import { shorten } from '../format/display-width.js';
 import type { Result, Sink } from '../format/result.js';
 import { visible, visibleLines } from '../format/visible.js';
 import { currentUpgradeKind } from './all-at-once/procedure.js';
-import { abortRun } from './engine/abort-run.js';
 import type { RunConsole } from './engine/engine.js';
-import { runsOf, stateDirectory } from './engine/journal.js';
-import type { Plan } from './engine/plan.js';
-import { changedOptionsOf, fixedOptionsIn, resumeRun } from './engine/resume-run.js';
-import { showPlan, startRun } from './engine/start-run.js';
-import { showStatus } from './engine/status.js';
-import type { Action, OperationFlags } from './operation-flags.js';
+import type { Action, OperationFlags } from './options/operation-flags.js';
 import { historyColumns, historyRows, runReport, runReportJson, runReportText } from './progress/history-text.js';
+import { runsOf, stateDirectory } from './records/journal.js';
+import type { Plan } from './records/plan.js';
+import { abortRun } from './runner/abort-run.js';
+import { changedOptionsOf, fixedOptionsIn, resumeRun } from './runner/resume-run.js';
+import { showPlan, startRun } from './runner/start-run.js';
+import { showStatus } from './runner/status.js';
 
 /** The command input of an operation. */
 export interface OperationInput {

@@ -7,14 +7,18 @@ import history from '../../src/commands/migrate-queues/history.js';
 import resume from '../../src/commands/migrate-queues/resume.js';
 import start from '../../src/commands/migrate-queues/run.js';
 import status from '../../src/commands/migrate-queues/status.js';
-import { entersWithoutConnection, localVhostOf, withPause } from '../../src/operations/migrate-queues/access.js';
 import { localUri, progressText } from '../../src/operations/migrate-queues/move.js';
+import {
+  entersWithoutConnection,
+  localVhostOf,
+  withPause,
+} from '../../src/operations/migrate-queues/plan/link-uris.js';
 import {
   type Migration,
   migrationParameter,
   parameterValue,
   readMigrations,
-} from '../../src/operations/migrate-queues/record.js';
+} from '../../src/operations/migrate-queues/plan/record.js';
 import { run } from '../cli/world.js';
 import { random } from '../operations/simulation/random.js';
 

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
 import type { Queue } from '../../src/api/queues.js';
-import { temporaryName } from '../../src/operations/migrate-queues/record.js';
+import { temporaryName } from '../../src/operations/migrate-queues/plan/record.js';
 import { reportToStderr } from '../lab/report.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';

@@ -4,7 +4,7 @@ import { environmentFile, type FileEntry } from '../../src/operations/install/fi
 import { planHostNames } from '../../src/operations/install/host-names.js';
 import type { InstallTarget } from '../../src/operations/install/machine.js';
 import { adaptText, referencesIn, withNodeName } from '../../src/operations/install/settings-text.js';
-import { nodeOptionsOf } from '../../src/operations/node-arguments.js';
+import { nodeOptionsOf } from '../../src/operations/options/node-arguments.js';
 import { random } from './simulation/random.js';
 
 const machine = (number: number, more: Partial<InstallTarget> = {}): InstallTarget => ({

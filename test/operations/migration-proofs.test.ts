@@ -3,7 +3,7 @@ import type { Queue } from '../../src/api/queues.js';
 import { DataError } from '../../src/errors.js';
 import { emptyVhost } from '../../src/operations/migrate-queues/finish.js';
 import { convertInPlace } from '../../src/operations/migrate-queues/in-place.js';
-import { type Migration, temporaryName } from '../../src/operations/migrate-queues/record.js';
+import { type Migration, temporaryName } from '../../src/operations/migrate-queues/plan/record.js';
 import { clusterOf, lockedOut } from './migration-scene.js';
 
 /** A `finish` whose virtual hosts each have the queue `orders`. */

@@ -4,8 +4,8 @@ import { chownSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, syml
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Member } from '../../src/cluster/runs/member.js';
-import { restoreFiles } from '../../src/operations/backup/configuration.js';
-import { appendScript } from '../../src/operations/backup/node-data-scripts.js';
+import { restoreFiles } from '../../src/operations/backup-files/configuration.js';
+import { appendScript } from '../../src/operations/backup-files/node-data-scripts.js';
 import type { NodeContext } from '../../src/operations/engine/node-context.js';
 import { copyCookie } from '../../src/operations/membership/join-steps.js';
 import { createDataCopy } from '../../src/operations/steps/data-copy.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
-import { nextStep } from '../../src/operations/rolling/choose-target.js';
+import { nextStep } from '../../src/operations/choose-upgrade-target.js';
 import { parseReport } from '../../src/operations/trial/agent.js';
 import { definitionSteps } from '../../src/operations/trial/definition-steps.js';
 import { judgeTrial, type TrialRecord } from '../../src/operations/trial/judge.js';

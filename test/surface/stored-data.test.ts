@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { readManifest } from '../../src/operations/backup/manifest.js';
-import { verifyBackupParts } from '../../src/operations/backup/verify.js';
-import { unfinishedRun } from '../../src/operations/engine/journal.js';
+import { readManifest } from '../../src/operations/backup-files/manifest.js';
+import { verifyBackupParts } from '../../src/operations/backup-files/verify.js';
 import { planText } from '../../src/operations/progress/plan-text.js';
+import { unfinishedRun } from '../../src/operations/records/journal.js';
 import { run } from '../cli/world.js';
 
 // rabbitctl 0.1.0 wrote these files with a lab node. Users have such files, so never regenerate them.

@@ -2,7 +2,7 @@ import { BaseCommand } from '../../cli/base-command.js';
 import { migrationFlags, openMigrationFlags } from '../../cli/flags/operations.js';
 import { option, rabbitctlOnly } from '../../cli/input.js';
 import type { Result } from '../../format/result.js';
-import { timeoutsOf } from '../../operations/operation-flags.js';
+import { timeoutsOf } from '../../operations/options/operation-flags.js';
 
 export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueuesAbort> {
   static override readonly section = 'whole_cluster';
@@ -27,7 +27,7 @@ export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueues
   }
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migrate-queues/subcommands.js');
+    const { migrationCommand } = await import('../../operations/migration-operation.js');
     return migrationCommand('abort', this.context);
   }
 }

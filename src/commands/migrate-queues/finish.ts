@@ -2,7 +2,7 @@ import { BaseCommand } from '../../cli/base-command.js';
 import { migrationFlags } from '../../cli/flags/operations.js';
 import { vhost } from '../../cli/input.js';
 import type { Result } from '../../format/result.js';
-import { timeoutsOf } from '../../operations/operation-flags.js';
+import { timeoutsOf } from '../../operations/options/operation-flags.js';
 
 export default class MigrateQueuesFinish extends BaseCommand<typeof MigrateQueuesFinish> {
   static override readonly section = 'whole_cluster';
@@ -18,7 +18,7 @@ export default class MigrateQueuesFinish extends BaseCommand<typeof MigrateQueue
   }
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migrate-queues/subcommands.js');
+    const { migrationCommand } = await import('../../operations/migration-operation.js');
     return migrationCommand('finish', this.context);
   }
 }

@@ -10,7 +10,7 @@ export default class MigrateQueuesHistory extends BaseCommand<typeof MigrateQueu
   static override examples = ['rabbitctl -C prod migrate-queues history'];
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migrate-queues/subcommands.js');
+    const { migrationCommand } = await import('../../operations/migration-operation.js');
     return migrationCommand('history', this.context, this.args.run);
   }
 }

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../../cli/base-command.js';
 import { openMigrationFlags } from '../../cli/flags/operations.js';
 import type { Result } from '../../format/result.js';
-import { timeoutsOf } from '../../operations/operation-flags.js';
+import { timeoutsOf } from '../../operations/options/operation-flags.js';
 
 export default class MigrateQueuesResume extends BaseCommand<typeof MigrateQueuesResume> {
   static override readonly section = 'whole_cluster';
@@ -20,7 +20,7 @@ export default class MigrateQueuesResume extends BaseCommand<typeof MigrateQueue
   }
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migrate-queues/subcommands.js');
+    const { migrationCommand } = await import('../../operations/migration-operation.js');
     return migrationCommand('resume', this.context);
   }
 }

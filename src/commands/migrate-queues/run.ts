@@ -3,7 +3,7 @@ import { migrationFlags } from '../../cli/flags/operations.js';
 import { checkSelection, selectionFlags } from '../../cli/flags/queue-selection.js';
 import { vhost } from '../../cli/input.js';
 import type { Result } from '../../format/result.js';
-import { timeoutsOf } from '../../operations/operation-flags.js';
+import { timeoutsOf } from '../../operations/options/operation-flags.js';
 
 export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRun> {
   static override readonly section = 'whole_cluster';
@@ -23,7 +23,7 @@ export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRu
   }
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migrate-queues/subcommands.js');
+    const { migrationCommand } = await import('../../operations/migration-operation.js');
     return migrationCommand('run', this.context);
   }
 }

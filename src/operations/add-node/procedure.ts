@@ -14,7 +14,6 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Step } from '../engine/node-turn.js';
 import { nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
-import type { NodePlan } from '../engine/plan.js';
 import type { Procedure } from '../engine/procedure.js';
 import { withTimeLimit } from '../engine/wait-until.js';
 import { planNewCluster, withInstallation } from '../install/plan.js';
@@ -26,6 +25,7 @@ import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../member
 import { type JoinFacts, joinSteps, readJoinFacts } from '../membership/join-steps.js';
 import { preflight } from '../preflight/preflight.js';
 import { replicasQuestion } from '../progress/membership-text.js';
+import type { NodePlan } from '../records/plan.js';
 import { recordMembershipSummary, release } from '../steps/after-nodes.js';
 import { saveInitialDefinitions } from '../steps/before-nodes.js';
 import { verify } from '../steps/verify.js';

@@ -9,8 +9,9 @@ import type { NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase, inspectNode } from '../engine/node-facts.js';
 import { performStep, type Step } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
-import type { NodePlan } from '../engine/plan.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { OutageLock } from '../lock/outage-lock.js';
+import type { NodePlan } from '../records/plan.js';
 import { backup } from '../rolling/backup-step.js';
 import { assertNoDowngrade } from '../rolling/health-gates.js';
 import { contextOf } from '../rolling/rollback.js';
@@ -19,9 +20,8 @@ import { checkBrokerDown, proveDown } from '../rolling/stop.js';
 import { install } from '../rolling/turn.js';
 import { stageAgain } from '../steps/before-nodes.js';
 import { hasDataCopy, wantsDataCopy } from '../steps/data-copy.js';
+import { launchStartJobs } from '../stop-cluster/rollback.js';
 import { deleteStopRecord } from '../stop-cluster/stop-record.js';
-import { OutageLock } from '../stopping/outage-lock.js';
-import { launchStartJobs } from '../stopping/rollback.js';
 
 /** Stops every broker that runs the old version, in the planned order. Calls `touch` before it changes a node. */
 export async function stopAll(engine: Engine, touch: (node: string) => void): Promise<void> {

@@ -2,10 +2,10 @@ import { onMachineOf } from '../../checks/preflight/all-at-once.js';
 import { initialProgress } from '../../checks/survey/node-progress.js';
 import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { makePlan } from '../engine/make-plan.js';
-import { type NodePlan, nothingToDo } from '../engine/plan.js';
 import type { Procedure } from '../engine/procedure.js';
+import { makePlan } from '../preflight/make-plan.js';
 import { allAtOnceChecks } from '../preflight/preflight.js';
+import { type NodePlan, nothingToDo } from '../records/plan.js';
 import { isRamNode } from '../stop-cluster/procedure.js';
 
 /** Plans the nodes in stop order. If any node needs the upgrade, all of them are stopped. */

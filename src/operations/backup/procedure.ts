@@ -6,21 +6,8 @@ import { customDataBase } from '../../checks/survey/survey.js';
 import { CheckFailed, DataError, FileError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
-import { runClusterState } from '../engine/cluster-state.js';
-import type { Engine } from '../engine/engine.js';
-import { makePlan } from '../engine/make-plan.js';
-import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
-import { type Turn, turnRunner } from '../engine/node-turn.js';
-import { Paused } from '../engine/paused.js';
-import type { Procedure } from '../engine/procedure.js';
-import { rollingChecks } from '../preflight/preflight.js';
-import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
-import { halfWayFirst, rollingStatus } from '../rolling/status.js';
-import { rollingTurn } from '../rolling/turn.js';
-import { runFinalSteps } from '../steps/after-nodes.js';
-import { writeDefinitions } from '../steps/before-nodes.js';
-import { backUpConfiguration } from './configuration.js';
-import { assertEmptyDirectory } from './directory.js';
+import { backUpConfiguration } from '../backup-files/configuration.js';
+import { assertEmptyDirectory } from '../backup-files/directory.js';
 import {
   dataFile,
   definitionsFile,
@@ -30,9 +17,22 @@ import {
   readManifest,
   unfinishedManifest,
   writeManifest,
-} from './manifest.js';
-import { findCustomBase, findCustomDataLocation } from './node-data.js';
-import { verifyDataArchive } from './verify.js';
+} from '../backup-files/manifest.js';
+import { findCustomBase, findCustomDataLocation } from '../backup-files/node-data.js';
+import { verifyDataArchive } from '../backup-files/verify.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
+import { type Turn, turnRunner } from '../engine/node-turn.js';
+import { Paused } from '../engine/paused.js';
+import type { Procedure } from '../engine/procedure.js';
+import { makePlan } from '../preflight/make-plan.js';
+import { rollingChecks } from '../preflight/preflight.js';
+import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
+import { halfWayFirst, rollingStatus } from '../rolling/status.js';
+import { rollingTurn } from '../rolling/turn.js';
+import { runFinalSteps } from '../steps/after-nodes.js';
+import { writeDefinitions } from '../steps/before-nodes.js';
 
 /** A cold backup: each node is stopped in its turn as for a restart, and its data is copied while it is down. */
 export const backup: Procedure = {

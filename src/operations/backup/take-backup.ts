@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
+import { backUpConfiguration, listFilesToBackUp } from '../backup-files/configuration.js';
+import { assertEmptyDirectory, makeBackupDirectory, removeFailedBackup } from '../backup-files/directory.js';
+import { definitionsFile, type Manifest, writeManifest } from '../backup-files/manifest.js';
 import type { RunConsole } from '../engine/engine.js';
-import { openMembers } from '../engine/open-members.js';
-import { readClusterLock } from '../engine/read-lock.js';
-import { lockedBy } from '../engine/run-lock.js';
+import { readClusterLock } from '../lock/read-lock.js';
+import { lockedBy } from '../lock/run-lock.js';
+import { openMembers } from '../nodes/open-members.js';
 import { writeDefinitions } from '../steps/before-nodes.js';
-import { backUpConfiguration, listFilesToBackUp } from './configuration.js';
-import { assertEmptyDirectory, makeBackupDirectory, removeFailedBackup } from './directory.js';
-import { definitionsFile, type Manifest, writeManifest } from './manifest.js';
 
 /**
  * Backs up definitions and configuration without prompting or changing any node. Resolves to 0. Throws Locked if a run

@@ -8,6 +8,7 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { readSecretFile } from '../../config/secrets.js';
 import { CheckFailed, NotFound, UsageError } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
+import { runCtl, runCtlOrThrow, toolError, userExists } from '../steps/node-tool.js';
 
 const fullPermissions = { configure: '.*', write: '.*', read: '.*' } as const;
 
@@ -94,30 +95,6 @@ async function hasDefaultPassword(member: QueryableMember): Promise<boolean> {
 }
 
 const loginRefusedCode = 65;
-
-/** Asks the node tool whether a user exists. */
-export async function userExists(member: QueryableMember, name: string): Promise<boolean> {
-  const { stdout } = await runCtlOrThrow(member, ['list_users', '--quiet', '--no-table-headers']);
-  return stdout.split('\n').some((line) => line.startsWith(`${name}\t`));
-}
-
-/** Runs rabbitmqctl, with `input` as a line on stdin. Throws CheckFailed. */
-export async function runCtlOrThrow(member: QueryableMember, args: readonly string[], input?: string) {
-  const output = await runCtl(member, args, input);
-  if (output.code === 0) return output;
-  throw toolError(member, args[0] ?? '', output.code, output.stderr.trim() || output.stdout.trim());
-}
-
-const toolError = ({ name }: QueryableMember, command: string, code: number, hint: string): CheckFailed =>
-  new CheckFailed(`rabbitmqctl ${command} failed on ${name} with code ${code}`, { node: name, hint });
-
-function runCtl({ node }: QueryableMember, args: readonly string[], input?: string) {
-  return node.tool('rabbitmqctl', args, {
-    longnamesFirst: true,
-    deadline: 60_000,
-    ...(input !== undefined && { input: `${input}\n` }),
-  });
-}
 
 /** Requested once per run and never stored. */
 export interface NewPasswords {

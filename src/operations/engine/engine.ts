@@ -2,11 +2,11 @@ import type { MembershipSummary } from '../../checks/survey/fault-tolerance.js';
 import type { Clock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
+import type { ClusterLock } from '../lock/run-lock.js';
 import type { DisplayStyle, RendererKind, Screen } from '../progress/renderer.js';
-import type { RunEventBody } from './event.js';
+import type { RunEventBody } from '../records/event.js';
+import type { Plan } from '../records/plan.js';
 import type { Stopwatch } from './open-engine.js';
-import type { Plan } from './plan.js';
-import type { ClusterLock } from './run-lock.js';
 
 /** The context shared by all steps of a run. */
 export interface Engine extends RunNodes {

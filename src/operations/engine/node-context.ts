@@ -1,8 +1,8 @@
 import { checkPeers } from '../../checks/peer-health.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
+import type { NodePlan } from '../records/plan.js';
 import type { Engine } from './engine.js';
-import type { NodePlan } from './plan.js';
 import { type PollOptions, waitUntil } from './wait-until.js';
 
 export type WaitOptions = Partial<Pick<PollOptions, 'every' | 'times' | 'helps' | 'timeout' | 'report'>>;

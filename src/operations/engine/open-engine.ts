@@ -4,15 +4,14 @@ import { thisOwner } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import { mayBeStopped } from '../../cluster/runs/run-kind.js';
 import { CliError, FileError } from '../../errors.js';
-import { lockOnceInstalled } from '../install/first-node.js';
+import { OutageLock } from '../lock/outage-lock.js';
+import { isRestoredLock, lockOnceInstalled, lockWhileUp } from '../lock/part-time-lock.js';
+import { RunLock } from '../lock/run-lock.js';
 import { openRenderer, type Renderer } from '../progress/renderer.js';
-import { isRestoredLock, lockWhileUp } from '../stopping/lock.js';
-import { OutageLock } from '../stopping/outage-lock.js';
+import type { RunEvent, RunEventBody } from '../records/event.js';
+import { Journal } from '../records/journal.js';
+import type { Plan } from '../records/plan.js';
 import type { Engine, RunConsole } from './engine.js';
-import type { RunEvent, RunEventBody } from './event.js';
-import { Journal } from './journal.js';
-import type { Plan } from './plan.js';
-import { RunLock } from './run-lock.js';
 
 /** An engine that writes the run's journal and shows it; `close` when the run has ended. The lock is not taken yet. */
 export interface OpenEngine extends Engine {

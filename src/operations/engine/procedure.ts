@@ -5,8 +5,8 @@ import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { NodeStatus, RunStatus } from '../progress/status-text.js';
+import type { NodePlan, Plan } from '../records/plan.js';
 import type { Engine } from './engine.js';
-import type { NodePlan, Plan } from './plan.js';
 
 /**
  * The behaviour specific to one kind of run. The engine provides the rest: confirmation, lock, journal, node order,

@@ -1,12 +1,10 @@
 import { getCurrentUser } from '../../api/who-am-i.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { TimedOut, UsageError } from '../../errors.js';
-import { runCtlOrThrow, userExists } from '../create-cluster/users.js';
 import type { NodeContext } from '../engine/node-context.js';
-import type { ClusterLock } from '../engine/run-lock.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { runCtlOrThrow, userExists } from '../steps/node-tool.js';
 import { type Files, pluginsFile } from './files.js';
 
 /** Creates the user that rabbitctl logs in with on the first node of a new cluster, and takes the lock there. */
@@ -64,19 +62,4 @@ export async function loginFindings({ name, node }: QueryableMember, files: File
     return findings;
   const message = `rabbitctl will connect to ${api.url}, but a new node serves plain HTTP on port 15672. Unless a proxy forwards there, change the URL or put a rabbitmq.conf on the machine`;
   return [...findings, { node: name, level: 'warning', message }];
-}
-
-/** A lock that does nothing until the first node can store it. Until then, the claim on its machine keeps other runs out. */
-export function lockOnceInstalled(lock: ClusterLock, cluster: Cluster): ClusterLock {
-  const usable = () => (cluster.awaitsInstall ? undefined : lock);
-  return {
-    read: async () => usable()?.read(),
-    take: async (plan, from) => usable()?.take(plan, from),
-    announce: async (node, state) => usable()?.announce(node, state),
-    noteUp: (node) => lock.noteUp(node),
-    check: async () => usable()?.check(),
-    pause: async () => usable()?.pause(),
-    release: async () => usable()?.release(),
-    drop: () => lock.drop(),
-  };
 }

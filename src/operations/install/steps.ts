@@ -13,7 +13,7 @@ import type { NodeContext } from '../engine/node-context.js';
 import { nodeConditions, type Step, type Turn } from '../engine/node-turn.js';
 import { withTimeLimit } from '../engine/wait-until.js';
 import { copyCookie, isRamNode, type JoinFacts, readJoinFacts } from '../membership/join-steps.js';
-import { runStepTool } from '../membership/run-step-tool.js';
+import { runStepTool } from '../steps/node-tool.js';
 import { secretHider } from '../trial/config-files.js';
 import { readConfiguration } from './configuration.js';
 import { applyFiles, readFiles } from './files.js';

@@ -6,11 +6,11 @@ import type { Engine } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { type NodeContext, nodeContext } from '../engine/node-context.js';
 import { Paused } from '../engine/paused.js';
-import type { NodePlan } from '../engine/plan.js';
 import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.js';
 import type { NodeStatus } from '../progress/status-text.js';
+import type { NodePlan } from '../records/plan.js';
+import { runStepTool } from '../steps/node-tool.js';
 import { readJoinFacts } from './join-steps.js';
-import { runStepTool } from './run-step-tool.js';
 
 /** Rollback of a join: a member stays a member. A node that was stopped for joining is started standalone, possibly empty. */
 export async function joinRollback(engine: Engine, node: NodePlan): Promise<Rollback> {

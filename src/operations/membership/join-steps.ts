@@ -10,8 +10,8 @@ import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import type { Step } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
+import { runStepTool } from '../steps/node-tool.js';
 import { awaitSeenByAll } from './agreement.js';
-import { runStepTool } from './run-step-tool.js';
 
 /** A joining node's progress, as the members see it. */
 export interface JoinFacts {

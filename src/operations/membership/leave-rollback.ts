@@ -5,12 +5,12 @@ import type { NodeState } from '../../cluster/runs/state-name.js';
 import type { Engine } from '../engine/engine.js';
 import { type NodeContext, nodeContext } from '../engine/node-context.js';
 import { Paused } from '../engine/paused.js';
-import type { NodePlan } from '../engine/plan.js';
 import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.js';
 import type { NodeStatus } from '../progress/status-text.js';
+import type { NodePlan } from '../records/plan.js';
 import { revive } from '../steps/drain.js';
+import { runStepTool } from '../steps/node-tool.js';
 import { probeIfReachable, readLeaveFacts } from './leave-steps.js';
-import { runStepTool } from './run-step-tool.js';
 
 /**
  * Rollback of a removal: a node that is still a member returns to service without its removed replicas. A node that has

@@ -13,8 +13,8 @@ import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import type { Step } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.js';
+import { runStepTool } from '../steps/node-tool.js';
 import { changeReplicas, type ReplicaChangeFailure } from './change-replicas.js';
-import { runStepTool } from './run-step-tool.js';
 
 /** A leaving node's progress, as its peers see it. */
 export interface LeaveFacts {

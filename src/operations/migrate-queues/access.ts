@@ -1,5 +1,6 @@
 // Keeps clients out of a virtual host and lets them in again. Removed permissions stop clients but not rabbitctl's
 // shovels, which have no user. A connection limit of 0 stops everything, so it is set only while no message moves.
+
 import {
   type ClientConnection,
   closeClientConnection,
@@ -17,7 +18,8 @@ import { getVhost } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/message-parts.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import type { MigrationRun } from './migration-run.js';
-import { isTemporary } from './record.js';
+import { localVhostOf, uriKeys, withPause } from './plan/link-uris.js';
+import { isTemporary } from './plan/record.js';
 
 /** Saves the permissions and the connection limit, removes them, pauses other shovels and closes the connections. */
 export async function lockOut(run: MigrationRun, vhost: string): Promise<void> {
@@ -127,64 +129,11 @@ export const hasNoUser = ({ user, name = '' }: ClientConnection): boolean => use
 
 export const connectionText = ({ user, name }: ClientConnection): string => `${user} (${name})`;
 
-/** A login that does not exist. Unlike deleting a shovel, inserting it needs no copy of the other end's password. */
-const pausedLogin = 'rabbitctl-migrate-paused:paused@';
-
-/** Returns the virtual host of a URI that has neither host nor user, or only the paused login. */
-export function localVhostOf(uri: unknown): string | undefined {
-  const match = /^amqps?:\/\/(?:\/([^?]*))?(?:\?.*)?$/.exec(String(uri).replace(`//${pausedLogin}`, '//'));
-  if (match === null) return undefined;
-  return decoded(match[1] ?? '/');
-}
-
-const decoded = (text: string): string =>
-  text.replace(/(%[\da-f]{2})+/gi, (bytes) => Buffer.from(bytes.replaceAll('%', ''), 'hex').toString());
-
-const uriKeys = ['src-uri', 'dest-uri'];
-
 /** Lists the dynamic shovels of others that enter the virtual host without a user. */
 export async function shovelsWithoutUser(api: ManagementApi, vhost: string): Promise<readonly Parameter[]> {
   return (await listParameters(api))
     .filter((parameter) => parameter.component === 'shovel' && !isTemporary(parameter))
     .filter(({ value }) => uriKeys.flatMap((key) => asRecord(value)[key]).some((uri) => localVhostOf(uri) === vhost));
-}
-
-/** True for a shovel or federation upstream that enters the virtual host as this user, with a URI that has no host. */
-export function entersAs({ component = '', value }: Parameter, vhost: string, user: string): boolean {
-  const enters = (uri: unknown) => {
-    const [, login, rest] = /^amqps?:\/\/([^:@/?]*)(?::[^@/?]*)?@(.*)$/.exec(String(uri)) ?? [];
-    return login !== undefined && decoded(login) === user && localVhostOf(`amqp://${rest}`) === vhost;
-  };
-  const uris = [...uriKeys, 'uri'].flatMap((key) => asRecord(value)[key]);
-  return /^(shovel|federation-upstream)$/.test(component) && uris.some(enters);
-}
-
-/** True for a shovel that cannot be kept out: with the protocol `local` it has a login, but no connection to close. */
-export function entersWithoutConnection({ component, value }: Parameter, vhost: string): boolean {
-  const settings = asRecord(value);
-  const uris = ['src', 'dest'].flatMap((end) =>
-    settings[`${end}-protocol`] === 'local' ? settings[`${end}-uri`] : [],
-  );
-  const enters = (uri: unknown) =>
-    localVhostOf(uri) === undefined && localVhostOf(String(uri).replace(/\/\/[^/?]*/, '//')) === vhost;
-  return component === 'shovel' && uris.some(enters);
-}
-
-/** True for a shovel with `src-exchange`, whose queue is exclusive. Any host in a URI may belong to this cluster. */
-export function dropsWhileKeptOut({ component, value }: Parameter, vhost: string): boolean {
-  const settings = asRecord(value);
-  if (component !== 'shovel' || settings['src-exchange'] === undefined) return false;
-  return uriKeys
-    .flatMap((key) => settings[key])
-    .some((uri) => localVhostOf(String(uri).replace(/\/\/[^/?]*/, '//')) === vhost);
-}
-
-/** Adds the paused login to the URIs of `vhost`, or removes it. */
-export function withPause(uri: unknown, vhost: string, paused: boolean): unknown {
-  if (Array.isArray(uri)) return uri.map((one) => withPause(one, vhost, paused));
-  if (localVhostOf(uri) !== vhost) return uri;
-  const original = String(uri).replace(`//${pausedLogin}`, '//');
-  return paused ? original.replace('//', `//${pausedLogin}`) : original;
 }
 
 async function setShovelsPaused(run: MigrationRun, vhost: string, paused: boolean): Promise<void> {

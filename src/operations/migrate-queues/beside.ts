@@ -18,7 +18,7 @@ import { policyKinds, removeTemporaryPolicies, writePolicy } from './holding.js'
 import type { MigrationRun } from './migration-run.js';
 import { localUri, priorityAbove } from './move.js';
 import { federatesQuorumQueues } from './plan/cluster-checks.js';
-import { type Migration, temporaryPrefix } from './record.js';
+import { type Migration, temporaryPrefix } from './plan/record.js';
 import { addBinding, compareWithPlan, explicitBindings, grouped, missingBindings } from './replace.js';
 
 export const besideStates = ['copy', 'federate', 'let-in'] as const;

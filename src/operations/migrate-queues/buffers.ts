@@ -15,8 +15,8 @@ import { awaitQuorumCounts, noRoomError, readPolicies, withoutRoom } from './cou
 import { policyKinds, putTemporaryPolicy, removeTemporaryPolicies } from './holding.js';
 import { type MigrationRun, messagesIn } from './migration-run.js';
 import { type Move, moveMessages, type Route, removeEntrances, stopShovels } from './move.js';
+import { deadLetterRoute, temporaryName } from './plan/record.js';
 import type { Backlog } from './plan/speed.js';
-import { deadLetterRoute, temporaryName } from './record.js';
 
 export const bufferOf = (queue: string): string => temporaryName(queue, 'holding');
 

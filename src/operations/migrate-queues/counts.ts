@@ -9,8 +9,8 @@ import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/setti
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { type MigrationRun, messagesIn, quorumCountSeconds, sum } from './migration-run.js';
+import { type ExpectedCount, limitOf } from './plan/record.js';
 import { policyDefinitionOf } from './plan/window-checks.js';
-import { type ExpectedCount, limitOf } from './record.js';
 
 export interface Difference {
   /** A message TTL can have expired messages between the two counts. */

@@ -34,7 +34,7 @@ import {
 } from './counts.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { removeEntrances, stopShovels } from './move.js';
-import { directionOf, isTemporary, limitOf, type Migration } from './record.js';
+import { directionOf, isTemporary, limitOf, type Migration } from './plan/record.js';
 
 /**
  * Ends a migration to a new virtual host: closes one of the two and moves its messages to the other. The closed one is

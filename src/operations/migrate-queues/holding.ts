@@ -13,8 +13,8 @@ import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
 import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
 import { declareEntrance, type Move, moveMessages, priorityAbove, removeEntrances } from './move.js';
+import { deadLetterRoute, temporaryName, temporaryPrefix } from './plan/record.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
-import { deadLetterRoute, temporaryName, temporaryPrefix } from './record.js';
 
 export const policyKinds: readonly PolicyKind[] = ['policies', 'operator-policies'];
 

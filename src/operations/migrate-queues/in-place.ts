@@ -32,8 +32,8 @@ import {
 } from './holding.js';
 import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { stopShovels } from './move.js';
+import { type ExpectedCount, limitOf, type Migration } from './plan/record.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
-import { type ExpectedCount, limitOf, type Migration } from './record.js';
 import { ofType, replaceQueues, restoreQueues, saveBindings } from './replace.js';
 
 /** Converts the queues under their own names. Each state can be repeated from any point at which it was interrupted. */

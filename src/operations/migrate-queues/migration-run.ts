@@ -8,7 +8,7 @@ import { type CliError, TimedOut, Unavailable } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import { type PollOptions, waitUntil } from '../engine/wait-until.js';
-import { type Migration, migrationParameter, parameterValue } from './record.js';
+import { type Migration, migrationParameter, parameterValue } from './plan/record.js';
 
 export type QueuesByName = ReadonlyMap<string, Queue>;
 

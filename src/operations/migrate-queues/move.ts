@@ -11,8 +11,8 @@ import { CheckFailed, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
+import { isTemporary, temporaryPrefix } from './plan/record.js';
 import type { Backlog } from './plan/speed.js';
-import { isTemporary, temporaryPrefix } from './record.js';
 
 /** The move of all messages of one queue. */
 export interface Move {

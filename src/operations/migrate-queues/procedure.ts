@@ -10,7 +10,7 @@ import { buildBeside } from './beside.js';
 import { emptyVhost, reopenVhost } from './finish.js';
 import { abortInPlace, convertInPlace } from './in-place.js';
 import { MigrationRun } from './migration-run.js';
-import { parseMigration, readMigration } from './record.js';
+import { parseMigration, readMigration } from './plan/record.js';
 import { ofType } from './replace.js';
 import { planRun } from './run-plan.js';
 import { migrationStatus, queuesOf } from './status.js';

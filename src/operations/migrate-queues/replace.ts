@@ -12,8 +12,8 @@ import { refuseAllConnections, setConnectionLimit } from './access.js';
 import { countAll, declareDurable, moveToHolding } from './holding.js';
 import { isSilent, type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
 import { declareEntrance } from './move.js';
+import { isTemporary, temporaryName } from './plan/record.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
-import { isTemporary, temporaryName } from './record.js';
 
 /**
  * Replaces the emptied classic queues with quorum queues. The broker confirms and drops a message for a queue that is

@@ -14,19 +14,20 @@ import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
-import type { Plan } from '../engine/plan.js';
 import type { PlanResult } from '../engine/procedure.js';
-import { entersWithoutConnection, shovelsWithoutUser } from './access.js';
+import type { Plan } from '../records/plan.js';
+import { shovelsWithoutUser } from './access.js';
 import { besideStates, nextCommands } from './beside.js';
 import { isMovable } from './finish.js';
 import { sum } from './migration-run.js';
 import { clusterVerdicts } from './plan/cluster-checks.js';
+import { entersWithoutConnection } from './plan/link-uris.js';
 import { planMigration } from './plan/migration-plan.js';
+import { directionOf, type Migration, readMigrations } from './plan/record.js';
 import { speedText, vhostLines } from './plan/report.js';
 import { referenceSpeed } from './plan/speed.js';
 import { takeMigrationSurvey } from './plan/survey.js';
 import { convertedQueues, planVhost } from './plan/vhost-plan.js';
-import { directionOf, type Migration, readMigrations } from './record.js';
 import { awaitsFinish, connectedClientLines } from './status.js';
 
 interface Planned {

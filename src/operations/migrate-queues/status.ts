@@ -7,15 +7,15 @@ import type { Cluster } from '../../cluster/cluster.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { counted } from '../../format/prose.js';
 import { localTime } from '../../format/time-text.js';
-import type { Plan } from '../engine/plan.js';
 import type { RunProgress } from '../engine/procedure.js';
 import type { QueueStatus } from '../progress/status-text.js';
+import type { Plan } from '../records/plan.js';
 import { connectionsIn, connectionText, hasNoUser } from './access.js';
 import { nextCommands } from './beside.js';
 import { bufferOf } from './buffers.js';
 import { holdingNames } from './holding.js';
 import type { QueuesByName } from './migration-run.js';
-import { type Migration, parseMigration, readMigrations } from './record.js';
+import { type Migration, parseMigration, readMigrations } from './plan/record.js';
 import { grouped } from './replace.js';
 
 /** Names every queue that holds messages of an open migration or of the run with this plan. */

@@ -1,6 +1,6 @@
 import type { Paint } from '../../format/colours.js';
 import { stopwatch } from '../../format/time-text.js';
-import type { RunOutcome } from '../engine/event.js';
+import type { RunOutcome } from '../records/event.js';
 import type { Activity, Board, NodeRow } from './board.js';
 import type { Tone } from './event-text.js';
 import type { DisplayStyle } from './renderer.js';

@@ -2,7 +2,7 @@ import type { NodeProgress } from '../../checks/survey/node-progress.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { folded, paragraph, textWidth, wrapped } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
-import type { RunEvent } from '../engine/event.js';
+import type { RunEvent } from '../records/event.js';
 import { afterwardsText } from './membership-text.js';
 import type { RunCommands } from './renderer.js';
 

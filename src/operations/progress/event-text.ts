@@ -2,7 +2,7 @@ import type { Paint } from '../../format/colours.js';
 import { counted } from '../../format/prose.js';
 import { clockTime, duration } from '../../format/time-text.js';
 import type { Package } from '../../ssh/packages/package-manager.js';
-import type { RunEvent } from '../engine/event.js';
+import type { RunEvent } from '../records/event.js';
 import type { Board } from './board.js';
 import { changesText, packageChanges, packagesText } from './package-text.js';
 import type { DisplayStyle } from './renderer.js';

@@ -1,8 +1,8 @@
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
 import type { Package } from '../../ssh/packages/package-manager.js';
-import type { RunEvent } from '../engine/event.js';
-import type { RecordedRun } from '../engine/journal.js';
+import type { RunEvent } from '../records/event.js';
+import type { RecordedRun } from '../records/journal.js';
 import type { RunEndedEvent } from './ended-text.js';
 import { changesText, packageChanges, packagesText } from './package-text.js';
 import { type Json, plainJson } from './plain-json.js';

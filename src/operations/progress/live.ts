@@ -1,6 +1,6 @@
 import type { Clock } from '../../clock.js';
 import { type Paint, painter } from '../../format/colours.js';
-import type { RunEvent } from '../engine/event.js';
+import type { RunEvent } from '../records/event.js';
 import { Board } from './board.js';
 import { boardLines } from './board-lines.js';
 import { endedTextBelowNodes } from './ended-text.js';

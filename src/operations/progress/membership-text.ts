@@ -3,7 +3,7 @@ import { allReplicasCommand, growCommand, maxAdvisedCommands, replicaCommand } f
 import type { FaultTolerance, MissingReplicas } from '../../checks/survey/fault-tolerance.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';
 import { counted } from '../../format/prose.js';
-import { installsFirstNode, type Plan } from '../engine/plan.js';
+import { installsFirstNode, type Plan } from '../records/plan.js';
 
 /** Describes the members and fault tolerance: `then` in a plan, `now` after the run. */
 export function afterwardsText(afterwards: FaultTolerance, when: 'then' | 'now'): string {

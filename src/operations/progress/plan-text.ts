@@ -3,7 +3,7 @@ import { changesMembers, isUpgrade, mayBeStopped, targetsOneNode } from '../../c
 import { overrides, type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
 import { type Grouped, groupByMessage } from '../../format/grouped.js';
 import { counted, folded, paragraph } from '../../format/prose.js';
-import { type NodePlan, nothingToDo, type Plan } from '../engine/plan.js';
+import { type NodePlan, nothingToDo, type Plan } from '../records/plan.js';
 import { afterwardsText } from './membership-text.js';
 import { changesText } from './package-text.js';
 import { type Json, plainJson } from './plain-json.js';

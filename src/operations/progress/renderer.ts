@@ -2,7 +2,7 @@ import type { Clock } from '../../clock.js';
 import { painter } from '../../format/colours.js';
 import { counted } from '../../format/prose.js';
 import { clockTime } from '../../format/time-text.js';
-import type { RunEvent } from '../engine/event.js';
+import type { RunEvent } from '../records/event.js';
 import { Board } from './board.js';
 import { endedText } from './ended-text.js';
 import { eventLines, safeLines } from './event-text.js';

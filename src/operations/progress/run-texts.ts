@@ -3,9 +3,9 @@ import type { MembershipSummary } from '../../checks/survey/fault-tolerance.js';
 import { isUpgrade, type RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
-import type { Plan } from '../engine/plan.js';
-import { shardingTexts } from '../sharded-queue/texts.js';
+import type { Plan } from '../records/plan.js';
 import { joinText, missingReplicasText } from './membership-text.js';
+import { shardingTexts } from './sharding-texts.js';
 
 /** The description, prompt and result messages of a kind of run. */
 interface RunTexts {

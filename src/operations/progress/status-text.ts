@@ -5,7 +5,6 @@ import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { quoteWords } from '../../ssh/quote.js';
-import type { Claim } from '../engine/claim.js';
 import { type Json, plainJson } from './plain-json.js';
 import type { RunCommands } from './renderer.js';
 import { runTitle } from './words.js';
@@ -40,6 +39,12 @@ export interface RunStatus {
   /** The run's custom commands run on the operator's machine. Not part of the JSON. */
   readonly hasLocalCommands?: boolean;
 }
+
+/**
+ * Whether `resume` and `abort` can claim a run directly (`ours`) or need `--take-over`. `gone` means that the run ended
+ * elsewhere or its lock was removed. `status` suggests commands accordingly, and `resume` enforces it.
+ */
+export type Claim = 'ours' | 'take-over' | 'gone';
 
 /** A queue that holds messages of `queue` during a migration. */
 export interface QueueStatus {

@@ -4,9 +4,9 @@ import { asRecord } from '../../api/shapes.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { planParameter } from '../../cluster/runs/lock-record.js';
-import type { RecordedRun } from '../engine/journal.js';
-import { runsOf } from '../engine/journal.js';
-import type { Plan } from '../engine/plan.js';
+import type { RecordedRun } from '../records/journal.js';
+import { runsOf } from '../records/journal.js';
+import type { Plan } from '../records/plan.js';
 
 /**
  * Blocks replacing a member with another member, which would only remove a node. The exception is an unfinished earlier

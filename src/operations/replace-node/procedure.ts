@@ -21,7 +21,6 @@ import type { Engine } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-context.js';
 import { nodeConditions, type Step, type Turn, turnRunner } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
-import type { NodePlan } from '../engine/plan.js';
 import type { Procedure } from '../engine/procedure.js';
 import { withTimeLimit } from '../engine/wait-until.js';
 import { awaitForgotten, awaitSeenByAll, withoutNodes } from '../membership/agreement.js';
@@ -37,6 +36,7 @@ import { type JoinFacts, joinSteps, readJoinFacts } from '../membership/join-ste
 import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../membership/leave-rollback.js';
 import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
 import { preflight } from '../preflight/preflight.js';
+import type { NodePlan } from '../records/plan.js';
 import { leavingNodePlan, withoutLostQueues } from '../remove-node/procedure.js';
 import { recordMembershipSummary, release } from '../steps/after-nodes.js';
 import { saveInitialDefinitions } from '../steps/before-nodes.js';

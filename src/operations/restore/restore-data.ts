@@ -4,15 +4,14 @@ import type { NodeProgress } from '../../checks/survey/node-progress.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
-import { type Manifest, readManifest } from '../backup/manifest.js';
-import { listPreviousData, replaceNodeData } from '../backup/node-data.js';
+import { type Manifest, readManifest } from '../backup-files/manifest.js';
+import { listPreviousData, replaceNodeData } from '../backup-files/node-data.js';
 import type { RunConsole } from '../engine/engine.js';
-import type { RunEvent, RunEventBody } from '../engine/event.js';
-import { exitCodeOf } from '../engine/execute.js';
-import { isDataRestore, Journal, newRunId, runsOf } from '../engine/journal.js';
-import { MachineLock } from '../engine/machine-lock.js';
-import type { Plan } from '../engine/plan.js';
+import { MachineLock } from '../lock/machine-lock.js';
 import { planJson, planText } from '../progress/plan-text.js';
+import { exitCodeOf, type RunEvent, type RunEventBody } from '../records/event.js';
+import { isDataRestore, Journal, newRunId, runsOf } from '../records/journal.js';
+import type { Plan } from '../records/plan.js';
 import { type DataNode, surveyData } from './data-survey.js';
 
 /**

@@ -1,6 +1,6 @@
-import { makePlan } from '../engine/make-plan.js';
 import { turnRunner } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
+import { makePlan } from '../preflight/make-plan.js';
 import { rollingUpgradeChecks } from '../preflight/preflight.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
 import { holdPackages, saveInitialDefinitions, stagePackages } from '../steps/before-nodes.js';

@@ -12,12 +12,12 @@ import { runAsRoot } from '../../ssh/sudo.js';
 import { jobName, runJob } from '../engine/job.js';
 import type { NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
-import { stateProvingBoot } from '../engine/node-progress.js';
 import type { Step } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { ifUnreachable } from '../nodes/unreachable.js';
+import { stateProvingBoot } from '../records/journal.js';
 import { dropDataCopy, wantsDataCopy } from '../steps/data-copy.js';
-import { ifUnreachable } from '../stopping/unreachable.js';
 
 /** Starts the broker. On failure, stops the service to end systemd's restart loop and reports the reason from the log. */
 export const start: Step = {

@@ -7,9 +7,9 @@ import { CliError } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
 import { nodeContext } from '../engine/node-context.js';
 import { inspectNode } from '../engine/node-facts.js';
-import type { NodePlan } from '../engine/plan.js';
 import type { NodeStatusInput } from '../engine/procedure.js';
 import type { NodeStatus } from '../progress/status-text.js';
+import type { NodePlan } from '../records/plan.js';
 import { rollbackCommands } from './rollback.js';
 
 /** Returns a node's progress in an upgrade or restart, from its machine and its HTTP API. */

@@ -3,8 +3,8 @@ import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import type { Step } from '../engine/node-turn.js';
+import { ifUnreachable } from '../nodes/unreachable.js';
 import { dropDataCopy, wantsDataCopy } from '../steps/data-copy.js';
-import { ifUnreachable } from '../stopping/unreachable.js';
 
 /** Checks the other members again, then stops the broker through its service. */
 export const stop: Step = {

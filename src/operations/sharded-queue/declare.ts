@@ -17,8 +17,8 @@ import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import type { Abort, ClusterProcedure } from '../engine/procedure.js';
 import { withTimeLimit } from '../engine/wait-until.js';
-import { ifUnreachable } from '../stopping/unreachable.js';
-import type { ShardLayout } from './layout.js';
+import { ifUnreachable } from '../nodes/unreachable.js';
+import type { ShardLayout } from '../records/plan.js';
 import {
   awaitEmptyShards,
   createBindings,

@@ -12,7 +12,7 @@ import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import type { ClusterProcedure } from '../engine/procedure.js';
 import { withTimeLimit } from '../engine/wait-until.js';
-import type { ShardLayout } from './layout.js';
+import type { ShardLayout } from '../records/plan.js';
 import {
   awaitEmptyShards,
   contentOf,

@@ -4,7 +4,7 @@ import { type JsonCommandArgument, parseObjectArgument } from '../../api/json-ar
 import type { ShardingKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
-import { actions, defaultOperationFlags, type OperationFlags, runOptionsOf } from '../operation-flags.js';
+import { actions, defaultOperationFlags, type OperationFlags, runOptionsOf } from '../options/operation-flags.js';
 
 /** Each of the two commands has a subset. */
 interface ShardingFlags extends Pick<OperationFlags, 'state-timeout'> {

@@ -21,10 +21,9 @@ import { CheckFailed, Defect } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
 import type { Engine } from '../engine/engine.js';
-import type { Plan } from '../engine/plan.js';
 import type { ClusterProcedure } from '../engine/procedure.js';
 import { waitUntil } from '../engine/wait-until.js';
-import type { ShardLayout } from './layout.js';
+import type { Plan, ShardLayout } from '../records/plan.js';
 
 // Reads and changes the objects of a sharded queue. Each change looks at the cluster first, so it can be repeated.
 

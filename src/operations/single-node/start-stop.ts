@@ -13,11 +13,11 @@ import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, Interrupted, NotPermitted, TimedOut, Unavailable } from '../../errors.js';
 import type { Result } from '../../format/result.js';
 import { type BrokerProbe, isDown, isKnownDown, unverifiedMessage } from '../../ssh/broker-service.js';
-import { openOutsiders } from '../engine/open-members.js';
-import { fullName } from '../engine/open-run-nodes.js';
-import { readClusterLock } from '../engine/read-lock.js';
-import { lockedBy } from '../engine/run-lock.js';
-import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../operation-flags.js';
+import { readClusterLock } from '../lock/read-lock.js';
+import { lockedBy } from '../lock/run-lock.js';
+import { openOutsiders } from '../nodes/open-members.js';
+import { fullName } from '../nodes/open-run-nodes.js';
+import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../options/operation-flags.js';
 
 /** The input of the `start-node` and `stop-node` commands. */
 export interface BrokerCommandInput {

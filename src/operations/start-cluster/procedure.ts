@@ -4,21 +4,21 @@ import { type StartingNode, startOrder, surveyStartingNode } from '../../checks/
 import type { StoppedMachine } from '../../checks/survey/stopped-machine.js';
 import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
 import { CliError } from '../../errors.js';
-import { deleteRestoreMarkers } from '../backup/node-data.js';
+import { deleteRestoreMarkers } from '../backup-files/node-data.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import { turnRunner } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
-import type { NodePlan, Plan } from '../engine/plan.js';
 import type { Procedure } from '../engine/procedure.js';
-import { lockedBy } from '../engine/run-lock.js';
 import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
+import { isRestoredLock } from '../lock/part-time-lock.js';
+import { lockedBy } from '../lock/run-lock.js';
 import { preflight } from '../preflight/preflight.js';
+import type { NodePlan, Plan } from '../records/plan.js';
 import { release } from '../steps/after-nodes.js';
 import { verify } from '../steps/verify.js';
+import { launchStartJobs, stopEnd, stopStatus } from '../stop-cluster/rollback.js';
 import { deleteStopRecord } from '../stop-cluster/stop-record.js';
-import { isRestoredLock } from '../stopping/lock.js';
-import { launchStartJobs, stopEnd, stopStatus } from '../stopping/rollback.js';
 import { restoredDetails, restoredOrder, revokeBootAlone } from './after-restore.js';
 import { checkViewsAgree, startTurn } from './steps.js';
 

@@ -10,7 +10,7 @@ import type { NodeContext } from '../engine/node-context.js';
 import type { Turn } from '../engine/node-turn.js';
 import { nodeConditions } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
-import { ifUnreachable } from '../stopping/unreachable.js';
+import { ifUnreachable } from '../nodes/unreachable.js';
 import { allowBootAlone, awaitElections, revokeBootAlone } from './after-restore.js';
 
 /** A node's progress in start-cluster. It comes from the node tools, because the other nodes may be down. */

@@ -13,8 +13,8 @@ import type { Engine } from '../engine/engine.js';
 import { jobName } from '../engine/job.js';
 import { allowsUnreachedNode, isUnreachable, maySkipNode } from '../engine/machine-failure.js';
 import { nodeContext } from '../engine/node-context.js';
-import type { NodePlan } from '../engine/plan.js';
 import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
+import type { NodePlan } from '../records/plan.js';
 import { dropDataCopy, findDataCopy, wantsDataCopy } from './data-copy.js';
 import { verify } from './verify.js';
 

@@ -10,11 +10,11 @@ import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CliError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
-import { verifyDefinitionsText } from '../backup/verify.js';
+import { verifyDefinitionsText } from '../backup-files/verify.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-context.js';
-import type { NodePlan } from '../engine/plan.js';
+import type { NodePlan } from '../records/plan.js';
 
 /** Downloads what the nodes still need, several at a time: a repository that is down stops the run before the first node stops. */
 export async function stagePackages(engine: Engine): Promise<void> {

@@ -5,7 +5,7 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsRoot, wrapAsRabbitmq } from '../../ssh/sudo.js';
 import type { NodeContext } from '../engine/node-context.js';
-import type { NodePlan } from '../engine/plan.js';
+import type { NodePlan } from '../records/plan.js';
 
 /**
  * A new release series may convert a node's data on its first start, even a failed one (observed: 4.3.6 migrates 4.0.5

@@ -11,16 +11,16 @@ import { checkBrokerDown, isDown, isKnownDown, unverifiedMessage } from '../../s
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
-import { makePlan } from '../engine/make-plan.js';
 import type { NodeContext } from '../engine/node-context.js';
 import { nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
-import type { NodePlan } from '../engine/plan.js';
 import type { Procedure } from '../engine/procedure.js';
 import { withTimeLimit } from '../engine/wait-until.js';
+import { makePlan } from '../preflight/make-plan.js';
+import type { NodePlan } from '../records/plan.js';
 import { release } from '../steps/after-nodes.js';
 import { saveInitialDefinitions } from '../steps/before-nodes.js';
-import { stopEnd, stopRollback, stopStatus } from '../stopping/rollback.js';
+import { stopEnd, stopRollback, stopStatus } from './rollback.js';
 import { writeStopRecord } from './stop-record.js';
 
 /** A node's progress in stop-cluster. It comes from its machine, because the other nodes may be down. */

@@ -6,7 +6,7 @@ import { jobName, runJob } from '../../../src/operations/engine/job.js';
 import { nodeContext } from '../../../src/operations/engine/node-context.js';
 import { Stopwatch } from '../../../src/operations/engine/open-engine.js';
 import { Paused } from '../../../src/operations/engine/paused.js';
-import type { NodePlan } from '../../../src/operations/engine/plan.js';
+import type { NodePlan } from '../../../src/operations/records/plan.js';
 import type { JobState, Launcher } from '../../../src/ssh/launcher.js';
 import { handClock } from '../parameter-store.js';
 

@@ -4,7 +4,7 @@ import type { Member } from '../../../src/cluster/runs/member.js';
 import type { Engine } from '../../../src/operations/engine/engine.js';
 import { nodeContext } from '../../../src/operations/engine/node-context.js';
 import { inspectNode } from '../../../src/operations/engine/node-facts.js';
-import type { NodePlan } from '../../../src/operations/engine/plan.js';
+import type { NodePlan } from '../../../src/operations/records/plan.js';
 import type { BrokerProbe } from '../../../src/ssh/broker-service.js';
 import type { JobState } from '../../../src/ssh/launcher.js';
 import type { InstalledPackages } from '../../../src/ssh/packages/package-manager.js';

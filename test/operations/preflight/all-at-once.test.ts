@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { readStoppedMachine } from '../../../src/checks/survey/stopped-machine.js';
 import type { Survey } from '../../../src/checks/survey/survey.js';
-import { defaultOperationFlags, runOptionsOf } from '../../../src/operations/operation-flags.js';
+import { defaultOperationFlags, runOptionsOf } from '../../../src/operations/options/operation-flags.js';
 import { allAtOnceChecks, rollingUpgradeChecks } from '../../../src/operations/preflight/preflight.js';
 import { type Facts, member, survey, three, upgradeTo, verdictLines } from '../../checks/preflight/surveys.js';
 

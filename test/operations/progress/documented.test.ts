@@ -9,8 +9,7 @@ import {
   nodeStates,
   restoreStates,
 } from '../../../src/cluster/runs/state-name.js';
-import type { RunEvent } from '../../../src/operations/engine/event.js';
-import { exitCodeOf } from '../../../src/operations/engine/execute.js';
+import { exitCodeOf, type RunEvent } from '../../../src/operations/records/event.js';
 import { root } from '../../surface/source-imports.js';
 
 const doc = [

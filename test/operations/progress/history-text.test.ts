@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { RecordedRun } from '../../../src/operations/engine/journal.js';
 import { historyRows, runReport, runReportJson, runReportText } from '../../../src/operations/progress/history-text.js';
+import type { RecordedRun } from '../../../src/operations/records/journal.js';
 import { pausedRun, Script, three, wholeRun } from './recorded-run.js';
 
 const recorded = (events: RecordedRun['events']): RecordedRun => ({

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
-import type { RunEvent } from '../../../src/operations/engine/event.js';
 import { openRenderer, type Renderer } from '../../../src/operations/progress/renderer.js';
+import type { RunEvent } from '../../../src/operations/records/event.js';
 import { colourLook, commands } from './look.js';
 import { noon, pausedRun, Script, three, wholeRun } from './recorded-run.js';
 import { Terminal } from './terminal.js';

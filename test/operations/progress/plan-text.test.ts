@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Verdict } from '../../../src/checks/preflight/verdict.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
-import type { NodePlan, Plan } from '../../../src/operations/engine/plan.js';
 import { planJson, planText } from '../../../src/operations/progress/plan-text.js';
+import type { NodePlan, Plan } from '../../../src/operations/records/plan.js';
 
 const options: RunOptions = {
   ...{ kind: 'upgrade', target: '4.0.9', soak: 0, parallelStage: 5, timeouts: {}, packages: 'auto', hold: false },

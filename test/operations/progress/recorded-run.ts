@@ -1,6 +1,6 @@
 import type { NodeProgress } from '../../../src/checks/survey/node-progress.js';
 import { type NodeState, nodeStates } from '../../../src/cluster/runs/state-name.js';
-import type { RunEvent, RunEventBody } from '../../../src/operations/engine/event.js';
+import type { RunEvent, RunEventBody } from '../../../src/operations/records/event.js';
 
 /** Noon, in whatever zone the test runs. */
 export const noon = new Date(2026, 10, 25, 12, 0, 0).getTime();

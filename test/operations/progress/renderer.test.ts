@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
-import type { RunEvent } from '../../../src/operations/engine/event.js';
 import { openRenderer, type RendererKind } from '../../../src/operations/progress/renderer.js';
+import type { RunEvent } from '../../../src/operations/records/event.js';
 import { colourLook, commands, plainLook } from './look.js';
 import { pausedRun, Script, three, wholeRun } from './recorded-run.js';
 

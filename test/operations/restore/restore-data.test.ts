@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { Journal, unfinishedRun } from '../../../src/operations/engine/journal.js';
-import type { Plan } from '../../../src/operations/engine/plan.js';
+import { Journal, unfinishedRun } from '../../../src/operations/records/journal.js';
+import type { Plan } from '../../../src/operations/records/plan.js';
 import { newMemberVerdicts } from '../../../src/operations/restore/data-survey.js';
 import { restoreProgressText } from '../../../src/operations/restore/restore-data.js';
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { outageLockScript } from '../../../src/operations/stopping/outage-lock.js';
+import { outageLockScript } from '../../../src/operations/lock/outage-lock.js';
 import { stopScript } from '../../../src/ssh/broker-control-scripts.js';
 import { probeScript } from '../../../src/ssh/broker-scripts.js';
 import type { Output } from '../../../src/ssh/host.js';

@@ -4,7 +4,7 @@ import { openScene, type Scene, series } from '../simulation/scene.js';
 import type { SimulatedNode } from '../simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/operations/engine/open-members.js', async () => ({
+vi.mock('../../../src/operations/nodes/open-members.js', async () => ({
   openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
 vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({

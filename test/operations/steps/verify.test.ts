@@ -1,10 +1,10 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { recordedRuns } from '../../../src/operations/engine/journal.js';
+import { recordedRuns } from '../../../src/operations/records/journal.js';
 import type { Fate } from '../simulation/life.js';
 import { endedOf, openScene, type Scene } from '../simulation/scene.js';
 
 vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/operations/engine/open-members.js', async () => ({
+vi.mock('../../../src/operations/nodes/open-members.js', async () => ({
   openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
 vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({

@@ -17,7 +17,7 @@ import { settingsOfTerms } from '../../../checks/tables/config-settings.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import type { VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
 import { collectItems } from '../../../items.js';
-import { dropsWhileKeptOut, entersAs } from '../access.js';
+import { dropsWhileKeptOut, entersAs } from './link-uris.js';
 
 /** The facts that a migration is planned from. */
 export interface MigrationSurvey {

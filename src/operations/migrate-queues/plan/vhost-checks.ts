@@ -8,7 +8,7 @@ import { typeOfQueue } from '../../../cluster/definitions/quorum/convert.js';
 import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policy-choice.js';
 import { type Change, droppableFeatures, featureOf, isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
 import { duration } from '../../../format/time-text.js';
-import { limitOf } from '../record.js';
+import { limitOf } from './record.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
 import { convertedQueues, type VhostPlan } from './vhost-plan.js';
 import { windowBlockers } from './window-checks.js';

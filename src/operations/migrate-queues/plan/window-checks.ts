@@ -5,7 +5,7 @@ import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.js';
 import { typeOfQueue, type VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
 import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policy-choice.js';
 import { mergeDefinitions, type Settings } from '../../../cluster/definitions/quorum/settings.js';
-import { deadLetterRoute, isTemporary } from '../record.js';
+import { deadLetterRoute, isTemporary } from './record.js';
 import type { VhostSurvey } from './survey.js';
 import { convertedQueues, type VhostPlan } from './vhost-plan.js';
 

@@ -1,0 +1,104 @@
+import { commandToType } from '../advice.js';
+import { listFeatureFlags } from '../api/feature-flags.js';
+import { checkUpgradePath } from '../checks/tables/upgrade-path.js';
+import type { Cluster, Node } from '../cluster/cluster.js';
+import { CliError, UsageError } from '../errors.js';
+import { aptPackages, aptVersions } from '../ssh/packages/apt.js';
+import { dnfPackages, dnfVersions } from '../ssh/packages/dnf.js';
+import { detectPackageManager } from '../ssh/packages/package-manager.js';
+import { comparePackageVersions, rabbitVersion } from '../ssh/packages/package-version.js';
+import type { OperationInput } from './operation.js';
+
+/** The package versions of one node. */
+export interface NodeVersions {
+  readonly name: string;
+  /** The RabbitMQ version of the broker. */
+  readonly running: string;
+  readonly installed: string;
+  readonly available: readonly string[];
+}
+
+/**
+ * Lists the versions in each node's repositories, and offers the supported next step on a terminal. Throws UsageError
+ * with the list unless the user accepts. --yes never chooses a version.
+ */
+export async function chooseTarget(input: OperationInput): Promise<string> {
+  const { lines, next } = await surveyVersions(input.cluster).catch((error: unknown) => {
+    if (!(error instanceof CliError)) throw error;
+    return { lines: [`The available versions could not be listed: ${error.message}`], next: undefined };
+  });
+  const isPlan = input.args.action === 'plan';
+  const asks = next !== undefined && input.interactive && !input.flags.yes && input.outputFormat === 'text';
+  if (asks) {
+    for (const line of lines) input.note(line);
+    if (await input.confirm(`Plan the upgrade to ${next}?`)) return next;
+  }
+  const { 'all-at-once': allAtOnce, 'drain-queues': drainQueues } = input.flags;
+  const to = next ?? 'VERSION';
+  const command = isPlan
+    ? commandToType('rolling-upgrade', ['plan'], { to, 'all-at-once': allAtOnce, 'drain-queues': drainQueues })
+    : commandToType('rolling-upgrade', [], { to, 'all-at-once': allAtOnce, 'drain-queues': drainQueues });
+  throw new UsageError('missing target version', {
+    hint: [...(asks ? [] : lines), `Specify it with --to: ${command}`].join('\n'),
+  });
+}
+
+async function surveyVersions(cluster: Cluster) {
+  const members = await cluster.members();
+  const [flags, answers] = await Promise.all([listFeatureFlags(cluster.api), Promise.all(members.map(versionsOf))]);
+  const khepri = flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
+  const nodes = answers.filter((answer) => typeof answer !== 'string');
+  const isComplete = nodes.length === answers.length;
+  const next = isComplete ? nextStep(nodes, khepri) : undefined;
+  const marked = (node: NodeVersions, version: string) => {
+    if (version === node.installed) return `${version} (installed)`;
+    if (version === next) return `${version} (supported next step)`;
+    return canTake(node, version, khepri) ? version : `${version} (no direct upgrade)`;
+  };
+  const lines = answers.map((node) => {
+    if (typeof node === 'string') return node;
+    const current = node.available.filter((version) => comparePackageVersions(version, node.installed) >= 0);
+    const older = node.available.length - current.length;
+    return `${node.name} has ${current.map((version) => marked(node, version)).join(', ')}${older > 0 ? ` and ${older} older` : ''}`;
+  });
+  if (isComplete && next === undefined) {
+    lines.push(
+      'No supported newer version is available on every node. Refresh the package lists, or add a repository.',
+    );
+  }
+  return { lines, next };
+}
+
+/** Returns the versions, or a line that says why they are unknown. */
+async function versionsOf(node: Node): Promise<NodeVersions | string> {
+  const { name, host } = node;
+  try {
+    const isApt = (await detectPackageManager(host)) === 'apt';
+    const [{ rabbitmq }, { version }, available] = await Promise.all([
+      node.version(),
+      (isApt ? aptPackages : dnfPackages)(host).installed(),
+      (isApt ? aptVersions : dnfVersions)(host),
+    ]);
+    return { name, running: rabbitmq, installed: version, available };
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return `${name} could not be asked: ${error.message}`;
+  }
+}
+
+/** Returns the newest version that every node can install and upgrade to. An unfinished upgrade comes first. */
+export function nextStep(nodes: readonly NodeVersions[], khepri: boolean): string | undefined {
+  const isAt = (node: NodeVersions, version: string) =>
+    node.installed === version && node.running === rabbitVersion(version);
+  const possible = (nodes[0]?.available ?? [])
+    .filter((version) => !/alpha|beta|rc/.test(rabbitVersion(version)))
+    .filter((version) => nodes.every((node) => canTake(node, version, khepri)))
+    .filter((version) => !nodes.every((node) => isAt(node, version)))
+    .toSorted(comparePackageVersions);
+  return possible.find((version) => nodes.some(({ installed }) => installed === version)) ?? possible.at(-1);
+}
+
+const canTake = ({ running, installed, available }: NodeVersions, version: string, khepri: boolean): boolean =>
+  available.includes(version) &&
+  comparePackageVersions(version, installed) >= 0 &&
+  checkUpgradePath(running, rabbitVersion(version), { khepri }).kind === 'legal';

@@ -1,0 +1,187 @@
+import { commandToType } from '../../advice.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
+import type { Clock } from '../../clock.js';
+import {
+  describeLockHolder,
+  heartbeatIntervalMs,
+  type LockRecord,
+  lockParameter,
+  lockRecordOf,
+  planParameter,
+} from '../../cluster/runs/lock-record.js';
+import { commandOf } from '../../cluster/runs/run-kind.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
+import { CliError, Locked } from '../../errors.js';
+import type { Plan } from '../records/plan.js';
+
+/** The lock methods that a run uses. */
+export type ClusterLock = Pick<
+  RunLock,
+  'read' | 'take' | 'announce' | 'noteUp' | 'check' | 'pause' | 'release' | 'drop'
+>;
+
+/** A member, and the API through which it is asked for the lock. */
+interface LockMember {
+  readonly name: string;
+  readonly node: { readonly api: ManagementApi };
+}
+
+/** The cluster's side of the lock: a global parameter that every operator's tool sees. */
+export class RunLock {
+  readonly #members: readonly LockMember[];
+  readonly #names: readonly string[];
+  readonly #clock: Clock;
+  #record: LockRecord;
+  #stopBeating: () => void = () => {};
+  /** Heartbeats and announcements must not overtake each other. */
+  #writing: Promise<void> = Promise.resolve();
+
+  constructor(members: readonly LockMember[], record: Omit<LockRecord, 'beat' | 'heartbeat' | 'paused'>, clock: Clock) {
+    this.#members = members;
+    this.#names = members.map(({ name }) => name);
+    this.#clock = clock;
+    this.#record = { ...record, beat: 0, heartbeat: '', paused: false };
+  }
+
+  /** Returns the lock record, or undefined if there is none for this cluster. Throws if no member answers. */
+  read(): Promise<LockRecord | undefined> {
+    return this.#ask(async (api) => lockRecordOf(await getGlobalParameter(api, lockParameter), this.#names));
+  }
+
+  /**
+   * Takes the lock. A PUT gives no mutual exclusion, so the record is read back after a short delay. Throws Locked if
+   * another run holds the lock, unless that run is `from`, the run being taken over.
+   */
+  async take(plan: Plan, from?: string): Promise<void> {
+    const held = await this.read();
+    if (held !== undefined && held.run !== this.#record.run && held.run !== from) throw lockedBy(held);
+    await this.#write({}, true);
+    await this.#clock.sleep(500);
+    await this.check();
+    const { baseline: _, ...rest } = plan;
+    const storedPlan: PlanParameter = { ...rest, run: this.#record.run };
+    await this.#ask((api) => putGlobalParameter(api, planParameter, storedPlan));
+    this.#stopBeating = this.#clock.every(
+      heartbeatIntervalMs,
+      () => void this.#write({}).catch((error) => this.#missed(error)),
+    );
+  }
+
+  /**
+   * Writes the current node and state to the lock. A failed write must not stop the turn, so its message is returned.
+   * Throws Locked if the owner has changed: the run may have been taken over while this process was disconnected.
+   */
+  async announce(node: string | undefined, state: StateName): Promise<string | undefined> {
+    const { node: _, state: __, ...rest } = this.#record;
+    this.#record = { ...rest, state, ...(node !== undefined && { node }) };
+    try {
+      await this.#write({});
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof CliError) || error instanceof Locked) throw error;
+      return error.message;
+    }
+  }
+
+  /** Records that the node runs the new version. The next announcement publishes this. */
+  noteUp(node: string): void {
+    this.#record = { ...this.#record, up: [...new Set([...(this.#record.up ?? []), node])] };
+  }
+
+  /** Throws Locked if the lock is missing or has another owner. */
+  check(): Promise<void> {
+    return this.#ask((api) => this.#demandOurs(api));
+  }
+
+  /** Keeps the lock and marks it as paused, so that the run can be resumed. */
+  async pause(): Promise<void> {
+    this.#stopBeating();
+    await this.#write({ paused: true });
+  }
+
+  /** Deletes the lock. Throws Locked if it is missing or has another owner. */
+  async release(): Promise<void> {
+    this.#stopBeating();
+    await this.#writing;
+    await this.check();
+    await this.#ask(async (api) => {
+      await deleteGlobalParameter(api, lockParameter);
+      await deleteGlobalParameter(api, planParameter);
+    });
+  }
+
+  /** Stops the heartbeat and leaves the lock unchanged. */
+  drop(): void {
+    this.#stopBeating();
+  }
+
+  /** Writes the record: unconditionally with `taken`, otherwise only if this process still owns the lock. */
+  #write(change: Partial<LockRecord>, taken = false): Promise<void> {
+    this.#record = {
+      ...this.#record,
+      ...change,
+      beat: this.#record.beat + 1,
+      heartbeat: new Date(this.#clock.now()).toISOString(),
+    };
+    const record = this.#record;
+    const put = async (api: ManagementApi) => {
+      if (!taken) await this.#demandOurs(api);
+      await putGlobalParameter(api, lockParameter, record);
+    };
+    const written = this.#writing.then(() => this.#ask(put));
+    this.#writing = written.catch(() => undefined);
+    return written;
+  }
+
+  async #demandOurs(api: ManagementApi): Promise<void> {
+    const held = lockRecordOf(await getGlobalParameter(api, lockParameter), this.#names);
+    const { run, owner } = this.#record;
+    if (held?.run === run && held.owner.pid === owner.pid && held.owner.host === owner.host) return;
+    if (held !== undefined) throw lockedBy(held);
+    throw new Locked('the lock of this run was removed from the cluster', {
+      hint: 'Check whether anyone else is working on this cluster. If not, and nodes are half-way, use resume --take-over',
+    });
+  }
+
+  /** Stops the heartbeat if the lock is lost. After any other failure, the next heartbeat is the retry. */
+  #missed(error: unknown): void {
+    if (error instanceof Locked) this.#stopBeating();
+  }
+
+  /** Tries each member, the current node last because it may be down. The writes are idempotent. */
+  async #ask<T>(ask: (api: ManagementApi) => Promise<T>): Promise<T> {
+    let lastError: unknown;
+    const busy = this.#record.node;
+    for (const { node } of this.#members.toSorted(
+      (one, other) => Number(one.name === busy) - Number(other.name === busy),
+    )) {
+      try {
+        return await ask(node.api);
+      } catch (error) {
+        if (!(error instanceof CliError) || error instanceof Locked) throw error;
+        lastError = error;
+      }
+    }
+    throw lastError;
+  }
+}
+
+/** Returns the error for a lock that another run holds. */
+export function lockedBy(held: LockRecord): Locked {
+  const command = commandOf[held.kind] ?? held.kind;
+  const title = held.target === undefined ? command : `${command} to ${held.target}`;
+  const takeOver = commandToType(command, ['resume'], { 'take-over': true });
+  return new Locked(`${title} ${held.run} has locked this cluster: ${describeLockHolder(held)}`, {
+    hint: held.paused
+      ? `It is paused. Its owner can resume it with: ${commandToType(command, ['resume'])}\nFrom another machine: ${takeOver}`
+      : `Ask its owner. If that process is dead: ${takeOver}`,
+    details: { run: held.run, owner: held.owner },
+  });
+}
+
+/** The plan stored next to the lock. `run` is missing if an older rabbitctl wrote it. */
+export type PlanParameter = Omit<Plan, 'baseline'> & { readonly run?: string };
+
+/** The process that wrote the lock died before it wrote the plan. */
+export const isPlanMissing = ({ nodes, toDo }: Plan): boolean => nodes.length === 0 && toDo === undefined;

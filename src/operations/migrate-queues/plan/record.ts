@@ -1,0 +1,125 @@
+import { createHash } from 'node:crypto';
+import type { Binding } from '../../../api/bindings.js';
+import { parseJson, printJson } from '../../../api/json.js';
+import { listGlobalParameters } from '../../../api/parameters.js';
+import type { Permission } from '../../../api/permissions.js';
+import { asRecord } from '../../../api/shapes.js';
+import type { Cluster } from '../../../cluster/cluster.js';
+import type { PolicyCopy } from '../../../cluster/definitions/quorum/policy-copies.js';
+import type { Settings } from '../../../cluster/definitions/quorum/settings.js';
+import type { ClusterState } from '../../../cluster/runs/state-name.js';
+import { DataError } from '../../../errors.js';
+import type { PlannedQueue } from './vhost-plan.js';
+
+/**
+ * The work and the progress of one virtual host's migration. It is stored in the cluster before each change that it
+ * describes, so that any machine can continue or undo it. It holds no secrets.
+ */
+export interface Migration {
+  /** After `beside`, `finish` empties the old virtual host, or `return` empties the new one. */
+  readonly way: 'in-place' | 'beside' | 'finish' | 'return';
+  readonly vhost: string;
+  readonly into?: string | undefined;
+  readonly queues: readonly PlannedQueue[];
+  readonly copies: readonly PolicyCopy[];
+  readonly defaultQueueType?: string | undefined;
+  readonly predictedSeconds: number;
+  readonly done: readonly ClusterState[];
+  /** An abort has begun, so only another abort may continue. */
+  readonly aborting?: boolean;
+  /** Present while clients are kept out. */
+  readonly access?: SavedAccess | undefined;
+  /** Permissions that a user of rabbitctl gave itself to take the run over. */
+  readonly borrowed?: readonly { vhost: string; user: string; before?: Permission | undefined }[];
+  readonly bindings?: readonly Binding[];
+  /** Messages in each source queue once the clients were out; in place, in the order of `queues`. */
+  readonly counted?: readonly number[] | undefined;
+  /** Messages held for each of `queues` since `move-out`. */
+  readonly held?: readonly number[];
+  /** ms since 1970, before the first held message moved to its quorum queue. */
+  readonly movingInSince?: number;
+  /** Queues whose messages pass through a buffer on their way to another virtual host. */
+  readonly buffered?: readonly string[] | undefined;
+  /** What the queues of the other virtual host must hold in the end. Absent if clients use it. */
+  readonly expected?: readonly ExpectedCount[] | undefined;
+  /** Messages that were counted before a move and not after it. */
+  readonly missing?: number;
+  readonly windowSeconds?: number;
+}
+
+export interface ExpectedCount {
+  readonly name: string;
+  readonly messages: number;
+  /** Counted messages were in a queue with a message TTL. Their age is unknown, so they can expire at any time. */
+  readonly hasTtl: boolean;
+  /** ms since 1970. From then on the target's message TTL, which starts on arrival, can expire moved messages. */
+  readonly expiresFrom?: number | undefined;
+}
+
+export interface SavedAccess {
+  readonly vhost: string;
+  /** ms since 1970. */
+  readonly since: number;
+  readonly permissions: readonly Permission[];
+  readonly maxConnections?: unknown;
+}
+
+/** Every temporary queue, exchange, policy, shovel and upstream has a name that starts like this. */
+export const temporaryPrefix = 'rabbitctl-migrate.';
+
+export const isTemporary = ({ name = '' }: { readonly name?: string }): boolean => name.startsWith(temporaryPrefix);
+
+/** A queue's own name may already have the greatest allowed length. */
+export const temporaryName = (
+  queue: string,
+  role: 'holding' | 'expired' | 'relay' | 'probe' | 'out' | 'in' | 'dead-letters',
+): string => `${temporaryPrefix}${digest(queue)}.${role}`;
+
+const digest = (name: string): string => createHash('sha256').update(name).digest('hex').slice(0, 16);
+
+const parameterPrefix = 'rabbitctl_migration_';
+
+export const migrationParameter = (vhost: string): string => `${parameterPrefix}${digest(vhost)}`;
+
+/** The migration is stored as text: brokers turn `{}` in a parameter into `[]`, which would change arguments. */
+export const parameterValue = (migration: Migration, members: readonly string[]): object => ({
+  members,
+  migration: printJson(migration),
+});
+
+/** Returns the open migrations. Ignores any that were imported with another cluster's definitions. */
+export async function readMigrations(cluster: Cluster): Promise<readonly Migration[]> {
+  const [parameters, nodes] = await Promise.all([listGlobalParameters(cluster.api), cluster.members()]);
+  return parameters.flatMap(({ name, value }) => {
+    const { members, migration } = asRecord(value);
+    const isOwn = Array.isArray(members) && nodes.some((node) => members.includes(node.name));
+    return name?.startsWith(parameterPrefix) && isOwn ? [parseMigration(migration, `global parameter ${name}`)] : [];
+  });
+}
+
+export const readMigration = async (cluster: Cluster, vhost: string): Promise<Migration | undefined> =>
+  (await readMigrations(cluster)).find((migration) => migration.vhost === vhost);
+
+/** Throws DataError, which names `origin`. */
+export function parseMigration(text: unknown, origin = 'the plan of the run'): Migration {
+  try {
+    return parseJson(String(text), true) as Migration;
+  } catch (cause) {
+    const hint = `Restore it from exported definitions. Keep all queues named ${temporaryPrefix}*: they may hold messages.`;
+    throw new DataError(`${origin} is damaged: it is not valid JSON`, { hint, cause });
+  }
+}
+
+/** Returns the virtual host that loses its messages in a migration to a new one, and the one that gets them. */
+export const directionOf = ({ way, vhost, into = vhost }: Migration): readonly [from: string, to: string] =>
+  way === 'finish' ? [vhost, into] : [into, vhost];
+
+/** Returns a numeric limit of a queue: the smaller of argument and policy, or infinity. */
+export const limitOf = (key: string, args: Settings = {}, policy: Settings = {}): number =>
+  Math.min(...[args[`x-${key}`], policy[key]].map((value) => Number(value ?? Number.POSITIVE_INFINITY)));
+
+/** Returns where a queue sends its dead letters. An argument overrides the policy. */
+export function deadLetterRoute(args: Settings = {}, policy: Settings = {}) {
+  const read = (key: string) => (args[`x-dead-letter-${key}`] ?? policy[`dead-letter-${key}`]) as string | undefined;
+  return { exchange: read('exchange'), routingKey: read('routing-key') };
+}

@@ -1,0 +1,67 @@
+import { joinNames } from '../checks/message-parts.js';
+import type { RunOptions } from '../cluster/runs/run-options.js';
+import { CheckFailed } from '../errors.js';
+import type { Result } from '../format/result.js';
+import { readClusterLock, readStoredPlan } from './lock/read-lock.js';
+import { lockedBy } from './lock/run-lock.js';
+import { type Migration, readMigration, readMigrations } from './migrate-queues/plan/record.js';
+import type { Selection } from './migrate-queues/plan/vhost-plan.js';
+import { planOf } from './migrate-queues/run-plan.js';
+import { adoptingCommands, awaitsFinish } from './migrate-queues/status.js';
+import { type OperationInput, operation, withArguments } from './operation.js';
+import { type Action, defaultOperationFlags, runOptionsOf } from './options/operation-flags.js';
+
+type EngineFlags = 'take-over' | 'detailed-exit-codes';
+
+/** Each subcommand declares only the options that it uses. */
+type Input = Omit<OperationInput, 'args' | 'flags'> & {
+  readonly flags: Omit<OperationInput['flags'], EngineFlags> & Partial<Record<EngineFlags, boolean>> & Selection;
+};
+
+/** Passes a subcommand of migrate-queues to the engine. */
+export async function migrationCommand(
+  subcommand: Exclude<Action, 'plan'> | 'finish',
+  input: Input,
+  run?: string,
+): Promise<Result> {
+  const flags = { 'take-over': false, 'detailed-exit-codes': false, ...input.flags };
+  const { cluster } = input;
+  const { pattern, policy, into, drop } = flags;
+  const orphan = subcommand === 'resume' || subcommand === 'abort' ? await migrationWithoutLock(input) : undefined;
+  const vhost = orphan?.vhost ?? flags.vhost ?? '/';
+  const goesBack = subcommand === 'abort' && (await isBetweenRuns(input, vhost));
+  const end = subcommand === 'finish' ? 'finish' : goesBack ? 'return' : undefined;
+  const action = subcommand === 'finish' || goesBack ? 'run' : subcommand;
+  const options = (): RunOptions => ({
+    ...runOptionsOf('migrate-queues', { ...defaultOperationFlags, ...flags }),
+    migration: { vhost, pattern, policy, into, drop, end },
+  });
+  // A spread would call the getters of the context.
+  const context = Object.assign(Object.create(input), { flags });
+  const adopted = orphan && planOf(cluster, await cluster.members(), options(), orphan);
+  return operation('migrate-queues', withArguments(context, { action, run }), options, adopted);
+}
+
+/** Returns the unfinished migration whose lock was removed. Throws CheckFailed if there are several to choose from. */
+async function migrationWithoutLock({ cluster, flags }: Input): Promise<Migration | undefined> {
+  if ((await readClusterLock(cluster, 'migrate-queues')).held !== undefined) return undefined;
+  const found = (await readMigrations(cluster))
+    .filter((migration) => !awaitsFinish(migration))
+    .filter(({ vhost, into }) => flags.vhost === undefined || [vhost, into].includes(flags.vhost));
+  if (found.length <= 1) return found[0];
+  throw new CheckFailed(`several migrations have lost their lock: ${joinNames(found.map(({ vhost }) => vhost))}`, {
+    hint: found.flatMap(adoptingCommands).join('\n'),
+  });
+}
+
+/** True if the new virtual host is ready and no run is open. Throws Locked if --vhost names another than the open run's. */
+async function isBetweenRuns({ cluster, flags }: Input, vhost: string): Promise<boolean> {
+  const [{ held }, migration] = await Promise.all([
+    readClusterLock(cluster, 'migrate-queues'),
+    readMigration(cluster, vhost),
+  ]);
+  if (held === undefined) return migration !== undefined && awaitsFinish(migration);
+  const running = (await readStoredPlan(cluster, held)).options.migration?.vhost ?? vhost;
+  if (flags.vhost !== undefined && running !== vhost) throw lockedBy(held);
+  return false;
+}

@@ -1,0 +1,208 @@
+import { resolve } from 'node:path';
+import { commandToType } from '../../advice.js';
+import type { RunKind, StopKind } from '../../cluster/runs/run-kind.js';
+import { type Hook, type Override, overrides, type RunOptions } from '../../cluster/runs/run-options.js';
+import { defaultTimeouts, type StateName } from '../../cluster/runs/state-name.js';
+import { UsageError } from '../../errors.js';
+import { nearest } from '../../nearest.js';
+import type { CommandTemplates } from '../../ssh/packages/command.js';
+
+/** The subcommands of every operation. */
+export const actions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;
+export type Action = (typeof actions)[number];
+
+/** The options of a rolling operation as they were typed. */
+export interface OperationFlags {
+  readonly to?: string | undefined;
+  readonly nodes: readonly string[] | undefined;
+  readonly canary: number | undefined;
+  readonly soak: number | undefined;
+  readonly 'hook-before': readonly string[] | undefined;
+  readonly 'hook-after': readonly string[] | undefined;
+  readonly 'hook-on': Hook['where'];
+  readonly 'state-timeout': Readonly<Record<string, number>>;
+  readonly 'backup-dir': string | undefined;
+  readonly 'cold-backup': boolean;
+  readonly packages?: RunOptions['packages'];
+  readonly 'install-command'?: readonly string[] | undefined;
+  readonly 'stage-command'?: readonly string[] | undefined;
+  readonly 'stop-command'?: readonly string[] | undefined;
+  readonly 'start-command'?: readonly string[] | undefined;
+  readonly 'version-command'?: readonly string[] | undefined;
+  readonly 'commands-on'?: CommandTemplates['where'];
+  readonly 'all-at-once'?: boolean;
+  readonly 'drain-queues'?: boolean;
+  readonly trial?: boolean;
+  readonly 'skip-trial'?: boolean;
+  readonly hold?: boolean;
+  readonly 'parallel-stage'?: number | undefined;
+  readonly 'feature-flags'?: RunOptions['featureFlags'];
+  readonly khepri?: boolean;
+  readonly 'sync-mirrors'?: boolean;
+  readonly 'sync-cookie'?: boolean;
+  readonly 'with-replicas'?: boolean;
+  readonly install?: boolean;
+  readonly 'install-version'?: string | undefined;
+  readonly ram?: boolean;
+  readonly name?: string | undefined;
+  readonly definitions?: string | undefined;
+  readonly admin?: string | undefined;
+  readonly 'admin-password-file'?: string | undefined;
+  readonly guest?: NonNullable<RunOptions['guest']>;
+  readonly 'guest-password-file'?: string | undefined;
+  readonly [allow: `allow-${string}`]: boolean | undefined;
+}
+
+/** Validates the command line without contacting the cluster. Throws UsageError. */
+export function validateOperationInput(
+  kind: RunKind,
+  { args, flags }: { readonly args: { readonly action: Action | undefined }; readonly flags: OperationFlags },
+): void {
+  checkOptions(args.action, flags, () => runOptionsOf(kind, flags));
+}
+
+/** Validates the options of a new run, or those that `resume` and `abort` can change. Throws UsageError. */
+export function checkOptions(
+  action: Action = 'run',
+  flags: Partial<OperationFlags>,
+  buildRunOptions: () => unknown,
+): void {
+  if (action === 'plan' || action === 'run') buildRunOptions();
+  if (action === 'resume' || action === 'abort') timeoutsOf(flags['state-timeout'] ?? {});
+}
+
+/** Options for stopping or starting all nodes; each command has a subset. */
+export type ClusterStopFlags = Partial<Omit<OperationFlags, 'nodes' | 'canary'>>;
+
+/** Validates the command line of a cluster stop or start. Throws UsageError. */
+export function validateStopInput(
+  kind: StopKind,
+  { args, flags }: { readonly args: { readonly action: Action | undefined }; readonly flags: ClusterStopFlags },
+): void {
+  checkOptions(args.action, flags, () => stopOptionsOf(kind, flags));
+}
+
+/** Builds the run options of a cluster stop or start. Throws UsageError. */
+export const stopOptionsOf = (kind: StopKind, flags: ClusterStopFlags): RunOptions =>
+  runOptionsOf(kind, { ...defaultOperationFlags, ...flags, nodes: undefined });
+
+/** Defaults for commands that lack these options. */
+export const defaultOperationFlags: OperationFlags = {
+  ...{ nodes: undefined, canary: undefined, soak: undefined, 'hook-before': undefined, 'hook-after': undefined },
+  ...{ 'hook-on': 'local', 'state-timeout': {}, 'backup-dir': undefined, 'cold-backup': false },
+};
+
+/** Builds the run options. Throws UsageError for invalid combinations. */
+export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
+  if (kind === 'upgrade' && flags.to === undefined) {
+    throw new UsageError('missing target version', {
+      hint: `Specify it with --to: ${commandToType('rolling-upgrade', [], { to: '4.0.9' })}`,
+    });
+  }
+  if (flags['cold-backup'] && flags['backup-dir'] === undefined) {
+    throw new UsageError('--cold-backup needs --backup-dir, the directory for the backups');
+  }
+  if (flags.trial && flags['skip-trial']) throw new UsageError('--trial and --skip-trial cannot be used together');
+  checkAllAtOnce(flags);
+  const commands = commandsOf(kind, flags);
+  const hook = (argv: readonly string[] | undefined): Hook | undefined => argv && { argv, where: flags['hook-on'] };
+  return {
+    kind: flags['all-at-once'] ? 'upgrade-all-at-once' : kind,
+    ...(flags['drain-queues'] === true && { drainQueues: true }),
+    ...definedFields({
+      target: flags.to,
+      nodes: flags.nodes,
+      canary: flags.canary,
+      backupDir: flags['backup-dir'],
+      commands,
+    }),
+    ...definedFields({ hookBefore: hook(flags['hook-before']), hookAfter: hook(flags['hook-after']) }),
+    ...definedFields({ clusterName: flags.name, ...creationOptions(flags) }),
+    ...(flags['sync-mirrors'] === true && { syncMirrors: true }),
+    ...(flags['sync-cookie'] === true && { syncCookie: true }),
+    ...(flags['with-replicas'] === true && { withReplicas: true }),
+    ...(flags['skip-trial'] === false && { trial: true }),
+    soak: flags.soak ?? 0,
+    parallelStage: flags['parallel-stage'] ?? 5,
+    timeouts: timeoutsOf(flags['state-timeout']),
+    packages: flags.packages ?? (commands === undefined ? 'auto' : 'command'),
+    hold: flags.hold ?? false,
+    coldBackup: flags['cold-backup'],
+    overrides: overridesOf(flags),
+    featureFlags: flags['feature-flags'] ?? 'ask',
+    khepri: flags.khepri ?? false,
+  };
+}
+
+function checkAllAtOnce(flags: OperationFlags): void {
+  if (flags['drain-queues'] && !flags['all-at-once']) throw new UsageError('--drain-queues needs --all-at-once');
+  const perNode = (['nodes', 'canary', 'soak'] as const).find((name) => flags[name] !== undefined);
+  if (flags['all-at-once'] && perNode !== undefined) {
+    throw new UsageError(`--${perNode} cannot be used with --all-at-once, which upgrades all nodes together`);
+  }
+}
+
+/** Returns the options for a new cluster. Paths are absolute because the run may be resumed from another directory. */
+function creationOptions(flags: OperationFlags) {
+  const { admin, guest = 'keep' } = flags;
+  const [adminPasswordFile, guestPasswordFile] = [flags['admin-password-file'], flags['guest-password-file']];
+  if (admin === '') throw new UsageError('--admin: the user name must not be empty');
+  if (adminPasswordFile !== undefined && admin === undefined) {
+    throw new UsageError('--admin-password-file needs --admin NAME');
+  }
+  const changesPassword = guest === 'change-password';
+  if (guestPasswordFile !== undefined && !changesPassword) {
+    throw new UsageError('--guest-password-file needs --guest change-password');
+  }
+  if (changesPassword && admin !== undefined && adminPasswordFile === undefined && guestPasswordFile === undefined) {
+    throw new UsageError('cannot prompt for two passwords', {
+      hint: 'Pass one of them in a file: --admin-password-file or --guest-password-file',
+    });
+  }
+  const absolutePath = (file: string | undefined) => (file === undefined ? undefined : resolve(file));
+  return {
+    ...{ admin, definitions: absolutePath(flags.definitions), guest: guest === 'keep' ? undefined : guest },
+    ...{ adminPasswordFile: absolutePath(adminPasswordFile), guestPasswordFile: absolutePath(guestPasswordFile) },
+  };
+}
+
+function commandsOf(kind: RunKind, flags: OperationFlags): CommandTemplates | undefined {
+  const { 'install-command': install, 'stop-command': stop, 'start-command': start } = flags;
+  const { 'version-command': version, 'stage-command': stage } = flags;
+  const hasCommands = [install, stop, start, version, stage].some((argv) => argv !== undefined);
+  if (kind === 'upgrade' && flags.packages !== 'command') {
+    if (hasCommands) throw new UsageError('custom commands need --packages command');
+    return undefined;
+  }
+  if (kind !== 'upgrade' && !hasCommands) return undefined;
+  if (stop && start && version && (install || kind !== 'upgrade')) {
+    return { stop, start, version, ...definedFields({ install, stage }), where: flags['commands-on'] ?? 'node' };
+  }
+  throw new UsageError(
+    kind === 'upgrade'
+      ? '--packages command needs --install-command, --stop-command, --start-command and --version-command'
+      : 'custom commands need all of --stop-command, --start-command and --version-command',
+  );
+}
+
+/** The options `--allow-…` that were given. */
+export const overridesOf = (flags: Partial<OperationFlags>): readonly Override[] =>
+  (Object.keys(overrides) as Override[]).filter((name) => flags[`allow-${name}`] === true);
+
+/** Throws UsageError for a state that does not exist. */
+export function timeoutsOf(timeouts: Readonly<Record<string, number>>): RunOptions['timeouts'] {
+  const known = Object.keys(defaultTimeouts);
+  for (const state of Object.keys(timeouts)) {
+    if (known.includes(state)) continue;
+    const likely = nearest(state, known);
+    throw new UsageError(`--state-timeout: unknown state ${state}`, {
+      hint: likely === undefined ? `Valid states: ${known.join(', ')}.` : `Did you mean ${likely}?`,
+    });
+  }
+  return timeouts as Partial<Record<StateName, number>>;
+}
+
+/** Drops undefined fields. */
+function definedFields<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as never;
+}

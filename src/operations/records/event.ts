@@ -1,0 +1,106 @@
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import type { FaultTolerance } from '../../checks/survey/fault-tolerance.js';
+import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import type { RunKind } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
+import type { CliError } from '../../errors.js';
+import type { Package, PackageChange } from '../../ssh/packages/package-manager.js';
+
+export type RunOutcome = 'done' | 'nothing-to-do' | 'blocked' | 'paused' | 'aborted';
+
+/** The body of a run event. With --json each event is one line of stdout. All except `waiting` are also journaled. */
+export type RunEventBody =
+  | {
+      readonly event: 'started';
+      readonly kind: RunKind;
+      readonly cluster: string;
+      readonly target?: string;
+      /** In processing order. */
+      readonly nodes: readonly string[];
+      readonly resumed: boolean;
+    }
+  | ({ readonly event: 'verdict' } & Verdict)
+  /** Written before the state begins: its step may or may not have run. */
+  | { readonly event: 'state'; readonly node?: string; readonly state: StateName }
+  | {
+      readonly event: 'state-done';
+      readonly node?: string;
+      readonly state: StateName;
+      readonly seconds: number;
+      /** The part of `seconds` spent waiting for the node, its package manager or the cluster. */
+      readonly waited: number;
+      /** True if the step was already done. */
+      readonly already?: boolean;
+    }
+  /** Not journaled. The awaited condition, and why it is not met yet. */
+  | { readonly event: 'waiting'; readonly node?: string; readonly state: StateName; readonly reason: string }
+  | { readonly event: 'warning'; readonly node?: string; readonly message: string }
+  | {
+      readonly event: 'note';
+      readonly node?: string;
+      readonly message: string;
+      /** Timeouts passed to `resume`, in seconds by state. They apply from this event on. */
+      readonly timeouts?: RunOptions['timeouts'];
+    }
+  | {
+      readonly event: 'packages';
+      readonly node: string;
+      readonly when: 'before' | 'after';
+      readonly packages: readonly Package[];
+      readonly changes?: readonly PackageChange[];
+    }
+  | { readonly event: 'node-done'; readonly node: string; readonly seconds: number; readonly already?: boolean }
+  | {
+      readonly event: 'override';
+      readonly override: string;
+      readonly message: string;
+      /** The operator accepted that these queues are missing, and no others. */
+      readonly queues?: readonly { readonly vhost: string; readonly name: string }[];
+    }
+  | {
+      readonly event: 'ended';
+      readonly outcome: RunOutcome;
+      /** For a pause: the state in which the run stopped, `canary` or `interrupted`. */
+      readonly reason?: string;
+      readonly node?: string;
+      readonly message: string;
+      readonly hint?: string;
+      readonly nodes: Readonly<Record<string, NodeProgress>>;
+      readonly seconds: number;
+      /** The part of `seconds` spent waiting for the cluster; the rest is rabbitctl's own time. */
+      readonly waited: number;
+      /** After a completed membership change: the current members and the cluster's fault tolerance. */
+      readonly afterwards?: FaultTolerance;
+      /** The part of `seconds` during which this machine or process was suspended. */
+      readonly asleep?: number;
+    };
+
+/** The shape of every event: a stable interface, versioned by `version`. */
+export type RunEvent = { readonly version: 1; readonly time: string; readonly run: string } & RunEventBody;
+
+/** How a run ended. */
+export interface RunResult {
+  readonly outcome: RunOutcome;
+  readonly reason?: string;
+  readonly node?: string;
+  readonly message: string;
+  readonly hint?: string;
+  readonly afterwards?: FaultTolerance;
+  /** The error that stopped the run, if any. */
+  readonly error?: CliError;
+}
+
+const codes: Readonly<Record<RunOutcome, number>> = {
+  done: 0,
+  'nothing-to-do': 0,
+  blocked: 69,
+  paused: 75,
+  aborted: 76,
+};
+
+/** Returns the exit code of a run (docs/rolling-upgrade.md). `detailed` distinguishes `nothing-to-do` from `done`. */
+export function exitCodeOf({ outcome, reason }: Pick<RunResult, 'outcome' | 'reason'>, detailed: boolean): number {
+  if (outcome === 'nothing-to-do' && detailed) return 2;
+  return reason === 'interrupted' ? 130 : codes[outcome];
+}

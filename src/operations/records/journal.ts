@@ -1,0 +1,218 @@
+import { randomBytes } from 'node:crypto';
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { homeDirectory } from '../../account.js';
+import type { LockRecord } from '../../cluster/runs/lock-record.js';
+import { commandOf, isUpgrade, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { membershipStates, type NodeState, nodeStates } from '../../cluster/runs/state-name.js';
+import { CheckFailed, DataError, FileError } from '../../errors.js';
+import { fileError } from '../../file-error.js';
+import { makePrivateDirectory } from '../../make-folder.js';
+import type { RunEvent } from './event.js';
+import type { NodePlan, Plan } from './plan.js';
+
+/** A run as recorded on this machine. */
+export interface RecordedRun {
+  readonly run: string;
+  readonly directory: string;
+  readonly plan: Plan;
+  readonly events: readonly RunEvent[];
+}
+
+/**
+ * The events of a run, one JSON line each. Each is synced to disk before the action it announces starts. Only the owner
+ * can read the file.
+ */
+export class Journal {
+  readonly directory: string;
+  readonly #file: number;
+
+  /** Opens the run's journal, or creates it and saves the plan. Throws FileError. */
+  constructor(state: string, run: string, plan: Plan) {
+    this.directory = runDirectory(state, run);
+    const journal = join(this.directory, journalFile);
+    this.#file = withFileError(journal, () => {
+      makePrivateDirectory(this.directory);
+      if (!existsSync(join(this.directory, planFile)))
+        writeAtomically(join(this.directory, planFile), JSON.stringify(plan));
+      const isTorn = existsSync(journal) && !/(^|\n)$/.test(readFileSync(journal, 'utf8'));
+      const file = openSync(journal, 'a', 0o600);
+      // A partial line left by a crash must not corrupt the next event.
+      if (isTorn) writeSync(file, '\n');
+      return file;
+    });
+  }
+
+  /** Throws FileError. */
+  write(event: RunEvent): void {
+    const hint =
+      'Free up disk space or fix the file. The run has already started: continue it with the resume subcommand.';
+    const append = () => {
+      writeSync(this.#file, `${JSON.stringify(event)}\n`);
+      fsyncSync(this.#file);
+    };
+    withFileError(join(this.directory, journalFile), append, hint);
+  }
+
+  close(): void {
+    closeSync(this.#file);
+  }
+}
+
+const planFile = 'plan.json';
+const journalFile = 'journal.jsonl';
+
+/** All runs of this machine, oldest first. */
+export function recordedRuns(state: string): readonly RecordedRun[] {
+  const directory = join(state, 'runs');
+  if (!existsSync(directory)) return [];
+  return readdirSync(directory)
+    .filter((run) => existsSync(join(directory, run, planFile)))
+    .map((run) => readRun(state, run))
+    .toSorted((one, other) => (one.run < other.run ? -1 : 1));
+}
+
+function readRun(state: string, run: string): RecordedRun {
+  const directory = runDirectory(state, run);
+  const plan = readPlan(directory);
+  const journal = join(directory, journalFile);
+  const lines = existsSync(journal) ? readFileSync(journal, 'utf8').split('\n') : [];
+  return { run, directory, plan, events: lines.flatMap(parseEvent) };
+}
+
+/** Throws DataError for a damaged plan. Skipping it could hide an unfinished run. */
+function readPlan(directory: string): Plan {
+  const file = join(directory, planFile);
+  try {
+    return JSON.parse(readFileSync(file, 'utf8')) as Plan;
+  } catch (cause) {
+    if (!(cause instanceof SyntaxError)) throw fileError(cause, file, 'read');
+    const hint = `Move ${directory} away. If that run is unfinished, resume it with --take-over: the cluster has its plan.`;
+    throw new DataError(`${file} is damaged: it is not valid JSON`, { hint, cause });
+  }
+}
+
+/** A crash may have truncated the last line. */
+function parseEvent(line: string): RunEvent[] {
+  try {
+    return line === '' ? [] : [JSON.parse(line) as RunEvent];
+  } catch {
+    return [];
+  }
+}
+
+function withFileError<T>(file: string, work: () => T, hint?: string): T {
+  try {
+    return work();
+  } catch (cause) {
+    const error = fileError(cause, file, 'write');
+    if (hint === undefined || !(error instanceof FileError)) throw error;
+    throw new FileError(error.message, { exitCode: error.exitCode, hint, cause });
+  }
+}
+
+/** Writes a file atomically. */
+function writeAtomically(file: string, text: string): void {
+  const unfinished = `${file}.${process.pid}`;
+  writeFileSync(unfinished, text, { mode: 0o600 });
+  const written = openSync(unfinished, 'r');
+  fsyncSync(written);
+  closeSync(written);
+  renameSync(unfinished, file);
+}
+
+/**
+ * Returns the latest locally recorded run of this cluster and kind if it is unfinished, otherwise undefined. It
+ * supersedes earlier unfinished runs, because a run starts only when no other holds the lock.
+ */
+export function unfinishedRun(
+  state: string,
+  kind: RunKind,
+  { cluster, members }: { readonly cluster: string; readonly members: readonly string[] },
+): RecordedRun | undefined {
+  // A stop supersedes an unfinished start, and vice versa. So do the two kinds of upgrade.
+  const isSameKind = ({ options }: Plan) =>
+    options.kind === kind || [mayBeStopped, isUpgrade].some((isOfGroup) => isOfGroup(kind) && isOfGroup(options.kind));
+  const last = runsOf(state, cluster, members).findLast(({ plan }) => isSameKind(plan) && !isDataRestore(plan));
+  return last?.plan.options.kind === kind && !isFinished(last) ? last : undefined;
+}
+
+/** A data restore has no lock and no turn to resume: repeating the command detects the finished work. */
+export const isDataRestore = ({ options }: Plan): boolean => options.restores?.includes('data') === true;
+
+/** Runs of this cluster, oldest first. */
+export function runsOf(state: string, cluster: string, members: readonly string[]): readonly RecordedRun[] {
+  return recordedRuns(state).filter((run) => isOfCluster(run, cluster, members));
+}
+
+/** Throws CheckFailed because there is no run to continue. */
+export function throwNoRun(kind: RunKind, hint: string): never {
+  throw new CheckFailed(`there is no unfinished ${commandOf[kind]} of this cluster`, { hint });
+}
+
+/** Matches by members, because the same cluster may be addressed by another name or node. */
+function isOfCluster({ plan }: RecordedRun, cluster: string, members: readonly string[]): boolean {
+  return members.length === 0 ? plan.cluster === cluster : plan.members.some((name) => members.includes(name));
+}
+
+function isFinished({ events }: RecordedRun): boolean {
+  const last = events.findLast(({ event }) => event === 'ended');
+  return last?.event === 'ended' && last.outcome !== 'paused';
+}
+
+/** Where runs are kept on this machine: `$XDG_STATE_HOME/rabbitctl`, a directory for each run under `runs`. */
+export function stateDirectory(env: Readonly<Record<string, string | undefined>>): string {
+  return join(env.XDG_STATE_HOME || join(homeDirectory(env), '.local/state'), 'rabbitctl');
+}
+
+const runDirectory = (state: string, run: string): string => join(state, 'runs', run);
+
+/** Returns an id such as `20261125-071500-a1b2`. It sorts by time (UTC) and is used in systemd unit names. */
+export function newRunId(now: number): string {
+  const time = new Date(now).toISOString().replaceAll(/[-:]/g, '').replace('T', '-').slice(0, 15);
+  return `${time}-${randomBytes(2).toString('hex')}`;
+}
+
+/**
+ * Adds the progress from the journal and the lock to a plan. Finished nodes are not inspected again; all others are, if
+ * possible.
+ */
+export function withProgress(plan: Plan, recorded: RecordedRun | undefined, held: LockRecord | undefined): Plan {
+  const events = recorded?.events ?? [];
+  const nodesOf = (matches: (event: (typeof events)[number]) => boolean): ReadonlySet<string | undefined> =>
+    new Set(events.filter(matches).map((event) => ('node' in event ? event.node : undefined)));
+  const done = nodesOf(({ event }) => event === 'node-done');
+  const begun = nodesOf((event) => event.event === 'state' && outOfServiceStates.has(event.state));
+  const booted = nodesOf((event) => event.event === 'state-done' && event.state === stateProvingBoot(plan.options));
+  const up = new Set([...done, ...booted, ...(held?.up ?? [])]);
+  const nodes = plan.nodes.map((node): NodePlan => {
+    const { name } = node;
+    const standing = done.has(name) ? 'done' : begun.has(name) ? 'half-way' : node.standing;
+    return { ...node, standing, ...(up.has(name) && { wasUp: true }) };
+  });
+  return { ...plan, nodes };
+}
+
+/**
+ * Returns the state whose end proves that the broker is up. A package's unit finishes starting only then; a custom
+ * start command gives no such guarantee.
+ */
+export const stateProvingBoot = ({ packages }: RunOptions): NodeState =>
+  packages === 'command' ? 'await-boot' : 'start';
+
+/** The states in which a node may be out of service. */
+const outOfServiceStates: ReadonlySet<string> = new Set([
+  ...nodeStates.slice(nodeStates.indexOf('drain')),
+  ...membershipStates,
+]);

@@ -1,0 +1,99 @@
+import type { Baseline } from '../../checks/survey/baseline.js';
+import type { FaultTolerance } from '../../checks/survey/fault-tolerance.js';
+import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import type { RestoredStart } from '../../checks/survey/start-order.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { ClusterState } from '../../cluster/runs/state-name.js';
+import type { Package, PackageChange } from '../../ssh/packages/package-manager.js';
+
+/** The plan for one node. */
+export interface NodePlan {
+  readonly name: string;
+  readonly standing: NodeProgress;
+  /** The running RabbitMQ version, or the installed one if the node is down. */
+  readonly from: string;
+  /** The installed and the target package version. */
+  readonly installed: string;
+  readonly candidate?: string;
+  readonly changes: readonly PackageChange[];
+  /** Number of queue and stream leaders. */
+  readonly leaders: number;
+  /** Identifies the broker process at planning time. A restart is done when it changes. */
+  readonly instance?: string;
+  /** The packages that a rollback restores, or that --install installs. */
+  readonly packages: readonly Package[];
+  readonly held: boolean;
+  /** The data is in a location where no rollback copy can be kept. */
+  readonly dataElsewhere?: boolean;
+  /** The directory that holds the node's data directory, if it is not the packages' default. */
+  readonly dataBase?: string;
+  /** With --all-at-once: the member on the same machine that installs the shared packages and copies the data. */
+  readonly machineOf?: string;
+  /** Bytes that must stay free on the data disk; below this RabbitMQ blocks publishers. */
+  readonly diskFreeLimit?: number;
+  /** The new version has booted on the node during this run, so its data has changed. */
+  readonly wasUp?: boolean;
+}
+
+/** The ordered work of a run, as data. Stored in the journal and, without the baseline, with the lock. */
+export interface Plan {
+  readonly cluster: string;
+  readonly options: RunOptions;
+  /** In processing order: most leaders last. */
+  readonly nodes: readonly NodePlan[];
+  /** Number of nodes at the target before the run. They do not count as canaries. */
+  readonly alreadyDone?: number;
+  /** Jobs on the machines are named after their nodes (`jobName`); runs that 0.1.0 began lack it. */
+  readonly jobsByNode?: true;
+  /** Every member's name. */
+  readonly members: readonly string[];
+  readonly baseline?: Baseline;
+  readonly sharded?: ShardLayout;
+  /** For replace-node: the streams with a replica on the leaving node, as `VHOST\0NAME`. */
+  readonly streams?: readonly string[];
+  /** For start-cluster: the nodes wait for each other, so they start in parallel. */
+  readonly together?: boolean;
+  /** For start-cluster after `restore --data`. */
+  readonly restored?: RestoredStart;
+  /** The steps of a run without node turns. For create-cluster: those that remain after all nodes have joined. */
+  readonly toDo?: readonly ClusterState[];
+  /** For membership changes: the resulting members and fault tolerance. */
+  readonly afterwards?: FaultTolerance;
+  /** Number of quorum queues and streams without a replica on the joining node. */
+  readonly replicasMissing?: number;
+  /** For migrate-queues: the confirmed work, as JSON text that keeps large numbers exact. */
+  readonly task?: string;
+  /** Extra lines shown before the confirmation prompt. */
+  readonly details?: readonly string[];
+}
+
+/** True if `create-cluster --install` begins with a bare machine instead of a running node. */
+export const installsFirstNode = ({ options, nodes, members }: Plan): boolean =>
+  options.install === true && nodes[0]?.name === members[0];
+
+/** True if all work in the plan is already done. */
+export const nothingToDo = ({ nodes, toDo = [] }: Plan): boolean =>
+  toDo.length === 0 && nodes.every(({ standing }) => standing === 'done');
+
+/** The objects that a run creates or deletes. A deletion stores them, so that `abort` can create them again. */
+export interface ShardLayout {
+  readonly vhost: string;
+  readonly name: string;
+  /** An `ExchangeDefinition` as JSON text; absent if the run leaves the exchange as it is. */
+  readonly exchange?: string;
+  readonly shards: readonly Shard[];
+  readonly bindings: readonly ShardBinding[];
+}
+
+export interface Shard {
+  readonly name: string;
+  readonly node: string;
+  /** A `QueueDefinition` as JSON text. */
+  readonly definition: string;
+}
+
+export interface ShardBinding {
+  readonly shard: string;
+  /** The routing key, which is the shard's share of the hash ring. */
+  readonly weight: string;
+}

@@ -1,0 +1,126 @@
+import { commandToType } from '../../advice.js';
+import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
+import { type CliError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
+import type { Engine, RunConsole } from '../engine/engine.js';
+import { allowsUnreachedNode, isMachineFailure } from '../engine/machine-failure.js';
+import { openEngine } from '../engine/open-engine.js';
+import { type Abort, hasTurns, type NodeAfterAbort, type Procedure, type Rollback } from '../engine/procedure.js';
+import { isPlanMissing } from '../lock/run-lock.js';
+import { openRunNodes } from '../nodes/open-run-nodes.js';
+import { exitCodeOf } from '../records/event.js';
+import type { NodePlan, Plan } from '../records/plan.js';
+import { release } from '../steps/after-nodes.js';
+import { procedureOf } from './procedures.js';
+import { confirmPrograms, findResumableRun, lockMachine, notePrograms, nothingChanged } from './resume-run.js';
+
+/**
+ * Aborts a run: returns half-done nodes to service as they were, leaves finished nodes alone and releases the lock.
+ * Resolves to the exit code. Throws the errors of `resumeRun` and of a rollback; the run then remains open.
+ */
+export async function abortRun(
+  console: RunConsole,
+  kind: RunKind,
+  takeOver: boolean,
+  changed = nothingChanged,
+  adopted?: Plan,
+): Promise<number> {
+  const machineLock = await lockMachine(console, kind);
+  try {
+    const found = await findResumableRun(console, kind, takeOver, changed, adopted);
+    if (!(await confirmPrograms(console, found))) return exitCodeOf({ outcome: 'paused' }, false);
+    const { run, plan } = found;
+    const engine = openEngine(console, run, plan, await openRunNodes(console.cluster, plan.options));
+    try {
+      const abort = await planAbort(engine, takeOver);
+      if (!(await console.confirm([...abort.lines, 'Abort this run?'].join('\n')))) {
+        console.print('Nothing was changed: the run is still open.\n');
+        return exitCodeOf({ outcome: 'paused' }, false);
+      }
+      await engine.lock.take(plan);
+      notePrograms(engine, found);
+      return await rollBackAndRelease(engine, abort, takeOver);
+    } catch (error) {
+      // At a prompt, Ctrl-C raises no signal.
+      if (engine.signal.aborted || error instanceof Interrupted)
+        throw new Interrupted('interrupted: the run is still open', { cause: error });
+      throw error;
+    } finally {
+      engine.close();
+    }
+  } finally {
+    machineLock.release();
+  }
+}
+
+async function planAbort(engine: Engine, takeOver: boolean): Promise<Abort> {
+  const procedure = procedureOf(engine.plan.options.kind);
+  if (hasTurns(procedure)) return planNodeRollbacks(engine, procedure, takeOver);
+  if (isPlanMissing(engine.plan)) return { lines: [], go: async () => ({ message: 'it had changed nothing' }) };
+  return procedure.planAbort(engine);
+}
+
+async function planNodeRollbacks(engine: Engine, procedure: Procedure, takeOver: boolean): Promise<Abort> {
+  const { plan } = engine;
+  const { planRollback, rollsBackInReverse, stateAfterAbort } = procedure;
+  const rollbacks = await Promise.all(
+    (rollsBackInReverse === true ? plan.nodes.toReversed() : plan.nodes).map((node) =>
+      planRollback(engine, node).catch((error) => skipUncheckedNode(engine, node, error, takeOver)),
+    ),
+  );
+  const go = async () => {
+    for (const rollback of rollbacks) await rollback.go();
+    const ends = await Promise.all(
+      plan.nodes.map(async (node) => ({
+        name: node.name,
+        ...(await stateAfterAbort(engine, node).catch((error: unknown): NodeAfterAbort => {
+          skipOrAdvise(engine, node, error, takeOver);
+          return { standing: 'half-way', inService: false };
+        })),
+      })),
+    );
+    const outOfService = ends.filter(({ inService }) => !inService).map(({ name }) => name);
+    return {
+      message: outOfService.length === 0 ? 'every node is in service' : `not in service: ${outOfService.join(', ')}`,
+      nodes: Object.fromEntries(ends.map(({ name, standing }) => [name, standing])),
+    };
+  };
+  return { lines: [...rollbacks.flatMap(({ words }) => words ?? []), 'Nodes that are done stay as they are.'], go };
+}
+
+async function rollBackAndRelease(engine: Engine, abort: Abort, takeOver: boolean): Promise<number> {
+  try {
+    const { nodes = {}, ...words } = await abort.go();
+    engine.emit({ event: 'state', state: 'release' });
+    await release(engine, (_, node, error) => skipOrAdvise(engine, node, error, takeOver));
+    const { seconds, waited } = engine.stopwatch;
+    const message = `the run was aborted; ${words.message}`;
+    engine.emit({ event: 'ended', outcome: 'aborted', ...words, message, nodes, seconds, waited });
+    return exitCodeOf({ outcome: 'aborted' }, false);
+  } catch (error) {
+    await engine.lock.pause().catch(() => engine.lock.drop());
+    throw error;
+  }
+}
+
+function skipUncheckedNode(engine: Engine, node: NodePlan, error: unknown, takeOver: boolean): Rollback {
+  const { message } = skipOrAdvise(engine, node, error, takeOver);
+  return { words: `${node.name} cannot be checked and will be left as it is: ${message}`, go: async () => {} };
+}
+
+/**
+ * With --allow-unreached-node, returns the failure of a node that cannot be checked: its machine or its version command
+ * may be permanently gone. Otherwise throws, suggesting that option.
+ */
+function skipOrAdvise(engine: Engine, { name }: NodePlan, error: unknown, takeOver: boolean): CliError {
+  if (!isMachineFailure(error)) throw error;
+  if (allowsUnreachedNode(engine)) return error;
+  const command = commandToType(commandOf[engine.plan.options.kind], ['abort'], {
+    'take-over': takeOver,
+    'allow-unreached-node': true,
+  });
+  const abortHint = `If you cannot fix this, abort the run and leave ${name} as it is: ${command}`;
+  throw new Unavailable(`the abort failed on ${name}: ${error.message}`, {
+    ...{ node: name, cause: error, hint: error.hint === undefined ? abortHint : `${error.hint}\n${abortHint}` },
+    ...(!(error instanceof TimedOut) && { exitCode: error.exitCode }),
+  });
+}

@@ -1,0 +1,128 @@
+import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import { memberNamed } from '../../cluster/runs/member.js';
+import { CliError, Interrupted, Locked } from '../../errors.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import { Paused } from '../engine/paused.js';
+import { hasTurns, type TakeTurn } from '../engine/procedure.js';
+import { runTextsOf } from '../progress/run-texts.js';
+import type { RunResult } from '../records/event.js';
+import type { NodePlan } from '../records/plan.js';
+import { procedureOf } from './procedures.js';
+
+/**
+ * Executes a plan from the cluster's current state: initial steps, each node's turn, final steps. The lock must already
+ * be held. Returns a CliError as an outcome instead of throwing it.
+ */
+export async function execute(engine: Engine, resumed: boolean): Promise<RunResult> {
+  const { plan, emit } = engine;
+  const { kind, target } = plan.options;
+  const progress = new Map<string, NodeProgress>(plan.nodes.map(({ name, standing }) => [name, standing]));
+  emit({
+    event: 'started',
+    ...{ kind, cluster: plan.cluster, nodes: plan.nodes.map(({ name }) => name), resumed },
+    ...(target !== undefined && { target }),
+  });
+  const ended = await runProcedure(engine, progress, resumed);
+  const { error: _, ...fields } = ended;
+  const { seconds, waited, asleep } = engine.stopwatch;
+  const nodes = Object.fromEntries(progress);
+  emit({ event: 'ended', ...fields, nodes, seconds, waited, ...(asleep > 0 && { asleep }) });
+  return ended;
+}
+
+async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>, resumed: boolean): Promise<RunResult> {
+  try {
+    const { plan } = engine;
+    const procedure = procedureOf(plan.options.kind);
+    if (!hasTurns(procedure)) {
+      const words = await procedure.run(engine);
+      await runClusterState(engine, 'release', () => engine.lock.release());
+      return { outcome: 'done', ...(words ?? runTextsOf(plan.options.kind).done(plan)) };
+    }
+    const { inOrder, before, allNodes, takeTurn, after } = procedure;
+    const nodes = resumed && inOrder !== undefined ? await inOrder(engine, progress) : plan.nodes;
+    // Handle out-of-service nodes first: they must not wait for the preparation of the others.
+    const outOfService =
+      resumed && inOrder !== undefined ? nodes.filter(({ name }) => progress.get(name) === 'half-way') : [];
+    await runTurns(engine, takeTurn, outOfService, progress);
+    await before(engine);
+    await allNodes?.(engine, progress);
+    const others = nodes.filter((node) => !outOfService.includes(node));
+    await runTurns(engine, takeTurn, others, progress);
+    await after(engine);
+    const { closing } = engine;
+    return {
+      ...{ outcome: 'done', ...runTextsOf(plan.options.kind).done(plan, closing) },
+      ...(closing !== undefined && { afterwards: closing.afterwards }),
+    };
+  } catch (error) {
+    return pauseRun(engine, error);
+  }
+}
+
+async function runTurns(
+  engine: Engine,
+  takeTurn: TakeTurn,
+  nodes: readonly NodePlan[],
+  progress: Map<string, NodeProgress>,
+): Promise<void> {
+  const { emit } = engine;
+  const doneBefore = [...progress.values()].filter((value) => value === 'done').length;
+  for (const node of nodes) {
+    if (progress.get(node.name) === 'done') {
+      emit({ event: 'node-done', node: node.name, seconds: 0, already: true });
+      continue;
+    }
+    const member = memberNamed(engine, node.name);
+    if (member === undefined) throw new Paused('gate', `${node.name} is no longer a member`, { node: node.name });
+    await takeTurn(engine, member, node, (now) => progress.set(node.name, now));
+    await pauseAfterCanary(engine, progress, doneBefore);
+  }
+}
+
+/** Pauses for the operator after the canary nodes. A run resumed past that point does not ask again. */
+async function pauseAfterCanary(
+  engine: Engine,
+  progress: Map<string, NodeProgress>,
+  doneBefore: number,
+): Promise<void> {
+  const { alreadyDone = 0, options } = engine.plan;
+  const { canary: count } = options;
+  const done = [...progress.values()].filter((value) => value === 'done').length;
+  const turns = done - alreadyDone;
+  if (count === undefined || turns !== count || doneBefore - alreadyDone >= count || done === progress.size) return;
+  const question = `${done} of ${progress.size} nodes ${done === 1 ? 'is' : 'are'} done. Continue with the others?`;
+  // --yes does not answer this prompt: the operator asked for the pause to inspect the cluster.
+  if (!engine.person || !(await engine.confirm(question))) {
+    throw new Paused('canary', `stopped after ${turns} node${turns === 1 ? '' : 's'}, as requested`);
+  }
+}
+
+/** Whatever stopped the run, the lock stays in the cluster, marked as paused. */
+async function pauseRun(engine: Engine, error: unknown): Promise<RunResult> {
+  if (!(error instanceof CliError) && !engine.signal.aborted) {
+    engine.lock.drop();
+    throw error;
+  }
+  const lost = error instanceof Locked;
+  if (lost) engine.lock.drop();
+  else {
+    await engine.lock.pause().catch((failure: unknown) => {
+      if (!(failure instanceof CliError)) throw failure;
+      if (failure instanceof Locked) return;
+      engine.emit({
+        event: 'warning',
+        message: `the cluster lock could not be marked as paused: ${failure.message}`,
+      });
+    });
+  }
+  if (!(error instanceof CliError)) return { outcome: 'paused', reason: 'interrupted', message: 'interrupted' };
+  const reason =
+    error instanceof Paused ? error.reason : error instanceof Interrupted ? 'interrupted' : lost ? 'lock' : 'gate';
+  return {
+    ...{ outcome: 'paused', reason, message: error.message, error },
+    ...(error.node !== undefined && { node: error.node }),
+    ...(error.hint !== undefined && { hint: error.hint }),
+  };
+}

@@ -1,0 +1,38 @@
+import type { RunKind } from '../../cluster/runs/run-kind.js';
+import { addNode } from '../add-node/procedure.js';
+import { allAtOnce } from '../all-at-once/procedure.js';
+import { backup } from '../backup/procedure.js';
+import { createCluster } from '../create-cluster/procedure.js';
+import { drainNode } from '../drain-node/procedure.js';
+import type { ClusterProcedure, Procedure } from '../engine/procedure.js';
+import { migrateQueues } from '../migrate-queues/procedure.js';
+import { removeNode } from '../remove-node/procedure.js';
+import { replaceNode } from '../replace-node/procedure.js';
+import { restore } from '../restore/procedure.js';
+import { rolling } from '../rolling/procedure.js';
+import { declareShardedQueue } from '../sharded-queue/declare.js';
+import { deleteShardedQueue } from '../sharded-queue/delete.js';
+import { startCluster } from '../start-cluster/procedure.js';
+import { stopCluster } from '../stop-cluster/procedure.js';
+
+const procedures: Readonly<Record<RunKind, Procedure | ClusterProcedure>> = {
+  upgrade: rolling,
+  'upgrade-all-at-once': allAtOnce,
+  restart: rolling,
+  backup,
+  restore,
+  'migrate-queues': migrateQueues,
+  'restart-node': rolling,
+  'declare-sharded-queue': declareShardedQueue,
+  'delete-sharded-queue': deleteShardedQueue,
+  'drain-node': drainNode,
+  'add-node': addNode,
+  'remove-node': removeNode,
+  'create-cluster': createCluster,
+  'stop-cluster': stopCluster,
+  'replace-node': replaceNode,
+  'start-cluster': startCluster,
+};
+
+/** Returns the procedure for a kind of run. */
+export const procedureOf = (kind: RunKind): Procedure | ClusterProcedure => procedures[kind];

@@ -1,0 +1,50 @@
+import type { Member, QueryableMember } from '../../cluster/runs/member.js';
+import { CheckFailed } from '../../errors.js';
+import type { NodeContext } from '../engine/node-context.js';
+
+/**
+ * Runs a node tool command within the state's timeout. Throws CheckFailed with its output, and the errors of `runTool`.
+ * After a dropped connection, the caller must check whether the command took effect.
+ */
+export async function runStepTool(
+  context: NodeContext,
+  target: Member,
+  tool: string,
+  ...args: readonly string[]
+): Promise<void> {
+  const { engine, timeout } = context;
+  // The first Ctrl-C waits for the command, because an interrupted node could end up in no cluster. A second one ends
+  // the process.
+  const options = { deadline: timeout * 1000 };
+  const { code, stdout, stderr } = await engine.stopwatch.waiting(() => target.node.tool(tool, args, options));
+  if (code === 0) return;
+  const output = stderr.trim() || stdout.trim();
+  throw new CheckFailed(`${tool} ${args[0] ?? ''} failed on ${target.name} with code ${code}`, {
+    node: target.name,
+    ...(output !== '' && { hint: output }),
+  });
+}
+
+export const toolError = ({ name }: QueryableMember, command: string, code: number, hint: string): CheckFailed =>
+  new CheckFailed(`rabbitmqctl ${command} failed on ${name} with code ${code}`, { node: name, hint });
+
+/** Asks the node tool whether a user exists. */
+export async function userExists(member: QueryableMember, name: string): Promise<boolean> {
+  const { stdout } = await runCtlOrThrow(member, ['list_users', '--quiet', '--no-table-headers']);
+  return stdout.split('\n').some((line) => line.startsWith(`${name}\t`));
+}
+
+/** Runs rabbitmqctl, with `input` as a line on stdin. Throws CheckFailed. */
+export async function runCtlOrThrow(member: QueryableMember, args: readonly string[], input?: string) {
+  const output = await runCtl(member, args, input);
+  if (output.code === 0) return output;
+  throw toolError(member, args[0] ?? '', output.code, output.stderr.trim() || output.stdout.trim());
+}
+
+export function runCtl({ node }: QueryableMember, args: readonly string[], input?: string) {
+  return node.tool('rabbitmqctl', args, {
+    longnamesFirst: true,
+    deadline: 60_000,
+    ...(input !== undefined && { input: `${input}\n` }),
+  });
+}
