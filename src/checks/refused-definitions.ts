@@ -1,7 +1,7 @@
+import type { Fields } from '../api/definitions.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { listPolicies, type PolicyKind } from '../api/policies.js';
 import { queueItems } from '../api/queues.js';
-import type { Fields } from '../cluster/definitions/object-kinds.js';
 import type { CheckedKind, Refusal } from '../cluster/definitions/refusals.js';
 import { NotPermitted } from '../errors.js';
 import { joinNames, queueName } from './message-parts.js';

@@ -2,7 +2,7 @@ import { UsageError } from '../errors.js';
 import type { Flags } from './command-syntax.js';
 import type { CommandTable } from './command-table.js';
 import { globalFlags } from './flags/global.js';
-import type { Flag } from './input.js';
+import type { Flag } from './flags/input.js';
 
 // Rewrites a rabbitmqctl-style command line for oclif.
 

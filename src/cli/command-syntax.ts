@@ -1,6 +1,6 @@
 import type { CommandClass } from './base-command.js';
+import type { Argument, Flag } from './flags/input.js';
 import { listFlags } from './flags/list.js';
-import type { Argument, Flag } from './input.js';
 import { manyNodesFlags } from './many-nodes.js';
 import { displayedCommandName, programName } from './program.js';
 

@@ -1,7 +1,7 @@
 import { withPartialProgress } from '../cluster/partial-progress.js';
 import { NotFound } from '../errors.js';
+import type { Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
-import type { Term } from '../format/term.js';
 import { visible } from '../format/visible.js';
 
 export interface DeletionTarget {

@@ -1,5 +1,5 @@
+import type { Term } from '../format/erlang/term.js';
 import { type Result, value } from '../format/result.js';
-import type { Term } from '../format/term.js';
 import type { Context } from './context.js';
 
 /** Returns text as the node tools print `{ok, Text}`. JSON adds the node name and may use another form of the value. */

@@ -4,7 +4,7 @@ import type { CommandClass } from './base-command.js';
 import { type BridgedLine, forOclif, unescapeValue, valueOptionsOf } from './bridge.js';
 import { type Arguments, allFlags, type Flags, takesSecret, usageLine } from './command-syntax.js';
 import type { GlobalFlags } from './flags/global.js';
-import { type Flag, flag, type OptionFlag, rabbitctlOnly } from './input.js';
+import { type Flag, flag, type OptionFlag, rabbitctlOnly } from './flags/input.js';
 import { requestedFormatter } from './output-plan.js';
 
 export interface ParsedInput {

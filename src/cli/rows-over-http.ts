@@ -1,8 +1,8 @@
 import { hasFeature } from '../cluster/capabilities.js';
 import type { HttpColumn, HttpColumns } from '../cluster/columns/http-column.js';
 import { NotOverHttp, UsageError } from '../errors.js';
+import { Atom, type Properties } from '../format/erlang/term.js';
 import { type Result, type Rows, value } from '../format/result.js';
-import { Atom, type Properties } from '../format/term.js';
 import { collectItems, type Items, mapBatches } from '../items.js';
 import { nearest } from '../nearest.js';
 import type { Context } from './context.js';

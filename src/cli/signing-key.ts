@@ -4,7 +4,7 @@ import { CheckFailed, DataError, UsageError } from '../errors.js';
 import { noOutput, type Result } from '../format/result.js';
 import { readText } from '../text-lines.js';
 import type { Context } from './context.js';
-import { option, text, type Values } from './input.js';
+import { option, text, type Values } from './flags/input.js';
 
 /** Arguments and options of add_signing_key and add_uaa_key. */
 export const signingKeyInput = {

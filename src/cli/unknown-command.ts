@@ -5,8 +5,8 @@ import { normaliseDashes, splitCommandLine, splitShortOptions, takesNextWord, va
 import { translateSynonym } from './command-synonyms.js';
 import { type CommandTable, commandsOfTool, toolNamed } from './command-table.js';
 import { globalFlags } from './flags/global.js';
+import type { Flag } from './flags/input.js';
 import { helpTopics } from './help/topics.js';
-import type { Flag } from './input.js';
 import type { CliProcess } from './process.js';
 import { programName, type Tool } from './program.js';
 

@@ -7,7 +7,7 @@ import { translateSynonym } from './command-synonyms.js';
 import { allFlags, takesSecret, usageLine } from './command-syntax.js';
 import type { CommandTable } from './command-table.js';
 import { globalFlags } from './flags/global.js';
-import type { Flag } from './input.js';
+import type { Flag } from './flags/input.js';
 
 /**
  * Returns the error for an unknown option whose value was mistaken for the command: `--password secret list_users`.

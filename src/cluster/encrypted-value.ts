@@ -2,7 +2,7 @@ import { createCipheriv, createDecipheriv, getCipherInfo, getHashes, pbkdf2Sync,
 import { commandToType } from '../advice.js';
 import { CheckFailed, DataError } from '../errors.js';
 import { decodeTerm } from '../format/erlang/external-term.js';
-import type { Term } from '../format/term.js';
+import type { Term } from '../format/erlang/term.js';
 import { hasFeature } from './capabilities.js';
 
 export interface Encryption {

@@ -8,7 +8,7 @@ import type { Settings } from '../config/settings.js';
 import { DataError } from '../errors.js';
 import { BrokerNode, fetchVersion, type SharedNodeState } from './broker-node.js';
 import type { Cluster, Node, NodeVersion } from './cluster.js';
-import { withExportFallback } from './definitions/export-fallback.js';
+import { withExportFallback } from './export-fallback.js';
 import { FailoverApi } from './failover-api.js';
 import { memberNames, sortedMembersViaTool } from './members.js';
 import { timeoutInMs } from './node-clients.js';

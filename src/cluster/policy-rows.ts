@@ -2,8 +2,8 @@ import { printJson } from '../api/json.js';
 import type { Policy } from '../api/policies.js';
 import { NotOverHttp } from '../errors.js';
 import { printErlang } from '../format/erlang/print.js';
+import { type Properties, type Term, Tuple } from '../format/erlang/term.js';
 import type { Rows } from '../format/result.js';
-import { type Properties, type Term, Tuple } from '../format/term.js';
 import { hasFeature } from './capabilities.js';
 
 /** Converts policies to rows for the list commands, with definitions as JSON text. */

@@ -1,15 +1,15 @@
 import { mapMissingRoute } from '../api/not-found.js';
 import { addSuperStream } from '../api/streams.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { integer, option, text, vhost } from '../cli/flags/input.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkSuperStream } from '../cli/flags/streams.js';
-import { integer, option, text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { explainSuperStreamRefusal, superStreamArguments } from '../cluster/super-streams.js';
 import { NotOverHttp } from '../errors.js';
+import { Atom } from '../format/erlang/term.js';
 import { type Result, value } from '../format/result.js';
-import { Atom } from '../format/term.js';
 
 export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
   static override readonly section = 'plugin';

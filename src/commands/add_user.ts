@@ -1,8 +1,8 @@
 import { isFound } from '../api/not-found.js';
 import { explainRejectedPassword, getUser, putUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { flag, optional, secret, text } from '../cli/flags/input.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
-import { flag, optional, secret, text } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';

@@ -1,7 +1,7 @@
 import { LoginRefused, TagNeeded } from '../api/errors.js';
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { optional, secret, text } from '../cli/input.js';
+import { optional, secret, text } from '../cli/flags/input.js';
 import { DataError, NotOverHttp, NotPermitted } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

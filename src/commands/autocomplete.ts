@@ -1,6 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { globalFlags } from '../cli/flags/global.js';
-import { text } from '../cli/input.js';
+import { text } from '../cli/flags/input.js';
 import { noOutput, type Result, value } from '../format/result.js';
 
 export default class Autocomplete extends BaseCommand<typeof Autocomplete> {

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ManagementApi } from '../api/management-api.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { text } from '../cli/input.js';
+import { text } from '../cli/flags/input.js';
 import { DataError, TimedOut } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -1,5 +1,5 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { text, vhost } from '../cli/input.js';
+import { text, vhost } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { declareQuorumCommand } from '../cluster/mirroring.js';
 import { NotOverHttp, UsageError } from '../errors.js';

@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { text } from '../cli/input.js';
+import { text } from '../cli/flags/input.js';
 import { DataError } from '../errors.js';
 
 export default class ChangeClusterNodeType extends NodeToolCommand<typeof ChangeClusterNodeType> {

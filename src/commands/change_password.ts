@@ -2,7 +2,7 @@ import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import type { User } from '../api/users.js';
 import { changeUser, explainRejectedPassword } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { optional, secret, text } from '../cli/input.js';
+import { optional, secret, text } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ChangePassword extends BaseCommand<typeof ChangePassword> {

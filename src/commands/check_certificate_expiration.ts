@@ -2,7 +2,7 @@ import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { integer, oneOf } from '../cli/input.js';
+import { integer, oneOf } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';

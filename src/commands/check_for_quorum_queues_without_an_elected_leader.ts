@@ -1,7 +1,7 @@
 import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { flag, text, vhost } from '../cli/input.js';
+import { flag, text, vhost } from '../cli/flags/input.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 

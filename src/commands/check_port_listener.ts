@@ -1,7 +1,7 @@
 import { type HealthCheckResponse, healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { text } from '../cli/input.js';
+import { text } from '../cli/flags/input.js';
 import { listenerJson, localListeners, localListenersOrEmpty } from '../cluster/status/listeners.js';
 import { CheckFailed, DataError } from '../errors.js';
 import { type Result, value } from '../format/result.js';

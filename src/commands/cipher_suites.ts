@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { flag, option } from '../cli/input.js';
+import { flag, option } from '../cli/flags/input.js';
 import { DataError } from '../errors.js';
 
 export default class CipherSuites extends NodeToolCommand<typeof CipherSuites> {

@@ -1,8 +1,8 @@
 import { deleteGlobalParameter } from '../api/parameters.js';
 import { noSuchParameter } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearGlobalParameter extends BaseCommand<typeof ClearGlobalParameter> {

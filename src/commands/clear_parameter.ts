@@ -2,8 +2,8 @@ import { mapNotFound } from '../api/not-found.js';
 import { deleteParameter } from '../api/parameters.js';
 import { noSuchParameter } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { text, vhost } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearParameter extends BaseCommand<typeof ClearParameter> {

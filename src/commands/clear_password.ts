@@ -2,8 +2,8 @@ import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import type { User } from '../api/users.js';
 import { changeUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearPassword extends BaseCommand<typeof ClearPassword> {

@@ -1,8 +1,8 @@
 import { isFound } from '../api/not-found.js';
 import { checkUserAndVhost, deleteTopicPermissions } from '../api/permissions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { optional, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { optional, text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { nothing, type Result } from '../format/result.js';
 

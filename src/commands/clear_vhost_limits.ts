@@ -1,8 +1,8 @@
 import { deleteVhostLimits } from '../api/limits.js';
 import { mapNotFound } from '../api/not-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { vhost } from '../cli/input.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -1,6 +1,6 @@
 import { listClientConnections } from '../api/connections.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { flag, integer, text, vhost } from '../cli/input.js';
+import { flag, integer, text, vhost } from '../cli/flags/input.js';
 import { okValue } from '../cli/ok-value.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { closeConnections } from '../cluster/close-connections.js';

@@ -1,7 +1,7 @@
 import { checkCloseReason, closeClientConnection } from '../api/connections.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { text } from '../cli/input.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

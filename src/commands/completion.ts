@@ -1,6 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { scripts, shells } from '../cli/completion/scripts.js';
-import { argument } from '../cli/input.js';
+import { argument } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { integer, option } from '../cli/input.js';
+import { integer, option } from '../cli/flags/input.js';
 import type { Result } from '../format/result.js';
 
 export default class ConsumeEventStream extends NodeToolCommand<typeof ConsumeEventStream> {

@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { option } from '../cli/input.js';
+import { option } from '../cli/flags/input.js';
 
 export default class DeactivateFreeDiskSpaceMonitoring extends NodeToolCommand<
   typeof DeactivateFreeDiskSpaceMonitoring

@@ -1,8 +1,8 @@
 import { BaseCommand } from '../cli/base-command.js';
+import { oneOf, option, vhost, withDefault } from '../cli/flags/input.js';
 import { shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operations.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, count, jsonOption } from '../cli/flags/topology.js';
-import { oneOf, option, vhost, withDefault } from '../cli/input.js';
 import { shardName } from '../cluster/shards.js';
 import type { Result } from '../format/result.js';
 import { checkOptions } from '../operations/options/operation-flags.js';

@@ -1,9 +1,9 @@
 import { parseObjectArgument } from '../api/json-argument.js';
 import { declareExchange } from '../api/topology.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { flag, option, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, declareFlags } from '../cli/flags/topology.js';
-import { flag, option, rabbitctlOnly, text, vhost } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class DeclareExchange extends BaseCommand<typeof DeclareExchange> {

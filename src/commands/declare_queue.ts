@@ -1,9 +1,9 @@
 import { parseObjectArgument } from '../api/json-argument.js';
 import { declareQueue } from '../api/topology.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { oneOf, rabbitctlOnly, text, vhost, withDefault } from '../cli/flags/input.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, declareFlags } from '../cli/flags/topology.js';
-import { oneOf, rabbitctlOnly, text, vhost, withDefault } from '../cli/input.js';
 import { declareQuorumCommand } from '../cluster/mirroring.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';

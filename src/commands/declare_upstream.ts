@@ -1,5 +1,6 @@
 import { commandToType } from '../advice.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { duration, flag, option, text } from '../cli/flags/input.js';
 import {
   checkLinkFlags,
   checkLogin,
@@ -11,7 +12,6 @@ import {
   urisWithPasswords,
 } from '../cli/flags/links.js';
 import { checkNewName, count } from '../cli/flags/topology.js';
-import { duration, flag, option, text } from '../cli/input.js';
 import { declareLink } from '../cluster/links/declare-link.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';

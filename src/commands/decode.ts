@@ -7,7 +7,7 @@ import {
   passphrase,
   resolveEncryption,
 } from '../cli/flags/encryption.js';
-import { text } from '../cli/input.js';
+import { text } from '../cli/flags/input.js';
 import { okValue } from '../cli/ok-value.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { decryptTerm } from '../cluster/encrypted-value.js';

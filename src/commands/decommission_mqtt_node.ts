@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { text } from '../cli/input.js';
+import { text } from '../cli/flags/input.js';
 
 export default class DecommissionMqttNode extends NodeToolCommand<typeof DecommissionMqttNode> {
   static override readonly section = 'plugin';

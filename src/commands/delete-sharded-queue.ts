@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
+import { flag, vhost } from '../cli/flags/input.js';
 import { shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operations.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { flag, vhost } from '../cli/input.js';
 import type { Result } from '../format/result.js';
 import { checkOptions } from '../operations/options/operation-flags.js';
 import { parseShardingInput } from '../operations/sharded-queue/input.js';

@@ -12,6 +12,7 @@ import { emptyIfNotFound, isFound, mapNotFound } from '../api/not-found.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { type DeletionTarget, deleteMatches } from '../cli/delete-matches.js';
+import { rabbitctlOnly, withDefault } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import {
   bindingFlags,
@@ -20,11 +21,10 @@ import {
   refuseDefaultExchange,
   requireSourceAndDestination,
 } from '../cli/flags/topology.js';
-import { rabbitctlOnly, withDefault } from '../cli/input.js';
 import { warnIfClosed } from '../cluster/visibility.js';
 import { DataError, UsageError } from '../errors.js';
+import { AmqpTable, type Properties } from '../format/erlang/term.js';
 import { nothing, type Result } from '../format/result.js';
-import { AmqpTable, type Properties } from '../format/term.js';
 
 export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
   static override readonly section = 'queues_and_messages';

@@ -4,9 +4,9 @@ import { deleteExchange, getExchange, listExchangeNames } from '../api/topology.
 import { whoAmI } from '../api/who-am-i.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { type DeletionTarget, deleteMatches } from '../cli/delete-matches.js';
+import { optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { idempotently, pattern } from '../cli/flags/topology.js';
-import { optional, rabbitctlOnly, text, vhost } from '../cli/input.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { warnIfClosed } from '../cluster/visibility.js';
 import { DataError, UsageError } from '../errors.js';

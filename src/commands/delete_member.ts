@@ -1,7 +1,7 @@
 import { deleteMember } from '../api/quorum-queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { explainQuorumRefusal } from '../cluster/queue-errors.js';
 import { DataError, NotOverHttp } from '../errors.js';

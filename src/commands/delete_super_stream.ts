@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
+import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { text, vhost } from '../cli/input.js';
 
 export default class DeleteSuperStream extends NodeToolCommand<typeof DeleteSuperStream> {
   static override readonly section = 'plugin';

@@ -1,7 +1,7 @@
 import { deleteUser, isProtectedUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { text } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { NoSuchUser, NotFound, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';

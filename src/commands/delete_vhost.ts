@@ -3,8 +3,8 @@ import { mapNotFound } from '../api/not-found.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { deleteVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { text } from '../cli/input.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -1,6 +1,6 @@
+import type { ObjectKind } from '../api/definitions.js';
 import { BaseCommand } from '../cli/base-command.js';
-import { flag, option, optional, rabbitctlOnly, text } from '../cli/input.js';
-import type { ObjectKind } from '../cluster/definitions/object-kinds.js';
+import { flag, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 

@@ -2,7 +2,7 @@ import { mapNotFound } from '../api/not-found.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { protectVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { text } from '../cli/input.js';
+import { text } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { words } from '../cli/input.js';
+import { words } from '../cli/flags/input.js';
 import type { Result } from '../format/result.js';
 
 export default class Doctor extends BaseCommand<typeof Doctor> {

@@ -6,7 +6,7 @@ import {
   encryptionFlags,
   passphrase,
 } from '../cli/flags/encryption.js';
-import { optional, text } from '../cli/input.js';
+import { optional, text } from '../cli/flags/input.js';
 import { okValue } from '../cli/ok-value.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import type { Result } from '../format/result.js';

@@ -1,6 +1,6 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { checkEncryptInput, encryptArgument, encryptionFlags, passphrase } from '../cli/flags/encryption.js';
-import { optional, text } from '../cli/input.js';
+import { optional, text } from '../cli/flags/input.js';
 import { okValue } from '../cli/ok-value.js';
 import type { Result } from '../format/result.js';
 

@@ -1,7 +1,7 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { getOverview } from '../api/overview.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { flag } from '../cli/input.js';
+import { flag } from '../cli/flags/input.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { optional, text, words } from '../cli/input.js';
+import { optional, text, words } from '../cli/flags/input.js';
 import { requestedFormatter } from '../cli/output-plan.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';

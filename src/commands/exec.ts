@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { flag, text } from '../cli/input.js';
+import { flag, text } from '../cli/flags/input.js';
 
 export default class Exec extends NodeToolCommand<typeof Exec> {
   static override readonly section = 'operations';

@@ -1,6 +1,6 @@
 import { type FederationLink, listFederationLinks } from '../api/federation-links.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { flag } from '../cli/input.js';
+import { flag } from '../cli/flags/input.js';
 import { mapsAreSorted, mapsAsRows } from '../cli/rows-over-http.js';
 import { federationLinkFields, formatFederationLinks } from '../cluster/columns/shovels-and-federation.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';

@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
+import { flag, text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { flag, text } from '../cli/input.js';
 
 export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClusterNode> {
   static override readonly section = 'cluster_management';

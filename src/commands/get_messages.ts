@@ -2,10 +2,10 @@ import { ackModes, getMessages, type Message } from '../api/messages.js';
 import { mapNotFound } from '../api/not-found.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/input.js';
+import { integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { DataError, UsageError } from '../errors.js';
+import { AmqpTable, type Properties } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
-import { AmqpTable, type Properties } from '../format/term.js';
 
 export default class GetMessages extends BaseCommand<typeof GetMessages> {
   static override readonly section = 'queues_and_messages';

@@ -1,9 +1,9 @@
 import { mapNotFound } from '../api/not-found.js';
 import { growOnNode, noSuchMember } from '../api/quorum-queues.js';
 import { BaseCommand } from '../cli/base-command.js';
+import { flag, option, text } from '../cli/flags/input.js';
 import { checkMembership, checkStrategy, membership } from '../cli/flags/queues.js';
 import { runWithUnknownOutcome } from '../cli/http-gaps.js';
-import { flag, option, text } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';

@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
+import { flag, option, text } from '../cli/flags/input.js';
 import { checkMembership, checkStrategy, membership } from '../cli/flags/queues.js';
-import { flag, option, text } from '../cli/input.js';
 import { UsageError } from '../errors.js';
 
 export default class GrowToCount extends NodeToolCommand<typeof GrowToCount> {

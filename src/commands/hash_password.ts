@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { option, optional, secret, text } from '../cli/input.js';
+import { option, optional, secret, text } from '../cli/flags/input.js';
 import { DataError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

@@ -1,6 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { checkMonitorFlags, monitorFlags, thresholdFlags } from '../cli/flags/health.js';
-import { flag, option, rabbitctlOnly } from '../cli/input.js';
+import { flag, option, rabbitctlOnly } from '../cli/flags/input.js';
 import { CliError } from '../errors.js';
 import type { Result } from '../format/result.js';
 

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { deserialiseError, openDefinitions } from '../cli/definitions-file.js';
-import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/input.js';
+import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { checkBodyLimit, importOnNodeCommand, tooLargeError } from '../cluster/definitions/body-limit.js';
 import { importWithoutGrants } from '../cluster/definitions/import.js';

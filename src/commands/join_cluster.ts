@@ -1,7 +1,7 @@
 import { commandToType } from '../advice.js';
 import { getOverview } from '../api/overview.js';
 import { BaseCommand } from '../cli/base-command.js';
-import { flag, text } from '../cli/input.js';
+import { flag, text } from '../cli/flags/input.js';
 import { withFailureHint } from '../cli/node-tool.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';

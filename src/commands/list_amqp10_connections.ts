@@ -1,6 +1,6 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { evaluateOnAnyNode } from '../cli/evaluate.js';
-import { columnsOf, verbose } from '../cli/input.js';
+import { columnsOf, verbose } from '../cli/flags/input.js';
 import { pickColumns } from '../cli/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { onlyOnNodeColumns } from '../cluster/columns/http-column.js';

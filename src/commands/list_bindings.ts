@@ -1,9 +1,9 @@
 import { bindingItems } from '../api/bindings.js';
 import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
-import { columnsOf, vhost } from '../cli/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
 import { bindingColumns } from '../cluster/columns/exchanges-and-bindings.js';
 import { groupBindings, withShardsGrouped } from '../cluster/shards.js';

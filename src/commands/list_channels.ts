@@ -1,6 +1,6 @@
 import { channelItems } from '../api/channels.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { columnsOf } from '../cli/input.js';
+import { columnsOf } from '../cli/flags/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
 import { channelColumns, defaultChannelColumns } from '../cluster/columns/channels-and-consumers.js';
 import { warnIfFiltered } from '../cluster/visibility.js';

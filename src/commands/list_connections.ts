@@ -1,6 +1,6 @@
 import { type Connection, connectionItems } from '../api/connections.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { columnsOf } from '../cli/input.js';
+import { columnsOf } from '../cli/flags/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
 import { connectionColumns, defaultConnectionColumns } from '../cluster/columns/connections.js';
 import { warnIfFiltered } from '../cluster/visibility.js';

@@ -1,10 +1,10 @@
 import { queueConsumerItems } from '../api/channels.js';
 import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
 import { rejectGroupingFormatter } from '../cli/http-gaps.js';
-import { columnsOf, vhost } from '../cli/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
 import { consumerColumns, defaultConsumerColumns } from '../cluster/columns/channels-and-consumers.js';
 import { groupConsumers, withShardsGrouped } from '../cluster/shards.js';

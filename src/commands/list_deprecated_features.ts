@@ -1,11 +1,11 @@
 import { type DeprecatedFeature, listDeprecatedFeatures, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { columnsOf, flag } from '../cli/input.js';
+import { columnsOf, flag } from '../cli/flags/input.js';
 import { pickColumns, refuseColumns } from '../cli/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
+import { Atom, type Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
-import { Atom, type Term } from '../format/term.js';
 
 const columns: Readonly<Record<string, (feature: DeprecatedFeature) => Term>> = {
   name: ({ name = '' }) => new Atom(name),

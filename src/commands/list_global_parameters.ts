@@ -1,8 +1,8 @@
 import { printJson } from '../api/json.js';
 import { listGlobalParameters } from '../api/parameters.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { Atom } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
-import { Atom } from '../format/term.js';
 
 export default class ListGlobalParameters extends ListCommand<typeof ListGlobalParameters> {
   static override readonly section = 'parameters';

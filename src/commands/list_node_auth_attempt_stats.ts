@@ -1,7 +1,7 @@
 import { listAuthAttempts } from '../api/nodes.js';
 import { mapNotFound } from '../api/not-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { flag } from '../cli/input.js';
+import { flag } from '../cli/flags/input.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

@@ -2,8 +2,8 @@ import { printJson } from '../api/json.js';
 import { listParameters } from '../api/parameters.js';
 import { checkVhost } from '../api/vhosts.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { vhost } from '../cli/input.js';
 import type { Result } from '../format/result.js';
 
 export default class ListParameters extends ListCommand<typeof ListParameters> {

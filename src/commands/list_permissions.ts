@@ -2,8 +2,8 @@ import { mapNotFound } from '../api/not-found.js';
 import { listVhostPermissions } from '../api/permissions.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { vhost } from '../cli/input.js';
 import type { Result } from '../format/result.js';
 
 export default class ListPermissions extends ListCommand<typeof ListPermissions> {

@@ -2,7 +2,7 @@ import type { ManagementApi } from '../api/management-api.js';
 import { listPolicies, type Policy } from '../api/policies.js';
 import { getQueue, type Queue } from '../api/queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { option, text, vhost } from '../cli/input.js';
+import { option, text, vhost } from '../cli/flags/input.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { policiesThatMatch } from '../cluster/policy-matching.js';
 import { policyJson, policyTermRows } from '../cluster/policy-rows.js';

@@ -1,5 +1,5 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { columnsOf, verbose } from '../cli/input.js';
+import { columnsOf, verbose } from '../cli/flags/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
 import { stompColumns } from '../cluster/columns/mqtt-and-stomp.js';
 import { listPluginConnections } from '../cluster/plugin-clients.js';

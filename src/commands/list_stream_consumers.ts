@@ -1,7 +1,7 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { columnsOf, verbose, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { rejectGroupingFormatter } from '../cli/http-gaps.js';
-import { columnsOf, verbose, vhost } from '../cli/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
 import { streamConsumerColumns } from '../cluster/columns/streams.js';
 import { fetchStreamClients } from '../cluster/plugin-clients.js';

@@ -1,10 +1,10 @@
 import { mapNotFound } from '../api/not-found.js';
 import { getStreamTracking } from '../api/streams.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { flag, text, vhost } from '../cli/input.js';
+import { flag, text, vhost } from '../cli/flags/input.js';
 import { NotOverHttp, UsageError } from '../errors.js';
+import { Atom } from '../format/erlang/term.js';
 import type { Result, Row } from '../format/result.js';
-import { Atom } from '../format/term.js';
 
 export default class ListStreamTracking extends ListCommand<typeof ListStreamTracking> {
   static override readonly section = 'plugin';

@@ -1,6 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
+import { columnsOf, flag, integer, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { columnsOf, flag, integer, vhost } from '../cli/input.js';
 import { pickColumns } from '../cli/rows-over-http.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';

@@ -4,7 +4,7 @@ import { mapNotFound } from '../api/not-found.js';
 import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import { getUser } from '../api/users.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { flag, option, withDefault } from '../cli/input.js';
+import { flag, option, withDefault } from '../cli/flags/input.js';
 import { explainUnsupportedUserLimits } from '../cluster/user-limits.js';
 import { type Result, value } from '../format/result.js';
 

@@ -2,7 +2,7 @@ import { mapNotFound } from '../api/not-found.js';
 import { listUserPermissions } from '../api/permissions.js';
 import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { text } from '../cli/input.js';
+import { text } from '../cli/flags/input.js';
 import type { Result } from '../format/result.js';
 
 export default class ListUserPermissions extends ListCommand<typeof ListUserPermissions> {

@@ -1,7 +1,7 @@
 import { listUsers, tagsOf } from '../api/users.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { Atom } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
-import { Atom } from '../format/term.js';
 
 export default class ListUsers extends ListCommand<typeof ListUsers> {
   static override readonly section = 'user_management';

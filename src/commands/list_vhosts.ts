@@ -1,13 +1,13 @@
 import { tagsOf } from '../api/users.js';
 import { listVhosts, type Vhost } from '../api/vhosts.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { columnsOf } from '../cli/flags/input.js';
 import { handleMissingColumns } from '../cli/http-gaps.js';
-import { columnsOf } from '../cli/input.js';
 import { pickColumns, refuseColumns } from '../cli/rows-over-http.js';
 import { type Feature, hasFeature } from '../cluster/capabilities.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
+import { Atom, type Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
-import { Atom, type Term } from '../format/term.js';
 
 const columns: Readonly<Record<string, (vhost: Vhost) => Term>> = {
   name: (vhost) => vhost.name ?? '',

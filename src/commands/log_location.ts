@@ -1,6 +1,6 @@
 import { listNodes } from '../api/nodes.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { flag } from '../cli/input.js';
+import { flag } from '../cli/flags/input.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

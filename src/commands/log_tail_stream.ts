@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { integer } from '../cli/input.js';
+import { integer } from '../cli/flags/input.js';
 import type { Result } from '../format/result.js';
 
 export default class LogTailStream extends NodeToolCommand<typeof LogTailStream> {

@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
 import { BaseCommand } from '../cli/base-command.js';
-import { optionalFlag, rabbitctlOnly, verbatim } from '../cli/input.js';
+import { optionalFlag, rabbitctlOnly, verbatim } from '../cli/flags/input.js';
 import { onManyNodes } from '../cli/many-nodes.js';
 import { passThroughTool } from '../cli/node-tool.js';
 import { UsageError } from '../errors.js';

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { oneOf, optional, rabbitctlOnly, text } from '../cli/input.js';
+import { oneOf, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 import { nearest } from '../nearest.js';

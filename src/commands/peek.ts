@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { text, vhost } from '../cli/input.js';
+import { text, vhost } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 
 export default class Peek extends NodeToolCommand<typeof Peek> {

@@ -4,8 +4,8 @@ import { publish } from '../api/messages.js';
 import { mapNotFound } from '../api/not-found.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { option, rabbitctlOnly, vhost } from '../cli/flags/input.js';
 import { jsonOption } from '../cli/flags/topology.js';
-import { option, rabbitctlOnly, vhost } from '../cli/input.js';
 import { CheckFailed, DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

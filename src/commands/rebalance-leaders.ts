@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { argument, integer, oneOf, option, optional, rabbitctlOnly } from '../cli/input.js';
+import { argument, integer, oneOf, option, optional, rabbitctlOnly } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 

@@ -1,6 +1,6 @@
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { flag } from '../cli/input.js';
+import { flag } from '../cli/flags/input.js';
 import { noOutput, nothing, type Result } from '../format/result.js';
 
 export default class ResetStatsDb extends BaseCommand<typeof ResetStatsDb> {

@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { flag, option, text } from '../cli/input.js';
+import { flag, option, text } from '../cli/flags/input.js';
 import { DataError } from '../errors.js';
 
 export default class ResolveHostname extends NodeToolCommand<typeof ResolveHostname> {

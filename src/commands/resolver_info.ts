@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { flag } from '../cli/input.js';
+import { flag } from '../cli/flags/input.js';
 
 export default class ResolverInfo extends NodeToolCommand<typeof ResolverInfo> {
   static override readonly section = 'configuration';

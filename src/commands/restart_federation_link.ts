@@ -1,7 +1,7 @@
 import { listFederationLinks, restartFederationLink } from '../api/federation-links.js';
 import { mapMissingRoute } from '../api/not-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { text } from '../cli/input.js';
+import { text } from '../cli/flags/input.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { noOutput, nothing, type Result } from '../format/result.js';

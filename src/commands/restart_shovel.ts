@@ -1,7 +1,7 @@
 import { mapMissingRoute } from '../api/not-found.js';
 import { listShovels, restartShovel } from '../api/shovels.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { text, vhost } from '../cli/input.js';
+import { text, vhost } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';

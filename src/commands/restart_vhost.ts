@@ -1,7 +1,7 @@
 import { mapNotFound } from '../api/not-found.js';
 import { getVhost, startVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { vhost } from '../cli/input.js';
+import { vhost } from '../cli/flags/input.js';
 import { Unavailable } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { integer } from '../cli/input.js';
+import { integer } from '../cli/flags/input.js';
 
 export default class RuntimeThreadStats extends NodeToolCommand<typeof RuntimeThreadStats> {
   static override readonly section = 'observability_and_health_checks';

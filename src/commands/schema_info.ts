@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { columnsOf } from '../cli/input.js';
+import { columnsOf } from '../cli/flags/input.js';
 import { pickColumns } from '../cli/rows-over-http.js';
 
 /** Mnesia's info keys of a table. */

@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { text, words } from '../cli/input.js';
+import { text, words } from '../cli/flags/input.js';
 import { DataError } from '../errors.js';
 
 export default class SetChannelInterceptorPriorities extends NodeToolCommand<typeof SetChannelInterceptorPriorities> {

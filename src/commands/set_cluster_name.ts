@@ -1,6 +1,6 @@
 import { putClusterName } from '../api/overview.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { text } from '../cli/input.js';
+import { text } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetClusterName extends BaseCommand<typeof SetClusterName> {

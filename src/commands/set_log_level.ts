@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { text } from '../cli/input.js';
+import { text } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 
 const levels = ['debug', 'info', 'notice', 'warning', 'error', 'critical', 'alert', 'emergency', 'none'];

@@ -3,8 +3,8 @@ import { putParameter } from '../api/parameters.js';
 import { noSuchVhost, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { erlangBinary, evaluateOnAnyNode } from '../cli/evaluate.js';
-import { json, text, vhost } from '../cli/input.js';
-import { jsonText } from '../cli/json-text.js';
+import { json, text, vhost } from '../cli/flags/input.js';
+import { jsonText } from '../cli/flags/json-text.js';
 import { fallbackReason } from '../cli/node-tool.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import {

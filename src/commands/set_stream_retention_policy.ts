@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { text, vhost } from '../cli/input.js';
+import { text, vhost } from '../cli/flags/input.js';
 
 export default class SetStreamRetentionPolicy extends NodeToolCommand<typeof SetStreamRetentionPolicy> {
   static override readonly section = 'policies';

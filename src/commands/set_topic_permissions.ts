@@ -1,6 +1,6 @@
 import { explainRejectedPermission, putTopicPermission } from '../api/permissions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { text, vhost } from '../cli/input.js';
+import { text, vhost } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetTopicPermissions extends BaseCommand<typeof SetTopicPermissions> {

@@ -4,7 +4,7 @@ import { mapNotFound } from '../api/not-found.js';
 import { noSuchUser, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { getUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { json, text } from '../cli/input.js';
+import { json, text } from '../cli/flags/input.js';
 import { explainUnsupportedUserLimits } from '../cluster/user-limits.js';
 import { nothing, type Result } from '../format/result.js';
 

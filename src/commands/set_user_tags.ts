@@ -1,7 +1,7 @@
 import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import { changeUser, existingPasswordFields } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { text, words } from '../cli/input.js';
+import { text, words } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';

@@ -4,7 +4,7 @@ import { mapNotFound } from '../api/not-found.js';
 import { noSuchVhost, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { getVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { json, vhost } from '../cli/input.js';
+import { json, vhost } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetVhostLimits extends BaseCommand<typeof SetVhostLimits> {

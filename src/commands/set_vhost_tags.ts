@@ -1,7 +1,7 @@
 import { mapNotFound } from '../api/not-found.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { text, words } from '../cli/input.js';
+import { text, words } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { changeVhost } from '../cluster/change-vhost.js';
 import { NotOverHttp } from '../errors.js';

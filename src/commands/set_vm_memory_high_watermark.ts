@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
+import { optional, text } from '../cli/flags/input.js';
 import { isAmount, parseFraction, requireArgument, throwBadArgument } from '../cli/flags/resource-limits.js';
-import { optional, text } from '../cli/input.js';
 import { UsageError } from '../errors.js';
 
 export default class SetVmMemoryHighWatermark extends NodeToolCommand<typeof SetVmMemoryHighWatermark> {

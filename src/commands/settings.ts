@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { option, rabbitctlOnly } from '../cli/input.js';
+import { option, rabbitctlOnly } from '../cli/flags/input.js';
 import { settingsReport } from '../config/settings-report.js';
 import { type Result, value } from '../format/result.js';
 

@@ -1,8 +1,8 @@
 import { mapNotFound } from '../api/not-found.js';
 import { noSuchMember, shrinkOnNode } from '../api/quorum-queues.js';
 import { BaseCommand } from '../cli/base-command.js';
+import { flag, text } from '../cli/flags/input.js';
 import { runWithUnknownOutcome } from '../cli/http-gaps.js';
-import { flag, text } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';

@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { flag } from '../cli/input.js';
+import { flag } from '../cli/flags/input.js';
 
 export default class Shutdown extends NodeToolCommand<typeof Shutdown> {
   static override readonly section = 'node_management';

@@ -1,6 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
+import { integer, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { customCommandFlags } from '../cli/flags/operations.js';
-import { integer, rabbitctlOnly, text } from '../cli/input.js';
 import type { Result } from '../format/result.js';
 
 export default class StartNode extends BaseCommand<typeof StartNode> {

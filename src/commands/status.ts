@@ -1,5 +1,5 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { oneOf } from '../cli/input.js';
+import { oneOf } from '../cli/flags/input.js';
 import {
   bytesPerUnit,
   gatherNodeStatus,

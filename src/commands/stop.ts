@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { flag, optional, text } from '../cli/input.js';
+import { flag, optional, text } from '../cli/flags/input.js';
 
 export default class Stop extends NodeToolCommand<typeof Stop> {
   static override readonly section = 'node_management';

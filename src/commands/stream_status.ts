@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { flag, text, vhost } from '../cli/input.js';
+import { flag, text, vhost } from '../cli/flags/input.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 

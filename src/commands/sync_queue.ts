@@ -1,7 +1,7 @@
 import { mapNotFound } from '../api/not-found.js';
 import { getQueue, synchroniseQueue } from '../api/queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { text, vhost } from '../cli/input.js';
+import { text, vhost } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { declareQuorumCommand } from '../cluster/mirroring.js';
 import { noSuchQueue } from '../cluster/queue-errors.js';

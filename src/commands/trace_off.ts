@@ -1,6 +1,6 @@
 import { isFound } from '../api/not-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { vhost } from '../cli/input.js';
+import { vhost } from '../cli/flags/input.js';
 import { okValue } from '../cli/ok-value.js';
 import { changeVhost } from '../cluster/change-vhost.js';
 import type { Result } from '../format/result.js';

@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { integer, optional, text } from '../cli/input.js';
+import { integer, optional, text } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 
 export default class Wait extends NodeToolCommand<typeof Wait> {

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { BaseCommand } from '../cli/base-command.js';
-import { duration, type OptionFlag, option, parsedOption, rabbitctlOnly } from '../cli/input.js';
+import { duration, type OptionFlag, option, parsedOption, rabbitctlOnly } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 

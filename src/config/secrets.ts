@@ -105,7 +105,7 @@ export class Tokens {
         hint: configuredBy(origin),
       });
     }
-    const { oauthToken } = await import('./oauth/oauth-token.js');
+    const { oauthToken } = await import('./oauth-token.js');
     return oauthToken(value.client, origin, this.#context, refusedToken);
   }
 }

@@ -9,7 +9,7 @@ import {
   type Properties,
   type Term,
   Tuple,
-} from './term.js';
+} from './erlang/term.js';
 
 /**
  * Formats a term on one line like Elixir's `inspect`, the node tools' fallback for non-strings. Does not truncate long

@@ -1,7 +1,7 @@
 import { stringOrInspect } from './elixir-text.js';
+import type { Term } from './erlang/term.js';
 import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
 import * as string from './string.js';
-import type { Term } from './term.js';
 
 /** Formats an encrypted value for rabbitmq.conf. The node tools have this formatter since 4.0, for strings only. */
 export const formatValue = (value: Term, options: FormatOptions): string =>

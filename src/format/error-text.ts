@@ -1,7 +1,7 @@
 import { CliError } from '../errors.js';
 import { type Paint, painter } from './colours.js';
+import type { Properties } from './erlang/term.js';
 import { jsonText } from './json-value.js';
-import type { Properties } from './term.js';
 import { visibleLines } from './visible.js';
 
 export interface ErrorTextOptions {

@@ -1,8 +1,8 @@
 import { Defect, UsageError } from '../errors.js';
 import { nearest } from '../nearest.js';
 import type { Paint } from './colours.js';
+import type { Term } from './erlang/term.js';
 import type { Row, Rows } from './result.js';
-import type { Term } from './term.js';
 
 export interface FormatOptions {
   readonly silent: boolean;

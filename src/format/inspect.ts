@@ -1,8 +1,8 @@
 import { inspectTerm } from './elixir-text.js';
+import type { Term } from './erlang/term.js';
 import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
 import { bracketedList } from './formatter.js';
 import { proplist } from './table-cell.js';
-import type { Term } from './term.js';
 
 /** Prints strings unchanged and other terms like Elixir's `inspect`. */
 export const formatValue = (value: Term, options: FormatOptions): string =>

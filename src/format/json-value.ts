@@ -1,6 +1,16 @@
 import { printFloat } from './erlang/print-leaves.js';
+import {
+  AmqpTable,
+  Atom,
+  Dictionary,
+  Float,
+  ImproperList,
+  isProperties,
+  Opaque,
+  type Term,
+  Tuple,
+} from './erlang/term.js';
 import { tableCell } from './table-cell.js';
-import { AmqpTable, Atom, Dictionary, Float, ImproperList, isProperties, Opaque, type Term, Tuple } from './term.js';
 
 /** Formats a term as one line of JSON. Matches the node tools' JSON except where that loses data. */
 export function jsonText(term: Term): string {

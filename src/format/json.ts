@@ -1,8 +1,8 @@
+import type { Term } from './erlang/term.js';
 import type { Heading, RowFormatter } from './formatter.js';
 import { bracketedList } from './formatter.js';
 import { jsonObject, jsonText } from './json-value.js';
 import type { Row } from './result.js';
-import type { Term } from './term.js';
 
 /** One line; a bare string becomes a `message`. */
 export const formatValue = (value: Term): string =>

@@ -1,9 +1,9 @@
 import Table from 'cli-table3';
 import { printErlang } from './erlang/print.js';
+import type { Term } from './erlang/term.js';
 import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
 import type { Row } from './result.js';
 import { keysAndValues, tableCell } from './table-cell.js';
-import type { Term } from './term.js';
 import { visible, visibleLines } from './visible.js';
 
 /** A map or proplist as a table of one row, anything else in a box of its own. */

@@ -1,4 +1,4 @@
-import type { Term } from './term.js';
+import type { Term } from './erlang/term.js';
 
 export type Row = readonly Term[];
 export type Sink = (stream: 'stdout' | 'stderr', chunk: Uint8Array) => void | Promise<void>;

@@ -1,7 +1,7 @@
 import { inspectTerm, stringOrInspect } from './elixir-text.js';
+import type { Term } from './erlang/term.js';
 import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
 import { proplist } from './table-cell.js';
-import type { Term } from './term.js';
 
 /** Prints a string unchanged and a list with one item per line. */
 export function formatValue(value: Term, options: FormatOptions): string {

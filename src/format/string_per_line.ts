@@ -1,7 +1,7 @@
 import { inspectTerm } from './elixir-text.js';
+import type { Term } from './erlang/term.js';
 import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
 import { proplist } from './table-cell.js';
-import type { Term } from './term.js';
 
 export { formatValue } from './string.js';
 

@@ -1,8 +1,8 @@
 import { graphemeCount } from './display-width.js';
 import { inspectTerm } from './elixir-text.js';
+import type { Term } from './erlang/term.js';
 import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
 import { keysAndValues, tableCell } from './table-cell.js';
-import type { Term } from './term.js';
 
 /** Prints a map or proplist as a one-row table, a list with one item per line, and other values directly. */
 export function formatValue(value: Term, options: FormatOptions): string {

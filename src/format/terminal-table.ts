@@ -1,10 +1,10 @@
 import Table from 'cli-table3';
 import { displayWidth, isNarrow, shorten } from './display-width.js';
+import { Float, type Term } from './erlang/term.js';
 import { type FormatOptions, type Formatter, type Heading, isJson, type RowFormatter } from './formatter.js';
 import type { Row } from './result.js';
 import * as table from './table.js';
 import { isNumber, keysAndValues, tableCell } from './table-cell.js';
-import { Float, type Term } from './term.js';
 import { visible, visibleJson, visibleLines, visibleText } from './visible.js';
 
 /** Returns a more readable variant of the formatter for a terminal, with the same content. */

@@ -1,9 +1,9 @@
 import { stringify } from 'yaml';
+import { objectKinds } from '../api/definitions.js';
 import { printJson } from '../api/json.js';
 import { compareVersions } from '../cluster/capabilities.js';
 import { DefinedObjects } from '../cluster/definitions/defined-objects.js';
 import { findObstacles, obstacleText } from '../cluster/definitions/import-obstacles.js';
-import { objectKinds } from '../cluster/definitions/object-kinds.js';
 import { placeDefinitions } from '../cluster/definitions/placement.js';
 import { loadDefinitions, requireDefinitions } from '../cluster/definitions/read-definitions.js';
 import { fileSource } from '../cluster/definitions/source.js';

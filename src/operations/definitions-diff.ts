@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { ObjectKind } from '../api/definitions.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { compareDefinitions } from '../cluster/definitions/compare-definitions.js';
 import { differencesJson, differencesText } from '../cluster/definitions/difference-report.js';
 import { jsonPieces, writePieces } from '../cluster/definitions/lazy-list.js';
-import type { ObjectKind } from '../cluster/definitions/object-kinds.js';
 import { placeForComparison } from '../cluster/definitions/placement.js';
 import {
   type DefinitionsFile,

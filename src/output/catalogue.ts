@@ -1,11 +1,11 @@
 import { Defect, UsageError } from '../errors.js';
-import { type Answer, type Answers, type CommandInput, done, type Variants } from './answer.js';
 import { listAnswers } from './answers/lists.js';
 import { nodeAnswers } from './answers/nodes.js';
 import { operationAnswers } from './answers/operations.js';
 import { queueAnswers } from './answers/queues.js';
 import { reportAnswers } from './answers/reports.js';
-import { each } from './shape.js';
+import { type Answer, type Answers, type CommandInput, done, type Variants } from './shapes/answer.js';
+import { each } from './shapes/shape.js';
 
 /** Changes and checks: they succeed or fail, and have no data. */
 const withoutData = `

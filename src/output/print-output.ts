@@ -1,14 +1,14 @@
 import { printJson } from '../api/json.js';
 import { CliError, Interrupted } from '../errors.js';
+import type { Term } from '../format/erlang/term.js';
 import { errorFields, errorText, exitCodeOf } from '../format/error-text.js';
 import { mapConcurrently } from '../format/per-node.js';
 import type { PassThroughResult, PerNode, Result, Sink } from '../format/result.js';
-import type { Term } from '../format/term.js';
 import { visibleJson, visibleLines } from '../format/visible.js';
-import type { Answer } from './answer.js';
 import { type Reader, readResult } from './read-result.js';
-import { convert, type Reading, type Shape } from './shape.js';
-import { type Data, type DataObject, isList, isObject, toData } from './terms.js';
+import type { Answer } from './shapes/answer.js';
+import { convert, type Reading, type Shape } from './shapes/shape.js';
+import { type Data, type DataObject, isList, isObject, toData } from './shapes/terms.js';
 import { ToolFailed } from './tool-output.js';
 import { indented, isTable, jsonLine, type OutputFormat, openWriter } from './writers.js';
 

@@ -1,11 +1,11 @@
 import { text as readText } from 'node:stream/consumers';
 import { Defect } from '../errors.js';
+import type { Properties, Term } from '../format/erlang/term.js';
 import type { PassThroughResult, Result, Row, Rows } from '../format/result.js';
-import type { Properties, Term } from '../format/term.js';
-import { type Answer, without } from './answer.js';
 import { runReport } from './answers/operations.js';
-import { convert, type Reading } from './shape.js';
-import { type Data, entriesOf, fieldsOf, isList } from './terms.js';
+import { type Answer, without } from './shapes/answer.js';
+import { convert, type Reading } from './shapes/shape.js';
+import { type Data, entriesOf, fieldsOf, isList } from './shapes/terms.js';
 import { collectToolOutput, parseOutput, pidNamer, toolFailure, tryParse, unreadable } from './tool-output.js';
 
 export interface Reader {

@@ -1,8 +1,8 @@
-import type { Answer } from './answer.js';
 import { runReport } from './answers/operations.js';
 import { variantsOf } from './catalogue.js';
-import { each, integer, nullable, object, table, text } from './shape.js';
-import type { DataObject } from './terms.js';
+import type { Answer } from './shapes/answer.js';
+import { each, integer, nullable, object, table, text } from './shapes/shape.js';
+import type { DataObject } from './shapes/terms.js';
 
 export type SchemaPart = 'answer' | 'line' | 'nodes' | 'node-line' | 'error';
 

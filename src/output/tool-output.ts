@@ -1,11 +1,11 @@
 import { parseJson, printJson } from '../api/json.js';
 import { CheckFailed, DataError } from '../errors.js';
 import { parseErlang } from '../format/erlang/parse.js';
+import type { Term } from '../format/erlang/term.js';
 import { pipeFilter } from '../format/output-filters.js';
 import type { PassThroughResult } from '../format/result.js';
-import type { Term } from '../format/term.js';
-import type { Answer } from './answer.js';
-import { fieldsOf, toData } from './terms.js';
+import type { Answer } from './shapes/answer.js';
+import { fieldsOf, toData } from './shapes/terms.js';
 
 /** A node tool ran, but gave no usable answer. Asking another node would repeat the command. */
 export class ToolFailed extends CheckFailed {}

@@ -1,7 +1,7 @@
 import { printJson } from '../api/json.js';
 import { displayWidth } from '../format/display-width.js';
 import { visible, visibleJson } from '../format/visible.js';
-import { type Data, isList, isObject } from './terms.js';
+import { type Data, isList, isObject } from './shapes/terms.js';
 
 export type OutputFormat = 'json' | 'ndjson' | 'yaml' | 'markdown' | 'wide';
 

@@ -7,7 +7,7 @@ import { onAbort } from '../on-abort.js';
 import { type Canvas, LiveView } from './live-view.js';
 import { recordLine, type WatchRecord } from './record.js';
 import { Recording, replay } from './recording.js';
-import { checkReportPath, ReportWriter } from './report/report-writer.js';
+import { checkReportPath, ReportWriter } from './report-writer.js';
 import { Sampler } from './sampler.js';
 
 /** The part of the command context that `watch` uses. */

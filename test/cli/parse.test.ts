@@ -10,7 +10,7 @@ import {
   text,
   verbatim,
   vhost,
-} from '../../src/cli/input.js';
+} from '../../src/cli/flags/input.js';
 import { type ParsedInput, parseInput } from '../../src/cli/parse.js';
 import { UsageError } from '../../src/errors.js';
 import { sampleCommand } from './sample-command.js';

@@ -8,7 +8,7 @@ import importDefinitions from '../../src/commands/import_definitions.js';
 import { DataError, NotPermitted } from '../../src/errors.js';
 import { encodeTerm } from '../../src/format/erlang/external-term.js';
 import { externalTermJson } from '../../src/format/erlang/external-term-json.js';
-import { Dictionary, Tuple } from '../../src/format/term.js';
+import { Dictionary, Tuple } from '../../src/format/erlang/term.js';
 import { api, bodyOf, json, serve } from '../api/servers.js';
 import { instanceOf, requests, runCommand, type Seen } from './fakes.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { jsonText } from '../../src/cli/flags/json-text.js';
 import { parseUris, urisWithPasswords } from '../../src/cli/flags/links.js';
-import { jsonText } from '../../src/cli/json-text.js';
 import { hideInToolOutput, hidePasswords } from '../../src/cluster/links/passwords.js';
 import { groupQueues, parseShardName, shardName } from '../../src/cluster/shards.js';
 import declareShovel from '../../src/commands/declare_shovel.js';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import command from '../../src/commands/list_policies_that_match.js';
 import { NotOverHttp } from '../../src/errors.js';
-import { Tuple } from '../../src/format/term.js';
+import { Tuple } from '../../src/format/erlang/term.js';
 import { runCommand } from './fakes.js';
 
 const policy = {

@@ -5,7 +5,7 @@ import operatorPolicies from '../../src/commands/list_operator_policies_with_cla
 import policies from '../../src/commands/list_policies_with_classic_queue_mirroring.js';
 import remove from '../../src/commands/remove_classic_queue_mirroring_from_policies.js';
 import { CheckFailed, NotOverHttp, NotPermitted } from '../../src/errors.js';
-import { Atom, Tuple } from '../../src/format/term.js';
+import { Atom, Tuple } from '../../src/format/erlang/term.js';
 import { administrator, requests, runCommand } from './fakes.js';
 
 const policy = (name: string, definition: object) => ({ vhost: 'a b', name, pattern: '.', priority: 1, definition });

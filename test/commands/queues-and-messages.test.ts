@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
+import { jsonText } from '../../src/cli/flags/json-text.js';
 import { pattern } from '../../src/cli/flags/topology.js';
-import { jsonText } from '../../src/cli/json-text.js';
 import declareBinding from '../../src/commands/declare_binding.js';
 import declareExchange from '../../src/commands/declare_exchange.js';
 import declareQueue from '../../src/commands/declare_queue.js';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { AmqpTable, Tuple } from '../../src/format/erlang/term.js';
 import { value } from '../../src/format/result.js';
-import { AmqpTable, Tuple } from '../../src/format/term.js';
 import { awkward, list, textOf } from './printing.js';
 
 test('every field in quotes, lines ended by LF', async () => {

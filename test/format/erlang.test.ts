@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { Atom } from '../../src/format/erlang/term.js';
 import { value } from '../../src/format/result.js';
-import { Atom } from '../../src/format/term.js';
 import { comparable } from '../parity/compare.js';
 import { list, textOf } from './printing.js';
 

@@ -1,7 +1,16 @@
 import { describe, expect, test } from 'vitest';
+import {
+  AmqpTable,
+  Atom,
+  Dictionary,
+  Float,
+  ImproperList,
+  Opaque,
+  type Term,
+  Tuple,
+} from '../../src/format/erlang/term.js';
 import { jsonText } from '../../src/format/json-value.js';
 import { nothing, value } from '../../src/format/result.js';
-import { AmqpTable, Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../src/format/term.js';
 import { awkward, list, textOf } from './printing.js';
 
 const terms: readonly (readonly [json: string, term: Term])[] = [

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { inspectTerm } from '../../src/format/elixir-text.js';
+import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../src/format/erlang/term.js';
 import { value } from '../../src/format/result.js';
-import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../src/format/term.js';
 import { awkward, list, textOf } from './printing.js';
 
 describe('string', () => {

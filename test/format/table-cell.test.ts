@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { AmqpTable, Atom, Dictionary, Float, Opaque, type Term, Tuple } from '../../src/format/erlang/term.js';
 import { tableCell } from '../../src/format/table-cell.js';
-import { AmqpTable, Atom, Dictionary, Float, Opaque, type Term, Tuple } from '../../src/format/term.js';
 import { awkward } from './printing.js';
 
 const cells: readonly (readonly [text: string, term: Term])[] = [

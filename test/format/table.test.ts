@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { Atom, Dictionary, Tuple } from '../../src/format/erlang/term.js';
 import { value } from '../../src/format/result.js';
-import { Atom, Dictionary, Tuple } from '../../src/format/term.js';
 import { awkward, list, textOf } from './printing.js';
 
 const queues = list(

@@ -4,10 +4,10 @@ import { outputPlan } from '../../src/cli/output-plan.js';
 import { parseInput } from '../../src/cli/parse.js';
 import ListVhosts from '../../src/commands/list_vhosts.js';
 import { displayWidth } from '../../src/format/display-width.js';
+import { Float } from '../../src/format/erlang/term.js';
 import { formatterNames } from '../../src/format/formatter.js';
 import { print } from '../../src/format/print.js';
 import { type Result, value } from '../../src/format/result.js';
-import { Float } from '../../src/format/term.js';
 import { awkward, capture, list, options, textOf } from './printing.js';
 
 const people = { forPeople: true, width: 80 };

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { LazyList } from '../../src/cluster/definitions/lazy-list.js';
 import { longReportJson } from '../../src/output/print-output.js';
-import { convert, integer, object, objects, table, text } from '../../src/output/shape.js';
+import { convert, integer, object, objects, table, text } from '../../src/output/shapes/shape.js';
 import { openWriter } from '../../src/output/writers.js';
 
 const shape = object({ none: text, rows: objects({ name: text, values: table }), total: integer });

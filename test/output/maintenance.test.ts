@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { answerOf } from '../../src/output/catalogue.js';
-import { convert } from '../../src/output/shape.js';
+import { convert } from '../../src/output/shapes/shape.js';
 
 test.each([
   ['\uB100[35mmarked for maintenance\uB100[0m', 'marked for maintenance'],

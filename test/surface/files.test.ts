@@ -58,10 +58,10 @@ const clearByName: readonly string[] = [
   'src/config/node-settings.ts firstSetting',
   'src/config/addresses.ts withPort',
   'src/format/erlang/print-leaves.ts codePoint',
-  'src/format/term.ts Atom',
-  'src/format/term.ts Dictionary',
-  'src/format/term.ts Float',
-  'src/format/term.ts Tuple',
+  'src/format/erlang/term.ts Atom',
+  'src/format/erlang/term.ts Dictionary',
+  'src/format/erlang/term.ts Float',
+  'src/format/erlang/term.ts Tuple',
 ];
 
 function undocumented(file: string): readonly string[] {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
-import { ReportWriter } from '../../src/watch/report/report-writer.js';
+import { ReportWriter } from '../../src/watch/report-writer.js';
 import { nodeRecord, record } from './records.js';
 
 const chromium = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(existsSync);

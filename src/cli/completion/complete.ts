@@ -3,8 +3,8 @@ import { normaliseDashes, splitShortOptions, takesNextWord, valueOptionsOf } fro
 import { allFlags, displayedFlagName, type Flags, ownFlags } from '../command-syntax.js';
 import { type CommandTable, commandsOfTool, findCommand, toolNamed } from '../command-table.js';
 import { globalFlags } from '../flags/global.js';
+import type { Flag } from '../flags/input.js';
 import { helpTopics } from '../help/topics.js';
-import type { Flag } from '../input.js';
 import type { CliProcess } from '../process.js';
 import { type Candidate, type Candidates, findCandidates, matchPrefix, noCandidates } from './candidates.js';
 import { sourceOfArgument, sourceOfFlag } from './sources.js';

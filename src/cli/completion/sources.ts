@@ -1,5 +1,5 @@
 import type { NameKind } from '../../cluster/live-names.js';
-import type { Argument, Flag } from '../input.js';
+import type { Argument, Flag } from '../flags/input.js';
 
 /** The source of completions for one position in a command line. */
 export type CompletionSource =

@@ -1,4 +1,4 @@
-import { flag, rabbitctlOnly, words } from '../input.js';
+import { flag, rabbitctlOnly, words } from './input.js';
 import { nodeFlags, restartNodeFlags } from './operations.js';
 import { rollingFlags } from './rolling.js';
 

@@ -1,7 +1,7 @@
 import { type BalancerProtocol, protocolNames } from '../../cluster/balancer-protocols.js';
 import { UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
-import { parsedOption, rabbitctlOnly, withDefault } from '../input.js';
+import { parsedOption, rabbitctlOnly, withDefault } from './input.js';
 
 type Ports = Readonly<Record<string, number>>;
 

@@ -1,11 +1,11 @@
+import type { NodeVersion } from '../../cluster/cluster.js';
 import { checkEncryption, defaultEncryption, type Encryption, encryptValue } from '../../cluster/encrypted-value.js';
 import { DataError, UsageError } from '../../errors.js';
 import { encodeTerm } from '../../format/erlang/external-term.js';
 import { parseErlang } from '../../format/erlang/parse.js';
 import { printErlang } from '../../format/erlang/print.js';
-import { Atom, type Term, Tuple } from '../../format/term.js';
-import type { Context } from '../context.js';
-import { integer, option, optional, secret, text } from '../input.js';
+import { Atom, type Term, Tuple } from '../../format/erlang/term.js';
+import { integer, option, optional, secret, text } from './input.js';
 
 /** Options of encode, decode, encrypt_conf_value and decrypt_conf_value. */
 export const encryptionFlags = {
@@ -28,7 +28,7 @@ interface EncryptionInput {
  */
 export async function resolveEncryption(
   { cipher, hash, iterations }: EncryptionInput,
-  version: Context<unknown, unknown>['version'],
+  version: () => Promise<NodeVersion>,
 ): Promise<Encryption> {
   if (cipher !== undefined && hash !== undefined && iterations !== undefined) return { cipher, hash, iterations };
   const defaults = defaultEncryption((await version()).rabbitmq);
@@ -45,7 +45,7 @@ export async function resolveEncryption(
  */
 export async function bannerVersion(
   { cipher, hash, iterations }: EncryptionInput,
-  version: Context<unknown, unknown>['version'],
+  version: () => Promise<NodeVersion>,
 ): Promise<string> {
   return [cipher, hash, iterations].includes(undefined) ? (await version()).rabbitmq : '';
 }
@@ -66,10 +66,13 @@ export function checkEncryptInput(value: string | undefined, flags: Partial<Encr
   parseTermArgument(value);
 }
 
-type EncryptContext = Pick<
-  Context<{ readonly value: string | undefined; readonly passphrase: string | undefined }, EncryptionInput>,
-  'args' | 'flags' | 'readSecret' | 'version'
->;
+/** The part of a command's context that encrypting needs. */
+interface EncryptContext {
+  readonly args: { readonly value: string | undefined; readonly passphrase: string | undefined };
+  readonly flags: EncryptionInput;
+  readonly readSecret: (prompt: string) => Promise<string>;
+  readonly version: () => Promise<NodeVersion>;
+}
 
 /** Encrypts the term argument and returns Base64. Reads the passphrase if it is not an argument. */
 export async function encryptArgument({ args, flags, readSecret, version }: EncryptContext): Promise<string> {

@@ -8,7 +8,7 @@ import {
   optionalFlag,
   rabbitctlOnly,
   type Values,
-} from '../input.js';
+} from './input.js';
 
 const ignored = () => rabbitctlOnly({ ...option('accepted for compatibility; has no effect'), hidden: true });
 

@@ -7,8 +7,8 @@ import {
   thresholds,
 } from '../../config/health-thresholds.js';
 import { UsageError } from '../../errors.js';
-import { duration, type OptionFlag, option, parsedOption, rabbitctlOnly, type Values, vhost } from '../input.js';
 import { parsePositiveInteger } from './balancer.js';
+import { duration, type OptionFlag, option, parsedOption, rabbitctlOnly, type Values, vhost } from './input.js';
 
 type ThresholdFlags = { readonly [Name in ThresholdName]: OptionFlag<ThresholdValues | undefined> };
 

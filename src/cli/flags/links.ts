@@ -2,7 +2,7 @@ import { hideInUri } from '../../cluster/links/passwords.js';
 import { readSecretFile } from '../../config/secrets.js';
 import { DataError, UsageError } from '../../errors.js';
 import { decodeLines } from '../../text-lines.js';
-import { duration, flag, oneOf, option, parsedOption, vhost } from '../input.js';
+import { duration, flag, oneOf, option, parsedOption, vhost } from './input.js';
 import { ifNotExists } from './scripts.js';
 import { count } from './topology.js';
 

@@ -1,10 +1,10 @@
 import { UsageError } from '../../errors.js';
+import { Float, type Term } from '../../format/erlang/term.js';
 import type { Result, Row, Rows } from '../../format/result.js';
 import { isNumber, tableCell } from '../../format/table-cell.js';
-import { Float, type Term } from '../../format/term.js';
 import { collectItems } from '../../items.js';
 import { nearest } from '../../nearest.js';
-import { type Flag, option, parsedOption, rabbitctlOnly } from '../input.js';
+import { type Flag, option, parsedOption, rabbitctlOnly } from './input.js';
 
 export interface RowFilter {
   readonly column: string;

@@ -1,8 +1,8 @@
 import { isIP } from 'node:net';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { UsageError } from '../../errors.js';
-import { oneOf, option, parsedOption, rabbitctlOnly, withDefault } from '../input.js';
 import { parsePositiveInteger } from './balancer.js';
+import { oneOf, option, parsedOption, rabbitctlOnly, withDefault } from './input.js';
 
 /** The values go into files of several formats, so each option accepts only the characters that it needs. */
 function checked<D extends string | undefined>(

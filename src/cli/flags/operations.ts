@@ -1,4 +1,4 @@
-import { flag, oneOf, option, rabbitctlOnly, words } from '../input.js';
+import { flag, oneOf, option, rabbitctlOnly, words } from './input.js';
 import { rollingArguments, rollingFlags } from './rolling.js';
 
 /** `drain-node NODE`, `drain-node plan NODE`, `drain-node status`. */

@@ -1,5 +1,5 @@
-import { integer, json, option, text, vhost, withDefault } from '../input.js';
-import type { JsonText } from '../json-text.js';
+import { integer, json, option, text, vhost, withDefault } from './input.js';
+import type { JsonText } from './json-text.js';
 
 /** Arguments of set_policy and set_operator_policy. */
 export const policyArguments = {

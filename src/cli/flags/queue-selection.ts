@@ -1,6 +1,6 @@
 import { droppableFeatures } from '../../cluster/definitions/quorum/settings.js';
 import { UsageError } from '../../errors.js';
-import { option, parsedOption, rabbitctlOnly } from '../input.js';
+import { option, parsedOption, rabbitctlOnly } from './input.js';
 
 /** An option that takes some of `choices`, separated by commas. */
 export const someOf = <T extends string>(description: string, choices: readonly T[]) =>

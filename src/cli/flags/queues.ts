@@ -1,5 +1,5 @@
 import { DataError, UsageError } from '../../errors.js';
-import { option } from '../input.js';
+import { option } from './input.js';
 
 /** `promotable` becomes a voter once it has caught up; `non_voter` never does. */
 const memberships = ['promotable', 'voter', 'non_voter'];

@@ -12,7 +12,7 @@ import {
   rabbitctlOnly,
   text,
   withDefault,
-} from '../input.js';
+} from './input.js';
 
 /** The subcommands of a rolling operation. */
 const operationActions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;

@@ -1,4 +1,4 @@
-import { type Flag, flag, rabbitctlOnly } from '../input.js';
+import { type Flag, flag, rabbitctlOnly } from './input.js';
 
 // Each pattern matches the start of a refusal: rabbitctl's own over HTTP, and that of the node tools in every version.
 

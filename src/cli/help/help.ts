@@ -3,7 +3,7 @@ import type { CommandClass } from '../base-command.js';
 import { displayedFlagName, ownFlags, usageLine } from '../command-syntax.js';
 import type { CommandSummary, CommandTable } from '../command-table.js';
 import { globalFlags } from '../flags/global.js';
-import type { Flag } from '../input.js';
+import type { Flag } from '../flags/input.js';
 import { displayedCommandName, programName } from '../program.js';
 import { guideOf, locateGuide, type Section, sections } from './guides.js';
 import { commandRequirements } from './requirements.js';

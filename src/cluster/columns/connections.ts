@@ -1,4 +1,4 @@
-import { Atom, Tuple } from '../../format/term.js';
+import { Atom, Tuple } from '../../format/erlang/term.js';
 import {
   address,
   amqpTable,

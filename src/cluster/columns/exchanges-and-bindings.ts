@@ -1,4 +1,4 @@
-import { Atom } from '../../format/term.js';
+import { Atom } from '../../format/erlang/term.js';
 import { amqpTable, atom, type Fields, field, type HttpColumns, name } from './http-column.js';
 
 /** rabbitmqctl's info keys of exchanges. */

@@ -1,4 +1,4 @@
-import { AmqpTable, Atom, isProperties, type Properties, type Term } from '../../format/term.js';
+import { AmqpTable, Atom, isProperties, type Properties, type Term } from '../../format/erlang/term.js';
 import type { Feature } from '../capabilities.js';
 
 /** A rabbitmqctl list column, computed from an HTTP item. */

@@ -1,5 +1,5 @@
 import { asRecord } from '../../api/shapes.js';
-import { Atom } from '../../format/term.js';
+import { Atom } from '../../format/erlang/term.js';
 import {
   address,
   atom,

@@ -1,5 +1,5 @@
 import type { Queue } from '../../api/queues.js';
-import { AmqpTable, Atom, Float, type Properties, type Term } from '../../format/term.js';
+import { AmqpTable, Atom, Float, type Properties, type Term } from '../../format/erlang/term.js';
 import { type Feature, hasFeature } from '../capabilities.js';
 import { isExactOverHttp } from './http-column.js';
 

@@ -3,7 +3,7 @@ import type { Shovel } from '../../api/shovels.js';
 import { NotOverHttp } from '../../errors.js';
 import { parseErlang } from '../../format/erlang/parse.js';
 import { printErlang } from '../../format/erlang/print.js';
-import { Atom, Dictionary, type Properties, type Term } from '../../format/term.js';
+import { Atom, Dictionary, type Properties, type Term } from '../../format/erlang/term.js';
 import { hasFeature } from '../capabilities.js';
 
 /**

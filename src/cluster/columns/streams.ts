@@ -1,5 +1,5 @@
 import { asRecord } from '../../api/shapes.js';
-import { Dictionary } from '../../format/term.js';
+import { Dictionary } from '../../format/erlang/term.js';
 import {
   address,
   amqpTable,

@@ -1,6 +1,7 @@
+import { type ObjectKind, objectKinds } from '../../api/definitions.js';
 import { canonicalJson, type DefinedObject, type DefinedObjects } from './defined-objects.js';
 import { LazyList } from './lazy-list.js';
-import { type ObjectKind, objectKinds, vhostKinds } from './object-kinds.js';
+import { vhostKinds } from './object-kinds.js';
 
 /** An object that differs between two sets of definitions. */
 export interface Difference {

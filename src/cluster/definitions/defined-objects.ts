@@ -1,7 +1,8 @@
+import { type Fields, type ObjectKind, objectKinds } from '../../api/definitions.js';
 import { parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
 import { LazyList } from './lazy-list.js';
-import { type Fields, kindSpecs, type ObjectKind, objectKinds } from './object-kinds.js';
+import { kindSpecs } from './object-kinds.js';
 import { PackedMap } from './packed-map.js';
 
 /** An object in definitions. */

@@ -1,7 +1,7 @@
 // Reading and changing a parsed export of a cluster.
+import type { Fields, ObjectKind } from '../../api/definitions.js';
 import type { Policy, PolicyKind } from '../../api/policies.js';
 import { asRecord } from '../../api/shapes.js';
-import type { Fields, ObjectKind } from './object-kinds.js';
 
 /** Returns the objects of one kind, or none if the document has no such list. */
 export function listOf(document: Fields, kind: ObjectKind): readonly Fields[] {

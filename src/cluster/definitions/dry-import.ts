@@ -1,6 +1,6 @@
 import type { ManagementApi } from '../../api/management-api.js';
+import type { Term } from '../../format/erlang/term.js';
 import type { Result } from '../../format/result.js';
-import type { Term } from '../../format/term.js';
 import { visible } from '../../format/visible.js';
 import { differenceJson, fieldsText, objectText } from './difference-report.js';
 import { findObstacles, type Obstacle, type Obstacles, obstacleText } from './import-obstacles.js';

@@ -1,9 +1,10 @@
+import type { Fields, ObjectKind } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { visible } from '../../format/visible.js';
 import type { DefinedObject, DefinedObjects } from './defined-objects.js';
 import { objectText } from './difference-report.js';
 import { LazyList } from './lazy-list.js';
-import { type Fields, kindSpecs, type ObjectKind } from './object-kinds.js';
+import { kindSpecs } from './object-kinds.js';
 import { type Broker, findRefusals, missingReferenceEffect, type Refusal } from './refusals.js';
 
 /** An object of a file, and the reasons why the server would not import it. */

@@ -1,4 +1,4 @@
-import { importDefinitions } from '../../api/definitions.js';
+import { importDefinitions, rewriteList } from '../../api/definitions.js';
 import type { ManagementApi, RequestOptions } from '../../api/management-api.js';
 import { isFound } from '../../api/not-found.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
@@ -12,7 +12,6 @@ import { utf8Chunks } from '../../text-input.js';
 import { hasFeature } from '../capabilities.js';
 import type { DefinedObjects } from './defined-objects.js';
 import { isOperatorPolicy, operatorPolicyOf } from './document.js';
-import { rewriteList } from './rewrite-list.js';
 import type { DefinitionsSource } from './source.js';
 
 export interface ImportOptions extends Pick<RequestOptions, 'signal' | 'deadline'> {

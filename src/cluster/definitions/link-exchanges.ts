@@ -1,11 +1,10 @@
 // A federation link declares an exchange in its upstream virtual host, and replaces it each time it starts. An import
 // restarts the links, so it can neither restore these exchanges nor bind to them.
 
+import { type Fields, rewriteList } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { utf8Chunks } from '../../text-input.js';
 import type { DefinedObjects } from './defined-objects.js';
-import type { Fields } from './object-kinds.js';
-import { rewriteList } from './rewrite-list.js';
 import type { DefinitionsSource } from './source.js';
 
 /** True for the exchange of a link, for its bindings, and for its queue, which is briefly absent while the link restarts. */

@@ -1,8 +1,8 @@
 // The values that a broker accepts for shovels and federation upstreams. Source: rabbit_shovel_parameters and
 // rabbit_federation_parameters at the release tags. A problem never quotes a value: URIs hold passwords.
+import type { Fields } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { boolean, oneOf, text, type ValueRule, type VersionRange } from './accepted-keys.js';
-import type { Fields } from './object-kinds.js';
 import { type Broker, isInRange, type Problems, unlessExtended, wrongValue } from './refusal-checks.js';
 
 /** Checks the value of a shovel, an upstream or a set of upstreams. */

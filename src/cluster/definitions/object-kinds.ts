@@ -1,22 +1,5 @@
+import type { Fields, ObjectKind } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
-
-export type Fields = Readonly<Record<string, unknown>>;
-
-/** The kinds of object in definitions, in the server's import order. */
-export const objectKinds = [
-  'users',
-  'vhosts',
-  'permissions',
-  'topic_permissions',
-  'parameters',
-  'global_parameters',
-  'policies',
-  'exchanges',
-  'queues',
-  'bindings',
-] as const;
-
-export type ObjectKind = (typeof objectKinds)[number];
 
 /** The kinds that the export of one virtual host has. */
 export const vhostKinds: readonly ObjectKind[] = ['parameters', 'policies', 'exchanges', 'queues', 'bindings'];

@@ -1,4 +1,4 @@
-import { exportDefinitions } from '../../api/definitions.js';
+import { exportDefinitions, type ObjectKind, objectKinds } from '../../api/definitions.js';
 import { parseJson } from '../../api/json.js';
 import type { ManagementApi, RequestOptions } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
@@ -7,7 +7,7 @@ import { visible } from '../../format/visible.js';
 import { decodeChunks } from '../../text-input.js';
 import { DefinedObjects } from './defined-objects.js';
 import { JsonScanner, JsonSyntaxError } from './json-scanner.js';
-import { kindSpecs, type ObjectKind, objectKinds, vhostKinds } from './object-kinds.js';
+import { kindSpecs, vhostKinds } from './object-kinds.js';
 import type { DefinitionsSource } from './source.js';
 
 export interface DefinitionsFile {

@@ -1,9 +1,9 @@
 // The longer checks of the table in refusals.ts.
+import type { Fields } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { nearest } from '../../nearest.js';
 import { compareVersions } from '../capabilities.js';
 import { policyKeys, queueArguments, requiredFields, type ValueRule, type VersionRange } from './accepted-keys.js';
-import type { Fields } from './object-kinds.js';
 
 /** The broker that gets the definitions. Only the version is required; other facts make the answer more exact. */
 export interface Broker {

@@ -2,11 +2,11 @@
 // real brokers.
 
 import { commandToType } from '../../advice.js';
+import { type Fields, type ObjectKind, objectKinds } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { migrationAdvice } from '../mirroring.js';
 import type { VersionRange } from './accepted-keys.js';
 import { checkLink } from './link-refusals.js';
-import { type Fields, type ObjectKind, objectKinds } from './object-kinds.js';
 import * as checks from './refusal-checks.js';
 
 export type Broker = checks.Broker;

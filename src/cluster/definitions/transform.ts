@@ -1,11 +1,11 @@
 import { text } from 'node:stream/consumers';
+import type { Fields } from '../../api/definitions.js';
 import { parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
 import { visible } from '../../format/visible.js';
 import { changePolicies, hasKeys, listOf, policiesOf, withoutKeys } from './document.js';
-import type { Fields } from './object-kinds.js';
-import { convertExport, convertMirroredQueues, type ExportTarget, groupByReason } from './quorum/convert-export.js';
 import { isAtLeast } from './quorum/settings.js';
+import { convertExport, convertMirroredQueues, type ExportTarget, groupByReason } from './quorum-export.js';
 import { findRefusals } from './refusals.js';
 
 export type Transformation = keyof typeof transformations;

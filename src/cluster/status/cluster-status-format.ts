@@ -1,4 +1,4 @@
-import { Atom, type Properties, type Term, Tuple } from '../../format/term.js';
+import { Atom, type Properties, type Term, Tuple } from '../../format/erlang/term.js';
 import { hasFeature } from '../capabilities.js';
 import type { ClusterStatus, Listener } from './cluster-status.js';
 import { listenerInterface, listenerPurpose } from './listeners.js';

@@ -1,6 +1,6 @@
 import { type ClusterNode, getNodeWithMemory } from '../../api/nodes.js';
 import { getFullOverview, type Overview } from '../../api/overview.js';
-import type { Properties, Term } from '../../format/term.js';
+import type { Properties, Term } from '../../format/erlang/term.js';
 import type { Node } from '../cluster.js';
 import { getAlarms } from './alarms.js';
 import type { Alarm } from './cluster-status.js';

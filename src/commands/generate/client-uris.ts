@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js';
-import { oneOf, option, optionalFlag, rabbitctlOnly, vhost } from '../../cli/input.js';
+import { oneOf, option, optionalFlag, rabbitctlOnly, vhost } from '../../cli/flags/input.js';
 import type { Result } from '../../format/result.js';
 
 export default class GenerateClientUris extends BaseCommand<typeof GenerateClientUris> {

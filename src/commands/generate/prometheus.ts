@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js';
-import { duration, flag, option, rabbitctlOnly, withDefault } from '../../cli/input.js';
+import { duration, flag, option, rabbitctlOnly, withDefault } from '../../cli/flags/input.js';
 import type { Result } from '../../format/result.js';
 
 const setting = (description: string, value: string) =>

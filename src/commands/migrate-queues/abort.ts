@@ -1,6 +1,6 @@
 import { BaseCommand } from '../../cli/base-command.js';
+import { option, rabbitctlOnly } from '../../cli/flags/input.js';
 import { migrationFlags, openMigrationFlags } from '../../cli/flags/operations.js';
-import { option, rabbitctlOnly } from '../../cli/input.js';
 import type { Result } from '../../format/result.js';
 import { timeoutsOf } from '../../operations/options/operation-flags.js';
 

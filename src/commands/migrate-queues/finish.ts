@@ -1,6 +1,6 @@
 import { BaseCommand } from '../../cli/base-command.js';
+import { vhost } from '../../cli/flags/input.js';
 import { migrationFlags } from '../../cli/flags/operations.js';
-import { vhost } from '../../cli/input.js';
 import type { Result } from '../../format/result.js';
 import { timeoutsOf } from '../../operations/options/operation-flags.js';
 

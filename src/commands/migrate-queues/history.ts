@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js';
-import { optional, text } from '../../cli/input.js';
+import { optional, text } from '../../cli/flags/input.js';
 import type { Result } from '../../format/result.js';
 
 export default class MigrateQueuesHistory extends BaseCommand<typeof MigrateQueuesHistory> {

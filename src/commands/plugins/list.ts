@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../../cli/base-command.js';
-import { flag, optional, text } from '../../cli/input.js';
+import { flag, optional, text } from '../../cli/flags/input.js';
 import { DataError } from '../../errors.js';
 
 export default class PluginsList extends NodeToolCommand<typeof PluginsList> {

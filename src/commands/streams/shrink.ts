@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../../cli/base-command.js';
-import { flag, text } from '../../cli/input.js';
+import { flag, text } from '../../cli/flags/input.js';
 
 export default class StreamsShrink extends NodeToolCommand<typeof StreamsShrink> {
   static override readonly section = 'cluster_management';

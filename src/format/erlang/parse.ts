@@ -1,5 +1,5 @@
-import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../term.js';
 import { Scanner } from './scanner.js';
+import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from './term.js';
 
 /**
  * Parses one term as Erlang prints it. Also accepts extra whitespace, a final dot and integers with a base.

@@ -1,7 +1,7 @@
-import type { Term } from '../term.js';
 import { buildLayoutTree, type LayoutNode } from './layout-tree.js';
 import { breakNode, isTooDeep, type LayoutPage, type LayoutPiece, type PlacedNode } from './line-breaks.js';
 import { plainArguments, typedArguments } from './proplist.js';
+import type { Term } from './term.js';
 
 export interface ErlangTextOptions {
   /** The OTP release to emulate: 27 quotes `'maybe'`, 25 sorts the keys of small maps. */

@@ -1,4 +1,4 @@
-import { type AmqpTable, Atom, Float, isProperties, type Properties, type Term, Tuple } from '../term.js';
+import { type AmqpTable, Atom, Float, isProperties, type Properties, type Term, Tuple } from './term.js';
 
 const largestSignedInt = 2 ** 31 - 1;
 

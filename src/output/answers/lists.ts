@@ -1,7 +1,7 @@
 import { DataError } from '../../errors.js';
+import { type Term, Tuple } from '../../format/erlang/term.js';
 import { tableCell } from '../../format/table-cell.js';
-import { type Term, Tuple } from '../../format/term.js';
-import { type Answers, columns, inside, messageOf, rows, type Variants } from '../answer.js';
+import { type Answers, columns, inside, messageOf, rows, type Variants } from '../shapes/answer.js';
 import {
   address,
   anyValue,
@@ -22,8 +22,8 @@ import {
   text,
   texts,
   unpacked,
-} from '../shape.js';
-import { entriesOf, fieldsOf, pairsAsTuples, textOf } from '../terms.js';
+} from '../shapes/shape.js';
+import { entriesOf, fieldsOf, pairsAsTuples, textOf } from '../shapes/terms.js';
 
 /** `{0,9,1}` becomes `AMQP 0-9-1`, and `{'MQTT',{3,1,1}}` becomes `MQTT 3-1-1`, as in the HTTP API. */
 const protocol = prepared(text, (term) => {

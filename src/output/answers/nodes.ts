@@ -1,5 +1,16 @@
-import { type Term, Tuple } from '../../format/term.js';
-import { type Answers, columns, inside, named, rows, single, stream, values, withOption, without } from '../answer.js';
+import { type Term, Tuple } from '../../format/erlang/term.js';
+import {
+  type Answers,
+  columns,
+  inside,
+  named,
+  rows,
+  single,
+  stream,
+  values,
+  withOption,
+  without,
+} from '../shapes/answer.js';
 import {
   address,
   boolean,
@@ -18,8 +29,8 @@ import {
   table,
   text,
   texts,
-} from '../shape.js';
-import { entriesOf, fieldsOf, isList, pairsAsTuples } from '../terms.js';
+} from '../shapes/shape.js';
+import { entriesOf, fieldsOf, isList, pairsAsTuples } from '../shapes/terms.js';
 
 const listener = { ...each(text, 'node protocol purpose'), interface: address, port: integer };
 const alarms = objects(each(text, 'node resource type'));

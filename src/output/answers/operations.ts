@@ -1,5 +1,5 @@
-import type { Term } from '../../format/term.js';
-import { type Answers, type CommandInput, rows, single, type Variants } from '../answer.js';
+import type { Term } from '../../format/erlang/term.js';
+import { type Answers, type CommandInput, rows, single, type Variants } from '../shapes/answer.js';
 import {
   boolean,
   each,
@@ -15,8 +15,8 @@ import {
   type Shape,
   text,
   texts,
-} from '../shape.js';
-import { fieldsOf } from '../terms.js';
+} from '../shapes/shape.js';
+import { fieldsOf } from '../shapes/terms.js';
 import { lockOwner } from './reports.js';
 
 const packages = objects(each(text, 'name version'));

@@ -1,4 +1,4 @@
-import { type Term, Tuple } from '../../format/term.js';
+import { type Term, Tuple } from '../../format/erlang/term.js';
 import {
   type Answer,
   type Answers,
@@ -9,7 +9,7 @@ import {
   single,
   values,
   withOption,
-} from '../answer.js';
+} from '../shapes/answer.js';
 import {
   boolean,
   each,
@@ -26,8 +26,8 @@ import {
   text,
   texts,
   unpacked,
-} from '../shape.js';
-import { entriesOf, fieldsOf, isList, toData } from '../terms.js';
+} from '../shapes/shape.js';
+import { entriesOf, fieldsOf, isList, toData } from '../shapes/terms.js';
 
 const raftMember = {
   ...{ node_name: text, raft_state: printed, membership: optionalText },

@@ -1,5 +1,16 @@
-import type { Term } from '../../format/term.js';
-import { type Answer, type Answers, done, inside, named, rows, single, stream, values, withOption } from '../answer.js';
+import type { Term } from '../../format/erlang/term.js';
+import {
+  type Answer,
+  type Answers,
+  done,
+  inside,
+  named,
+  rows,
+  single,
+  stream,
+  values,
+  withOption,
+} from '../shapes/answer.js';
 import {
   anyValue,
   boolean,
@@ -17,8 +28,8 @@ import {
   table,
   text,
   texts,
-} from '../shape.js';
-import { isList } from '../terms.js';
+} from '../shapes/shape.js';
+import { isList } from '../shapes/terms.js';
 
 export const lockOwner = object({ user: text, host: text, pid: integer });
 const used = object(each(integer, 'used limit'));

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { applyListOptions, parseFilter, parseLimit } from '../../../src/cli/flags/list.js';
 import { UsageError } from '../../../src/errors.js';
+import { Atom, Float } from '../../../src/format/erlang/term.js';
 import { nothing, type Result, type Row } from '../../../src/format/result.js';
-import { Atom, Float } from '../../../src/format/term.js';
 import { type Broker, broker } from '../broker.js';
 import { run } from '../world.js';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseJson } from '../../../src/api/json.js';
 import { isExactOverHttp } from '../../../src/cluster/columns/http-column.js';
-import type { Properties } from '../../../src/format/term.js';
+import type { Properties } from '../../../src/format/erlang/term.js';
 
 test.each([
   [true, '{}'],

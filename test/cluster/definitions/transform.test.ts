@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
-import { rewriteList } from '../../../src/cluster/definitions/rewrite-list.js';
+import { rewriteList } from '../../../src/api/definitions.js';
 import { type Transformation, transformDefinitions } from '../../../src/cluster/definitions/transform.js';
 import { random } from '../../operations/simulation/random.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { decodeTerm, encodeTerm } from '../../../src/format/erlang/external-term.js';
-import { Atom, Dictionary, Float, ImproperList, type Term, Tuple } from '../../../src/format/term.js';
+import { Atom, Dictionary, Float, ImproperList, type Term, Tuple } from '../../../src/format/erlang/term.js';
 
 /** As term_to_binary of OTP 27 writes them. */
 const written: readonly (readonly [string, Term, string])[] = [

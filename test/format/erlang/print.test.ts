@@ -11,7 +11,7 @@ import {
   Opaque,
   type Term,
   Tuple,
-} from '../../../src/format/term.js';
+} from '../../../src/format/erlang/term.js';
 
 interface Pair {
   readonly term: string;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseErlang } from '../../../src/format/erlang/parse.js';
 import { printErlang, printErlangLine } from '../../../src/format/erlang/print.js';
-import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../../src/format/term.js';
+import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../../src/format/erlang/term.js';
 
 const seeds = Array.from({ length: 300 }, (_, index) => index + 1);
 

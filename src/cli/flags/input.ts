@@ -1,5 +1,5 @@
 import { Args, type Command, Flags, type Interfaces } from '@oclif/core';
-import { UsageError } from '../errors.js';
+import { UsageError } from '../../errors.js';
 import { type JsonText, jsonText } from './json-text.js';
 
 // oclif arguments and flags with the defaults and error texts that all commands share.

@@ -1,6 +1,6 @@
-import { parseJson } from '../api/json.js';
-import { tableCell } from '../format/table-cell.js';
-import { Atom, type Term, Tuple } from '../format/term.js';
+import { parseJson } from '../../api/json.js';
+import { Atom, type Term, Tuple } from '../../format/erlang/term.js';
+import { tableCell } from '../../format/table-cell.js';
 import { type Data, type DataObject, entriesOf, isList, snakeCase, textOf, toData } from './terms.js';
 
 /** The type of a value. One declaration gives both the JSON Schema and the conversion, so that they cannot disagree. */

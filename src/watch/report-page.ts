@@ -1,7 +1,7 @@
-import { counted } from '../../format/prose.js';
-import { formatAmount, formatBytes, formatRate } from '../format-numbers.js';
-import { needsAttention } from '../record.js';
-import { type Chart, type ChartLine, chartFigure, escapeHtml, formatUtc } from './chart.js';
+import { counted } from '../format/prose.js';
+import { formatAmount, formatBytes, formatRate } from './format-numbers.js';
+import { needsAttention } from './record.js';
+import { type Chart, type ChartLine, chartFigure, escapeHtml, formatUtc } from './report-chart.js';
 import type { WatchReportData } from './report-writer.js';
 
 /** Maximum number of lines per chart; more would be indistinguishable. */

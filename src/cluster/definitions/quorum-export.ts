@@ -1,14 +1,14 @@
-import type { Policy, PolicyKind } from '../../../api/policies.js';
-import type { Queue } from '../../../api/queues.js';
-import { asRecord } from '../../../api/shapes.js';
-import { DataError } from '../../../errors.js';
-import { changePolicies, hasKeys, listOf, policiesOf, withoutKeys } from '../document.js';
-import type { Fields } from '../object-kinds.js';
-import { type ConversionOptions, convertVhost, type QueueConversion } from './convert.js';
-import { withDefaults } from './policy-choice.js';
-import { freeName, noLimit } from './policy-copies.js';
-import { defaultQueueTypeToSet } from './redeclaration.js';
-import { type Change, droppableFeatures, foreignKeys, isAtLeast } from './settings.js';
+import type { Fields } from '../../api/definitions.js';
+import type { Policy, PolicyKind } from '../../api/policies.js';
+import type { Queue } from '../../api/queues.js';
+import { asRecord } from '../../api/shapes.js';
+import { DataError } from '../../errors.js';
+import { changePolicies, hasKeys, listOf, policiesOf, withoutKeys } from './document.js';
+import { type ConversionOptions, convertVhost, type QueueConversion } from './quorum/convert.js';
+import { withDefaults } from './quorum/policy-choice.js';
+import { freeName, noLimit } from './quorum/policy-copies.js';
+import { defaultQueueTypeToSet } from './quorum/redeclaration.js';
+import { type Change, droppableFeatures, foreignKeys, isAtLeast } from './quorum/settings.js';
 
 export interface ExportTarget extends ConversionOptions {
   readonly warn: (line: string) => void;

@@ -1,8 +1,8 @@
-import { commandToType } from '../../advice.js';
-import { type ManagementApi, path, type RequestOptions } from '../../api/management-api.js';
-import { asRecord } from '../../api/shapes.js';
-import { CheckFailed, CliError, Unavailable } from '../../errors.js';
-import type { Node } from '../cluster.js';
+import { commandToType } from '../advice.js';
+import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
+import { asRecord } from '../api/shapes.js';
+import { CheckFailed, CliError, Unavailable } from '../errors.js';
+import type { Node } from './cluster.js';
 
 /** Explains an export failure caused by a non-ASCII cluster name, with a fix. Otherwise returns the error unchanged. */
 export async function explainFailedExport(api: ManagementApi, error: Unavailable): Promise<Unavailable> {

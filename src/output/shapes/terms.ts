@@ -1,5 +1,4 @@
 import { isUtf8 } from 'node:buffer';
-import { tableCell } from '../format/table-cell.js';
 import {
   AmqpTable,
   Atom,
@@ -10,7 +9,8 @@ import {
   Opaque,
   type Term,
   Tuple,
-} from '../format/term.js';
+} from '../../format/erlang/term.js';
+import { tableCell } from '../../format/table-cell.js';
 
 /** Regular JSON. Integers beyond 2^53 are bigints. */
 export type Data = string | number | bigint | boolean | null | readonly Data[] | DataObject;

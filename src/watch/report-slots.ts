@@ -1,4 +1,4 @@
-import { Defect } from '../../errors.js';
+import { Defect } from '../errors.js';
 
 /** Maximum number of points that fit in a chart. */
 const maxSlots = 600;

@@ -1,12 +1,12 @@
 import { open, stat, writeFile } from 'node:fs/promises';
-import { levels } from '../../checks/finding.js';
-import { ConfigError, UsageError } from '../../errors.js';
-import { fileError } from '../../file-error.js';
-import { percentUsed } from '../format-numbers.js';
-import { type EventRecord, rateNames, type WatchRecord } from '../record.js';
-import { queueKey } from '../screen-state.js';
+import { levels } from '../checks/finding.js';
+import { ConfigError, UsageError } from '../errors.js';
+import { fileError } from '../file-error.js';
+import { percentUsed } from './format-numbers.js';
+import { type EventRecord, rateNames, type WatchRecord } from './record.js';
 import { reportPage } from './report-page.js';
-import { Slots } from './slots.js';
+import { Slots } from './report-slots.js';
+import { queueKey } from './screen-state.js';
 
 /** The data of a report. */
 export interface WatchReportData {

@@ -1,4 +1,4 @@
-import { DataError } from '../errors.js';
+import { DataError } from '../../errors.js';
 
 /**
  * JSON text from the command line. `parse` throws DataError with the node tool's exit code 69, pointing at the bad

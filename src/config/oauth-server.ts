@@ -1,11 +1,11 @@
-import { basicAuthHeader } from '../../api/authorization.js';
-import { NoTokenNow } from '../../api/errors.js';
-import { sendWebRequest, type WebResponse } from '../../api/web-request.js';
-import { type ErrorFacts, NotPermitted } from '../../errors.js';
-import { environmentProxy } from '../environment-proxy.js';
-import type { OAuthClient } from '../layer.js';
-import type { ProcessContext } from '../process-context.js';
-import { isToken, readSecretFromSource } from '../secrets.js';
+import { basicAuthHeader } from '../api/authorization.js';
+import { NoTokenNow } from '../api/errors.js';
+import { sendWebRequest, type WebResponse } from '../api/web-request.js';
+import { type ErrorFacts, NotPermitted } from '../errors.js';
+import { environmentProxy } from './environment-proxy.js';
+import type { OAuthClient } from './layer.js';
+import type { ProcessContext } from './process-context.js';
+import { isToken, readSecretFromSource } from './secrets.js';
 
 type Form = Readonly<Record<string, string>>;
 

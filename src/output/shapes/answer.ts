@@ -1,4 +1,4 @@
-import { isProperties, type Term } from '../format/term.js';
+import { isProperties, type Term } from '../../format/erlang/term.js';
 import { type Fields, object, optionalText, type Shape, text } from './shape.js';
 import { fieldsOf } from './terms.js';
 

@@ -1,10 +1,10 @@
-import { type ManagementApi, path, type RequestOptions } from '../../api/management-api.js';
-import { asRecord } from '../../api/shapes.js';
-import { CliError, Interrupted, NotFound } from '../../errors.js';
-import { hasFeature } from '../capabilities.js';
-import type { Node } from '../cluster.js';
-import { isServerError } from '../fallback.js';
-import type { Fields } from './object-kinds.js';
+import { type Fields, rewriteList } from '../api/definitions.js';
+import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
+import { asRecord } from '../api/shapes.js';
+import { CliError, Interrupted, NotFound } from '../errors.js';
+import { hasFeature } from './capabilities.js';
+import type { Node } from './cluster.js';
+import { isServerError } from './fallback.js';
 
 export interface ExportFallback {
   /** Nodes for the fallback, in order of preference. Undefined with --api-only. */
@@ -88,7 +88,6 @@ async function* withInternalExchanges(
     warn(`Warning: the definitions may lack internal exchanges, which could not be listed: ${error.message}`);
   }
   if (internal.length === 0) return yield* chunks;
-  const { rewriteList } = await import('./rewrite-list.js');
   const identity = ({ vhost, name }: Fields) => `${vhost}\0${name}`;
   yield* rewriteList(chunks, 'exchanges', (exported) => {
     const present = new Set(exported.map(identity));
