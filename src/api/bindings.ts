@@ -2,14 +2,14 @@ import { collectItems, type Items } from '../items.js';
 import { streamItems } from './items.js';
 import { printJson } from './json.js';
 import { type ManagementApi, path } from './management-api.js';
-import { isFound } from './not-found.js';
-import { columnList, expectList } from './shapes.js';
 import {
   checkDeletableName,
   explainUnencodableError,
+  isFound,
   type RequiredPermission,
   withPermissionHint,
-} from './topology-errors.js';
+} from './refusals.js';
+import { columnList, expectList } from './shapes.js';
 
 export type DestinationType = 'queue' | 'exchange';
 

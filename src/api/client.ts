@@ -2,7 +2,6 @@ import { CliError, ConfigError, Interrupted } from '../errors.js';
 import { stopwatch } from '../stopwatch.js';
 import type { ApiSettings } from './api-settings.js';
 import { Authorization, basicAuthHeader } from './authorization.js';
-import { type RequestDeadline, startDeadline, toConnectTimeout } from './deadline.js';
 import { type Endpoint, hostAndPort, parseEndpoint } from './endpoint.js';
 import { ApiUnavailable, LoginRefused } from './errors.js';
 import {
@@ -12,7 +11,10 @@ import {
   type HttpRequest,
   type HttpResponse,
   queryString,
+  type RequestDeadline,
   readText,
+  startDeadline,
+  toConnectTimeout,
 } from './http-message.js';
 import { parseJson, printJson } from './json.js';
 import { type JsonBodyErrors, streamJsonArray, streamJsonObject } from './json-stream.js';

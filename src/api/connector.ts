@@ -4,12 +4,11 @@ import { Client, errors } from 'undici';
 import { CliError } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import type { HttpConnectionSettings } from './api-settings.js';
-import { explainConnectError } from './connection-errors.js';
 import { type Endpoint, hostAndPort } from './endpoint.js';
 import { ApiUnavailable } from './errors.js';
 import { type HttpProxy, parseProxy, proxyRefusedError, proxyUnreachableError } from './proxy.js';
 import type { TlsUpgrade } from './tls.js';
-import { notHttpError } from './transport-errors.js';
+import { explainConnectError, notHttpError } from './transport-errors.js';
 
 /**
  * Returns the function that opens undici's connections: TCP, proxy or tunnel, then TLS for an https URL. That function

@@ -1,8 +1,8 @@
 import { type Items, mapBatches, prefetchFirstBatch } from '../items.js';
 import type { ManagementApi, Path, RequestOptions } from './management-api.js';
-import { isFound } from './not-found.js';
+import { isFound } from './refusals.js';
 import { filterObjects } from './shapes.js';
-import { whoAmI } from './who-am-i.js';
+import { whoAmI } from './users.js';
 
 /** Streams the elements of a list, skipping non-objects. */
 export async function* streamItems<Item extends object>(

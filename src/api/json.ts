@@ -1,3 +1,5 @@
+import { DataError } from '../errors.js';
+
 /** A JSON value as parsed here: integers that a number cannot hold exactly are bigint. */
 export type Json =
   | string
@@ -101,3 +103,21 @@ function restoreNumbers(plain: unknown, quoted: unknown, floats: boolean): unkno
 }
 
 const isContainer = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null;
+
+/** JSON text from the command line. */
+export interface JsonCommandArgument {
+  readonly text: string;
+  parse(read: (text: string) => unknown): unknown;
+}
+
+/**
+ * Parses a JSON object from the command line. Throws DataError (69) for other JSON, on which rabbitmqctl crashes.
+ * `label` names the value in the message.
+ */
+export function parseObjectArgument(argument: JsonCommandArgument, label: string): Readonly<Record<string, unknown>> {
+  const value = argument.parse((text) => parseJson(text, true));
+  const isObject =
+    typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof JsonFloat);
+  if (isObject) return { ...value };
+  throw new DataError(`${label} must be a JSON object, not ${argument.text}`, { exitCode: 69 });
+}

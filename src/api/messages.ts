@@ -1,8 +1,8 @@
 import { DataError } from '../errors.js';
 import { ApiUnavailable } from './errors.js';
 import { type ManagementApi, path } from './management-api.js';
+import { explainUnencodableError, withPermissionHint } from './refusals.js';
 import { asRecord, expectList, expectObject } from './shapes.js';
-import { explainUnencodableError, withPermissionHint } from './topology-errors.js';
 
 export type MessageProperties = Readonly<Record<string, unknown>>;
 

@@ -1,6 +1,6 @@
 import { NotFound } from '../errors.js';
 import { type ManagementApi, path } from './management-api.js';
-import { isFound } from './not-found.js';
+import { isFound } from './refusals.js';
 import { asRecord, expectList } from './shapes.js';
 
 /** A runtime parameter of a virtual host. */

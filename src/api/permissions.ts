@@ -1,7 +1,6 @@
 import { DataError, NotFound } from '../errors.js';
 import { type ManagementApi, path } from './management-api.js';
-import { isFound, mapNotFound } from './not-found.js';
-import { noSuchUser, noSuchVhost } from './rabbitmqctl-errors.js';
+import { isFound, mapNotFound, noSuchUser, noSuchVhost } from './refusals.js';
 import { expectList } from './shapes.js';
 import { getUser } from './users.js';
 import { getVhost } from './vhosts.js';

@@ -1,8 +1,8 @@
 import { CheckFailed, NotFound } from '../errors.js';
 import { ApiRefused, ApiUnavailable } from './errors.js';
-import { type JsonCommandArgument, parseObjectArgument } from './json-argument.js';
+import { type JsonCommandArgument, parseObjectArgument } from './json.js';
 import { type ManagementApi, path } from './management-api.js';
-import { isFound } from './not-found.js';
+import { isFound } from './refusals.js';
 import { expectList } from './shapes.js';
 import { getVhost } from './vhosts.js';
 

@@ -1,15 +1,16 @@
 import type { Items } from '../items.js';
 import { streamItems } from './items.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
-import { isFound, mapNotFound } from './not-found.js';
-import { noSuchVhost } from './rabbitmqctl-errors.js';
-import { columnList, expectList } from './shapes.js';
 import {
   checkDeletableName,
   explainUnencodableError,
+  isFound,
+  mapNotFound,
+  noSuchVhost,
   type RequiredPermission,
   withPermissionHint,
-} from './topology-errors.js';
+} from './refusals.js';
+import { columnList, expectList } from './shapes.js';
 
 export type DeclareArguments = Readonly<Record<string, unknown>>;
 

@@ -1,8 +1,8 @@
+import { commandOnMachine } from '../advice.js';
 import { CliError } from '../errors.js';
 import type { HttpConnectionSettings } from './api-settings.js';
-import { tlsProblem } from './connection-errors.js';
 import { type Endpoint, hostAndPort } from './endpoint.js';
-import { ApiUnavailable } from './errors.js';
+import { ApiUnavailable, type UnavailableReason } from './errors.js';
 
 /** Explains a request that connected but got no response. It may still have taken effect. */
 export function explainRequestError(error: unknown, endpoint: Endpoint, settings: HttpConnectionSettings): Error {
@@ -100,4 +100,147 @@ export function notJsonError(endpoint: Endpoint, text: string, request: string):
     `${endpoint.origin}${endpoint.prefix} does not look like RabbitMQ's management API: it answers ${request} with ${responseExcerpt(text) || 'nothing'}`,
     { reached: true, hint: 'check the URL, including its path prefix' },
   );
+}
+
+/** Turns a connection failure into an actionable error. A CliError, such as the tunnel's, passes unchanged. */
+export function explainConnectError(error: unknown, endpoint: Endpoint, settings: HttpConnectionSettings): Error {
+  if (error instanceof CliError) return error;
+  const { code, message } = errorDetails(error);
+  const unavailable = (why: UnavailableReason, text: string, hint: string) =>
+    new ApiUnavailable(why, text, { reached: false, hint, cause: error });
+
+  const where = hostAndPort(endpoint);
+  if (code === 'ECONNREFUSED') {
+    return unavailable(
+      'refused',
+      `nothing listens on ${where}`,
+      `is the node running with rabbitmq_management? To enable it, ${commandOnMachine(endpoint.host, ['rabbitmq-plugins', 'enable', 'rabbitmq_management'])}`,
+    );
+  }
+  if (dnsErrorCodes.has(code)) {
+    const detail = code === 'EAI_AGAIN' ? ' (the name server did not answer)' : '';
+    return unavailable(
+      'name',
+      `the name ${endpoint.host} does not resolve${detail}`,
+      'check the spelling, DNS or /etc/hosts, or set url = "https://ADDRESS:PORT" in the config file',
+    );
+  }
+  if (code === 'ETIMEDOUT') {
+    return unavailable('timeout', `no answer from ${where}`, 'the machine is down, or a firewall drops the packets');
+  }
+  if (unreachableCodes.has(code)) {
+    return unavailable('unreachable', `no route to ${where} (${code})`, 'check the network, the VPN and the firewall');
+  }
+  if (!endpoint.secure) {
+    return unavailable('unreachable', `no connection to ${where}: ${message}`, 'check the network and the firewall');
+  }
+  const problem = tlsProblem(error, endpoint, settings);
+  return unavailable('tls', problem.text, problem.hint);
+}
+
+/** Describes a TLS failure and how to fix it. */
+function tlsProblem(
+  error: unknown,
+  endpoint: Endpoint,
+  settings: HttpConnectionSettings,
+): { text: string; hint: string } {
+  const { code, message, certificate } = errorDetails(error);
+  const where = hostAndPort(endpoint);
+  if (code === 'CERT_HAS_EXPIRED') {
+    return {
+      text: `the certificate of ${where} has expired${certificate ? ` (valid until ${certificate.valid_to})` : ''}`,
+      hint: 'renew it on the node, and check this machine’s clock',
+    };
+  }
+  if (code === 'CERT_NOT_YET_VALID') {
+    return {
+      text: `the certificate of ${where} is not valid yet${certificate ? ` (from ${certificate.valid_from})` : ''}`,
+      hint: 'check the clocks of both machines',
+    };
+  }
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
+    const names = certificateNames(certificate);
+    return {
+      text: `the certificate of ${where} is for ${names.join(', ') || 'no name'}, not for ${settings.serverName ?? endpoint.host}`,
+      hint: `if this is the right machine: server_name = "${names[0] ?? 'NAME'}"`,
+    };
+  }
+  if (unknownCaCodes.has(code)) {
+    return settings.ca === undefined
+      ? {
+          text: `the certificate of ${where} is signed by an unknown CA (${message})`,
+          hint: 'specify the CA’s PEM file: ca = "ca.pem" in the config file, or --ca ca.pem',
+        }
+      : {
+          text: `the certificate of ${where} is not signed by the CA in ${settings.ca} (${message})`,
+          hint: 'the file must contain the signing CA and any intermediate certificates',
+        };
+  }
+  if (/wrong.version.number|packet.length.too.long|http.request/i.test(`${code} ${message}`)) {
+    return { text: `${where} does not speak TLS`, hint: `if it is plain HTTP: url = "http://${where}"` };
+  }
+  if (/protocol.version|unsupported.protocol/i.test(`${code} ${message}`)) {
+    return {
+      text: `${where} does not support ${settings.tlsMinVersion ?? 'TLSv1.2'} or later`,
+      hint:
+        settings.tlsMinVersion === 'TLSv1.3'
+          ? 'tls_min_version = "TLSv1.2" allows the older version'
+          : 'the node’s ssl_options.versions must allow TLS 1.2 or 1.3',
+    };
+  }
+  if (/alert/i.test(`${code} ${message}`)) {
+    return {
+      text: `${where} ended the TLS handshake: ${message}`,
+      hint:
+        settings.cert === undefined
+          ? 'if it asks for a client certificate: cert = "cert.pem" and key = "key.pem"'
+          : `does it accept the client certificate ${settings.cert}?`,
+    };
+  }
+  return { text: `TLS with ${where} failed: ${message}`, hint: 'is this the HTTPS port of the management plugin?' };
+}
+
+const dnsErrorCodes = new Set(['ENOTFOUND', 'EAI_AGAIN', 'EAI_NODATA', 'EAI_NONAME', 'EAI_FAIL', 'ENODATA']);
+const unreachableCodes = new Set([
+  'EHOSTUNREACH',
+  'ENETUNREACH',
+  'EHOSTDOWN',
+  'ENETDOWN',
+  'EADDRNOTAVAIL',
+  'EACCES',
+  'EPERM',
+]);
+const unknownCaCodes = new Set([
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+  'UNABLE_TO_GET_ISSUER_CERT',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'CERT_SIGNATURE_FAILURE',
+  'CERT_UNTRUSTED',
+  'INVALID_CA',
+]);
+
+interface Certificate {
+  readonly subjectaltname?: string;
+  readonly subject?: { readonly CN?: string };
+  readonly valid_from?: string;
+  readonly valid_to?: string;
+}
+
+function errorDetails(error: unknown): { code: string; message: string; certificate: Certificate | undefined } {
+  const { code, message, reason, cert, certificate } = (error ?? {}) as Record<string, unknown>;
+  return {
+    code: typeof code === 'string' ? code : '',
+    // OpenSSL's `message` is full of internals; `reason` is the readable part.
+    message: typeof reason === 'string' ? reason : String(message ?? error),
+    // node:tls sets `cert` on a name mismatch; tls.ts sets `certificate` in other cases. Bun has only `cert`.
+    certificate: (cert ?? certificate) as Certificate | undefined,
+  };
+}
+
+function certificateNames(certificate: Certificate | undefined): string[] {
+  const alternatives = (certificate?.subjectaltname ?? '').split(', ').map((name) => name.replace(/^[^:]*:/, ''));
+  const names = alternatives.filter((name) => name !== '');
+  return names.length > 0 || certificate?.subject?.CN === undefined ? names : [certificate.subject.CN];
 }

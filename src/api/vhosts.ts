@@ -1,8 +1,7 @@
 import { NotPermitted, Unavailable } from '../errors.js';
 import { isConnectionLost, LoginRefused } from './errors.js';
 import { type ManagementApi, path } from './management-api.js';
-import { isFound, mapNotFound } from './not-found.js';
-import { noSuchVhost } from './rabbitmqctl-errors.js';
+import { isFound, mapNotFound, noSuchVhost } from './refusals.js';
 import { columnList, expectList, expectObject } from './shapes.js';
 
 export interface Vhost {

@@ -1,10 +1,9 @@
 import { Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { stopwatch } from '../stopwatch.js';
 import type { HttpConnectionSettings } from './api-settings.js';
-import { startDeadline } from './deadline.js';
 import { endpointFromUrl } from './endpoint.js';
 import { NoTokenNow } from './errors.js';
-import { decompressBody, readText } from './http-message.js';
+import { decompressBody, readText, startDeadline } from './http-message.js';
 import { parseJson } from './json.js';
 import { explainBodyError, explainRequestError } from './transport-errors.js';
 

@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
-import { getAlarms } from '../cluster/status/alarms.js';
 import type { Alarm } from '../cluster/status/cluster-status.js';
+import { getAlarms } from '../cluster/status/node-check.js';
 import { eachNode } from './each-node.js';
 import type { HealthFinding, Outcome } from './finding.js';
 import type { NamedNode } from './node-queries.js';

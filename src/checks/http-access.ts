@@ -2,7 +2,7 @@ import { lookup } from 'node:dns/promises';
 import { connect } from 'node:net';
 import { ApiUnavailable, tagHint } from '../api/errors.js';
 import { getOverview, identityColumns } from '../api/overview.js';
-import { getCurrentUser } from '../api/who-am-i.js';
+import { getCurrentUser } from '../api/users.js';
 import type { Node } from '../cluster/cluster.js';
 import type { NodeSettings } from '../config/settings.js';
 import { type CliError, NotPermitted, Unavailable } from '../errors.js';

@@ -1,8 +1,8 @@
 import { NoConnectionInTime } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
 import type { Overview } from '../api/overview.js';
-import { isAddressOf, nodesBehind } from '../cluster/balanced-address.js';
 import type { Node } from '../cluster/cluster.js';
+import { isAddressOf, nodesBehind } from '../cluster/load-balancer.js';
 import { Unavailable } from '../errors.js';
 import type { CheckName, NotChecked } from './finding.js';
 import { answering, askNodes, type NodeAnswers, rowOf } from './snapshot.js';

@@ -1,6 +1,6 @@
 import { type ClusterNode, listNodes } from '../api/nodes.js';
 import { getFullOverview, type Overview } from '../api/overview.js';
-import { whoAmI } from '../api/who-am-i.js';
+import { whoAmI } from '../api/users.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { CliError, Interrupted } from '../errors.js';
 import type { Thresholds } from './thresholds.js';

@@ -1,5 +1,5 @@
 import type { Node } from '../cluster/cluster.js';
-import { askEachVhost, sharingReads, vhostNames } from '../cluster/each-vhost.js';
+import { askEachVhost, sharingReads, vhostNames } from '../cluster/vhosts.js';
 import { requireOpenVhost } from '../cluster/visibility.js';
 import { CheckFailed, Defect, UsageError } from '../errors.js';
 import { Opaque, type Term } from '../format/erlang/term.js';

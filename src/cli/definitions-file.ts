@@ -1,12 +1,13 @@
 import { JsonSyntaxError } from '../cluster/definitions/json-scanner.js';
-import { type DefinitionsFile, loadDefinitions } from '../cluster/definitions/read-definitions.js';
 import {
   collectBytes,
+  type DefinitionsFile,
   type DefinitionsSource,
   fileSource,
+  loadDefinitions,
   streamSource,
   textSource,
-} from '../cluster/definitions/source.js';
+} from '../cluster/definitions/read-definitions.js';
 import { DataError, FileError } from '../errors.js';
 import { decodeChunks } from '../text-input.js';
 

@@ -1,5 +1,5 @@
 import type { Node } from '../cluster/cluster.js';
-import { isTemporary } from '../cluster/retry-api.js';
+import { isTemporary } from '../cluster/retry.js';
 import type { PassThroughResult, Result } from '../format/result.js';
 import type { Banner, BaseCommand } from './base-command.js';
 import type { Invocation } from './context.js';

@@ -2,16 +2,15 @@ import type { ManagementApi } from '../api/management-api.js';
 import type { Overview } from '../api/overview.js';
 import { shortHost } from '../config/node-name.js';
 import type { NodeSettings } from '../config/node-settings.js';
-import type { ProcessContext } from '../config/process-context.js';
+import type { ProcessContext } from '../config/settings.js';
 import { Unavailable } from '../errors.js';
 import type { Host, Output } from '../ssh/host.js';
 import type { Node, NodeVersion, ToolCallOptions } from './cluster.js';
+import { listenersViaTool, nodeNameViaTool, versionViaTool } from './discovery.js';
 import { allowsFallback } from './fallback.js';
 import { createApiFactory, createNodeHost, type SharedCredentials } from './node-clients.js';
-import { listenersViaTool, nodeNameViaTool, versionViaTool } from './node-tool-queries.js';
 import { PinnedApi } from './pinned-api.js';
-import type { Retry } from './retry.js';
-import { reportingTo } from './retry-api.js';
+import { type Retry, reportingTo } from './retry.js';
 
 /** State shared by all nodes of an invocation. */
 export interface SharedNodeState extends SharedCredentials {

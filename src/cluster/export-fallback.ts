@@ -1,7 +1,8 @@
+import { commandToType } from '../advice.js';
 import { type Fields, rewriteList } from '../api/definitions.js';
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
-import { CliError, Interrupted, NotFound } from '../errors.js';
+import { CheckFailed, CliError, Interrupted, NotFound, Unavailable } from '../errors.js';
 import { hasFeature } from './capabilities.js';
 import type { Node } from './cluster.js';
 import { isServerError } from './fallback.js';
@@ -51,7 +52,6 @@ async function* streamExport(
   } catch (error) {
     // A 5xx response fails before any chunk is yielded.
     if (!isServerError(error)) throw error;
-    const { exportViaNodeTool, explainFailedExport } = await import('./export-by-tool.js');
     const explained = await explainFailedExport(api, error);
     if (nodes === undefined) throw explained;
     warn(`Asking the node's own rabbitmqctl: ${explained.message}`);
@@ -98,3 +98,54 @@ async function* withInternalExchanges(
 /** The server and federation links create their own internal exchanges. */
 const isDeclaredInternal = ({ internal, name, type }: Fields): boolean =>
   internal === true && !String(name).startsWith('amq.') && type !== 'x-federation-upstream';
+
+/** Explains an export failure caused by a non-ASCII cluster name, with a fix. Otherwise returns the error unchanged. */
+async function explainFailedExport(api: ManagementApi, error: Unavailable): Promise<Unavailable> {
+  const name = await api.request('GET', path`cluster-name`).then(
+    (answer) => String(asRecord(answer).name ?? ''),
+    () => '',
+  );
+  if (/^[\x20-\x7e]*$/.test(name)) return error;
+  return new Unavailable(`RabbitMQ's HTTP API cannot export definitions while the cluster is named "${name}"`, {
+    reached: true,
+    hint: `It fails for any non-ASCII name. Remove --api-only to use the node tool, or rename the cluster: ${commandToType('set_cluster_name', ['NAME'])}`,
+    cause: error,
+  });
+}
+
+/**
+ * Exports the definitions with rabbitmqctl on the first node where it succeeds. Throws Unavailable with all reasons if
+ * every node fails.
+ */
+async function exportViaNodeTool(
+  nodes: readonly Node[],
+  httpError: Unavailable,
+  { signal, deadline }: RequestOptions,
+): Promise<Uint8Array> {
+  const failures: string[] = [];
+  for (const node of nodes) {
+    const { name, host } = node;
+    const argv = ['--quiet', 'export_definitions', '--format', 'json', '-'];
+    try {
+      const { stdout, stderr, code } = await node.tool('rabbitmqctl', argv, {
+        ...(signal && { signal }),
+        ...(deadline !== undefined && { deadline }),
+      });
+      // 3.x may write lines of its log first.
+      const start = stdout.search(/^\{/m);
+      if (code === 0 && start !== -1) return Buffer.from(start === 0 ? stdout : stdout.slice(start));
+      throw new CheckFailed(`the export by rabbitmqctl on ${host.name} failed with code ${code}`, {
+        node: name,
+        hint: stderr.trim() || stdout.slice(0, 500).trim(),
+      });
+    } catch (error) {
+      if (!(error instanceof CliError) || signal?.aborted) throw error;
+      failures.push([`Node tool on ${name}: ${error.message}`, error.hint ?? []].flat().join('\n'));
+    }
+  }
+  throw new Unavailable('could not export the definitions from any node, over HTTP or with the node tool', {
+    reached: true,
+    hint: [`HTTP: ${httpError.message}`, ...failures].join('\n'),
+    cause: httpError,
+  });
+}

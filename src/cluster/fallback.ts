@@ -1,6 +1,6 @@
 import { LoginRefused } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
-import { getCurrentUser } from '../api/who-am-i.js';
+import { getCurrentUser } from '../api/users.js';
 import { DataError, NotFound, NotOverHttp, NotPermitted, Unavailable } from '../errors.js';
 
 /** True if fallback to the node tool is allowed: HTTP is unavailable, or the default guest login was refused. */

@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
 import { LoginRefused } from '../api/errors.js';
-import { getCurrentUser } from '../api/who-am-i.js';
+import { getCurrentUser } from '../api/users.js';
 import type { NodeSettings, Settings } from '../config/settings.js';
 import { NotPermitted } from '../errors.js';
 import type { Cluster } from './cluster.js';

@@ -1,8 +1,8 @@
 import type { ApiSettings } from '../api/api-settings.js';
 import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
 import type { NodeSettings, NodeSshSettings } from '../config/node-settings.js';
-import type { ProcessContext } from '../config/process-context.js';
 import type { Passwords, Tokens } from '../config/secrets.js';
+import type { ProcessContext } from '../config/settings.js';
 import { Interrupted } from '../errors.js';
 import type { Host, SshSettings } from '../ssh/host.js';
 

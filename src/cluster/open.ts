@@ -2,21 +2,18 @@ import type { ManagementApi } from '../api/management-api.js';
 import { getOverview, identityColumns } from '../api/overview.js';
 import { isFullName, matchingNode } from '../config/node-name.js';
 import type { NodeSettings } from '../config/node-settings.js';
-import type { ProcessContext } from '../config/process-context.js';
 import { Passwords, Tokens } from '../config/secrets.js';
-import type { Settings } from '../config/settings.js';
+import type { ProcessContext, Settings } from '../config/settings.js';
 import { DataError } from '../errors.js';
 import { BrokerNode, fetchVersion, type SharedNodeState } from './broker-node.js';
 import type { Cluster, Node, NodeVersion } from './cluster.js';
+import { memberNames, sortedMembersViaTool, versionViaTool } from './discovery.js';
 import { withExportFallback } from './export-fallback.js';
 import { FailoverApi } from './failover-api.js';
-import { memberNames, sortedMembersViaTool } from './members.js';
 import { timeoutInMs } from './node-clients.js';
-import { versionViaTool } from './node-tool-queries.js';
-import type { Retry } from './retry.js';
-import { retrying } from './retry-api.js';
+import { type Retry, retrying } from './retry.js';
 
-export type { ProcessContext } from '../config/process-context.js';
+export type { ProcessContext } from '../config/settings.js';
 
 /** The cluster that settings describe. Connects to nothing, loads neither the HTTP nor the SSH client. */
 export function openCluster(settings: Settings, options: ProcessContext, retry?: Retry): Cluster {

@@ -1,7 +1,7 @@
 import { commandToType } from '../advice.js';
 import { ApiRefused } from '../api/errors.js';
-import { isFound } from '../api/not-found.js';
 import { getQueue } from '../api/queues.js';
+import { isFound } from '../api/refusals.js';
 import { CheckFailed, DataError, NotFound, NotOverHttp } from '../errors.js';
 import { hasFeature } from './capabilities.js';
 import type { Cluster } from './cluster.js';

@@ -1,6 +1,6 @@
 import type { Binding } from '../api/bindings.js';
 import { sameArguments } from '../api/bindings.js';
-import type { Consumer } from '../api/channels.js';
+import type { Consumer } from '../api/connections.js';
 import { prefetchOrEmpty } from '../api/items.js';
 import type { ManagementApi } from '../api/management-api.js';
 import type { Queue } from '../api/queues.js';

@@ -1,4 +1,4 @@
-import { isMissingRoute } from '../api/not-found.js';
+import { isMissingRoute } from '../api/refusals.js';
 import { UsageError } from '../errors.js';
 import { hasFeature } from './capabilities.js';
 import type { NodeVersion } from './cluster.js';

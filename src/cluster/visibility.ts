@@ -1,10 +1,10 @@
 import { commandToType } from '../advice.js';
 import { AccessRefused } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
-import { isFound } from '../api/not-found.js';
+import { isFound } from '../api/refusals.js';
 import { getExchange } from '../api/topology.js';
+import { type CurrentUser, getCurrentUser } from '../api/users.js';
 import { listVhosts } from '../api/vhosts.js';
-import { type CurrentUser, getCurrentUser } from '../api/who-am-i.js';
 import { NotPermitted } from '../errors.js';
 
 /**

@@ -1,4 +1,4 @@
-import { mapMissingRoute } from '../api/not-found.js';
+import { mapMissingRoute } from '../api/refusals.js';
 import { addSuperStream } from '../api/streams.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { integer, option, text, vhost } from '../cli/flags/input.js';

@@ -1,4 +1,4 @@
-import { isFound } from '../api/not-found.js';
+import { isFound } from '../api/refusals.js';
 import { explainRejectedPassword, getUser, putUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, optional, secret, text } from '../cli/flags/input.js';

@@ -1,9 +1,9 @@
 import { commandToType } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
-import { isFound } from '../api/not-found.js';
 import { deletePermission } from '../api/permissions.js';
+import { isFound } from '../api/refusals.js';
+import { whoAmI } from '../api/users.js';
 import { getVhost, putVhost } from '../api/vhosts.js';
-import { whoAmI } from '../api/who-am-i.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import type { Context } from '../cli/context.js';
 import { option, text } from '../cli/flags/input.js';

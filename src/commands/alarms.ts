@@ -1,6 +1,6 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { getAlarms } from '../cluster/status/alarms.js';
 import { alarmLine } from '../cluster/status/cluster-status-format.js';
+import { getAlarms } from '../cluster/status/node-check.js';
 import { type Result, value } from '../format/result.js';
 
 export default class Alarms extends BaseCommand<typeof Alarms> {

@@ -1,7 +1,7 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { getAlarms } from '../cluster/status/alarms.js';
 import { alarmLine } from '../cluster/status/cluster-status-format.js';
+import { getAlarms } from '../cluster/status/node-check.js';
 import { CheckFailed } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 

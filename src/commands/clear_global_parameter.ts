@@ -1,5 +1,5 @@
 import { deleteGlobalParameter } from '../api/parameters.js';
-import { noSuchParameter } from '../api/rabbitmqctl-errors.js';
+import { noSuchParameter } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';

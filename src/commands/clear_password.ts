@@ -1,4 +1,4 @@
-import { noSuchUser } from '../api/rabbitmqctl-errors.js';
+import { noSuchUser } from '../api/refusals.js';
 import type { User } from '../api/users.js';
 import { changeUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';

@@ -1,6 +1,5 @@
-import { mapNotFound } from '../api/not-found.js';
 import { deletePolicy } from '../api/policies.js';
-import { noSuchParameter } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchParameter } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';

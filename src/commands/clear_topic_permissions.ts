@@ -1,5 +1,5 @@
-import { isFound } from '../api/not-found.js';
 import { checkUserAndVhost, deleteTopicPermissions } from '../api/permissions.js';
+import { isFound } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { optional, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';

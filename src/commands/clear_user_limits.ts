@@ -1,6 +1,5 @@
 import { deleteUserLimit, listUserLimits } from '../api/limits.js';
-import { mapNotFound } from '../api/not-found.js';
-import { noSuchUser } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchUser } from '../api/refusals.js';
 import { getUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';

@@ -1,5 +1,5 @@
 import { deleteVhostLimits } from '../api/limits.js';
-import { mapNotFound } from '../api/not-found.js';
+import { mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';

@@ -3,7 +3,7 @@ import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, integer, text, vhost } from '../cli/flags/input.js';
 import { okValue } from '../cli/ok-value.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { closeConnections } from '../cluster/close-connections.js';
+import { closeConnections } from '../cluster/client-connections.js';
 import { DataError, NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 

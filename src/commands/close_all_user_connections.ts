@@ -1,8 +1,8 @@
 import { listUserConnections } from '../api/connections.js';
-import { mapNotFound } from '../api/not-found.js';
+import { mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
-import { closeConnections } from '../cluster/close-connections.js';
+import { closeConnections } from '../cluster/client-connections.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

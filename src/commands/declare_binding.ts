@@ -1,7 +1,6 @@
 import { bind } from '../api/bindings.js';
-import { parseObjectArgument } from '../api/json-argument.js';
-import { mapNotFound } from '../api/not-found.js';
-import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
+import { parseObjectArgument } from '../api/json.js';
+import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { bindingFlags, requireSourceAndDestination } from '../cli/flags/topology.js';

@@ -1,4 +1,4 @@
-import { parseObjectArgument } from '../api/json-argument.js';
+import { parseObjectArgument } from '../api/json.js';
 import { declareExchange } from '../api/topology.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, option, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';

@@ -1,4 +1,4 @@
-import { parseObjectArgument } from '../api/json-argument.js';
+import { parseObjectArgument } from '../api/json.js';
 import { declareQueue } from '../api/topology.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { oneOf, rabbitctlOnly, text, vhost, withDefault } from '../cli/flags/input.js';

@@ -6,10 +6,8 @@ import {
   sameArguments,
   unbind,
 } from '../api/bindings.js';
-import { printJson } from '../api/json.js';
-import { parseObjectArgument } from '../api/json-argument.js';
-import { emptyIfNotFound, isFound, mapNotFound } from '../api/not-found.js';
-import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
+import { parseObjectArgument, printJson } from '../api/json.js';
+import { emptyIfNotFound, isFound, mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { type DeletionTarget, deleteMatches } from '../cli/delete-matches.js';
 import { rabbitctlOnly, withDefault } from '../cli/flags/input.js';

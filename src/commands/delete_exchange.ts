@@ -1,7 +1,6 @@
-import { isFound, mapNotFound } from '../api/not-found.js';
-import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
+import { isFound, mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { deleteExchange, getExchange, listExchangeNames } from '../api/topology.js';
-import { whoAmI } from '../api/who-am-i.js';
+import { whoAmI } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { type DeletionTarget, deleteMatches } from '../cli/delete-matches.js';
 import { optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';

@@ -1,6 +1,5 @@
-import { mapNotFound } from '../api/not-found.js';
 import { countReadyMessages, deleteQueue, getQueue } from '../api/queues.js';
-import { hasLineBreak } from '../api/topology-errors.js';
+import { hasLineBreak, mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';

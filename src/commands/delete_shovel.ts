@@ -1,7 +1,7 @@
 import { LoginRefused } from '../api/errors.js';
-import { isFound } from '../api/not-found.js';
+import { listShovels } from '../api/links.js';
 import { deleteParameter } from '../api/parameters.js';
-import { listShovels } from '../api/shovels.js';
+import { isFound } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';

@@ -1,6 +1,5 @@
 import { ApiRefused } from '../api/errors.js';
-import { mapNotFound } from '../api/not-found.js';
-import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { deleteVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';

@@ -1,4 +1,4 @@
-import { type FederationLink, listFederationLinks } from '../api/federation-links.js';
+import { type FederationLink, listFederationLinks } from '../api/links.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag } from '../cli/flags/input.js';
 import { mapsAreSorted, mapsAsRows } from '../cli/rows-over-http.js';

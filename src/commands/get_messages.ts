@@ -1,6 +1,5 @@
 import { ackModes, getMessages, type Message } from '../api/messages.js';
-import { mapNotFound } from '../api/not-found.js';
-import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { DataError, UsageError } from '../errors.js';

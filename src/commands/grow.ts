@@ -1,5 +1,5 @@
-import { mapNotFound } from '../api/not-found.js';
 import { growOnNode, noSuchMember } from '../api/quorum-queues.js';
+import { mapNotFound } from '../api/refusals.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { flag, option, text } from '../cli/flags/input.js';
 import { checkMembership, checkStrategy, membership } from '../cli/flags/queues.js';

@@ -1,11 +1,15 @@
 import { existsSync } from 'node:fs';
-import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
+import { noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { deserialiseError, openDefinitions } from '../cli/definitions-file.js';
 import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { checkBodyLimit, importOnNodeCommand, tooLargeError } from '../cluster/definitions/body-limit.js';
-import { importWithoutGrants } from '../cluster/definitions/import.js';
+import {
+  checkBodyLimit,
+  importOnNodeCommand,
+  importWithoutGrants,
+  tooLargeError,
+} from '../cluster/definitions/import.js';
 import { explainFailedImport, verifyImport } from '../cluster/definitions/import-outcome.js';
 import { JsonSyntaxError } from '../cluster/definitions/json-scanner.js';
 import { missingTargetVhost, type PlacedDefinitions, placeDefinitions } from '../cluster/definitions/placement.js';
@@ -71,7 +75,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     const { api } = cluster;
     if (flags['dry-run'] && placed !== undefined) {
       await checkBodyLimit(cluster, source, rabbitmq, note);
-      const { dryRunImport } = await import('../cluster/definitions/dry-import.js');
+      const { dryRunImport } = await import('../cluster/definitions/dry-run.js');
       return dryRunImport(api, placed, {
         signal,
         version: rabbitmq,

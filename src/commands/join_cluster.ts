@@ -5,7 +5,7 @@ import { flag, text } from '../cli/flags/input.js';
 import { withFailureHint } from '../cli/node-tool.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
-import { isRunningViaTool } from '../cluster/node-tool-queries.js';
+import { isRunningViaTool } from '../cluster/discovery.js';
 import { headOf, hostOf, isLoopback } from '../config/node-name.js';
 import { CliError, DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';

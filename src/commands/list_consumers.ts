@@ -1,4 +1,4 @@
-import { queueConsumerItems } from '../api/channels.js';
+import { queueConsumerItems } from '../api/connections.js';
 import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
@@ -6,7 +6,7 @@ import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
 import { rejectGroupingFormatter } from '../cli/http-gaps.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
-import { consumerColumns, defaultConsumerColumns } from '../cluster/columns/channels-and-consumers.js';
+import { consumerColumns, defaultConsumerColumns } from '../cluster/columns/clients.js';
 import { groupConsumers, withShardsGrouped } from '../cluster/shards.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';

@@ -1,5 +1,5 @@
 import { listAuthAttempts } from '../api/nodes.js';
-import { mapNotFound } from '../api/not-found.js';
+import { mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag } from '../cli/flags/input.js';
 import { NotOverHttp } from '../errors.js';

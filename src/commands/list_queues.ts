@@ -9,9 +9,14 @@ import { withFailureHint } from '../cli/node-tool.js';
 import { pickColumns, refuseColumns } from '../cli/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { hasExactArguments, httpFields, queueColumns } from '../cluster/columns/queues.js';
+import {
+  hasExactArguments,
+  httpFields,
+  queueColumns,
+  queuesWithTotals,
+  requireStatistics,
+} from '../cluster/columns/queues.js';
 import { quorumQueueHintFor } from '../cluster/mirroring.js';
-import { queuesWithTotals, requireStatistics } from '../cluster/queue-statistics.js';
 import { groupQueues, withShardsGrouped } from '../cluster/shards.js';
 import type { Result } from '../format/result.js';
 import { collectItems, mapBatches } from '../items.js';

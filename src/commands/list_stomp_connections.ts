@@ -1,8 +1,8 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, verbose } from '../cli/flags/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
-import { stompColumns } from '../cluster/columns/mqtt-and-stomp.js';
-import { listPluginConnections } from '../cluster/plugin-clients.js';
+import { listPluginConnections } from '../cluster/client-connections.js';
+import { stompColumns } from '../cluster/columns/clients.js';
 import type { Result } from '../format/result.js';
 
 export default class ListStompConnections extends ListCommand<typeof ListStompConnections> {

@@ -3,8 +3,8 @@ import { columnsOf, verbose, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { rejectGroupingFormatter } from '../cli/http-gaps.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { fetchStreamClients } from '../cluster/client-connections.js';
 import { streamPublisherColumns } from '../cluster/columns/streams.js';
-import { fetchStreamClients } from '../cluster/plugin-clients.js';
 import type { Result } from '../format/result.js';
 
 const allColumns = Object.keys(streamPublisherColumns);

@@ -1,4 +1,4 @@
-import { mapNotFound } from '../api/not-found.js';
+import { mapNotFound } from '../api/refusals.js';
 import { getStreamTracking } from '../api/streams.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/flags/input.js';

@@ -1,6 +1,5 @@
-import { mapNotFound } from '../api/not-found.js';
 import { listVhostTopicPermissions } from '../api/permissions.js';
-import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';

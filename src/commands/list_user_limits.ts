@@ -1,7 +1,6 @@
 import { printJson } from '../api/json.js';
 import { listUserLimits } from '../api/limits.js';
-import { mapNotFound } from '../api/not-found.js';
-import { noSuchUser } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchUser } from '../api/refusals.js';
 import { getUser } from '../api/users.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, option, withDefault } from '../cli/flags/input.js';

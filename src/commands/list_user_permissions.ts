@@ -1,6 +1,5 @@
-import { mapNotFound } from '../api/not-found.js';
 import { listUserPermissions } from '../api/permissions.js';
-import { noSuchUser } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchUser } from '../api/refusals.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import type { Result } from '../format/result.js';

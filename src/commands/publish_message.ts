@@ -1,8 +1,7 @@
 import { readFile } from 'node:fs/promises';
-import { parseObjectArgument } from '../api/json-argument.js';
+import { parseObjectArgument } from '../api/json.js';
 import { publish } from '../api/messages.js';
-import { mapNotFound } from '../api/not-found.js';
-import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { option, rabbitctlOnly, vhost } from '../cli/flags/input.js';
 import { jsonOption } from '../cli/flags/topology.js';

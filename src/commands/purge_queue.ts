@@ -1,6 +1,5 @@
-import { isFound } from '../api/not-found.js';
 import { purgeQueue } from '../api/queues.js';
-import { withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
+import { isFound, withRefusalExitCode } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';

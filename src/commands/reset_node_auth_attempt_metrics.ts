@@ -1,5 +1,5 @@
 import { resetAuthAttempts } from '../api/nodes.js';
-import { mapMissingRoute } from '../api/not-found.js';
+import { mapMissingRoute } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';

@@ -1,5 +1,5 @@
-import { listFederationLinks, restartFederationLink } from '../api/federation-links.js';
-import { mapMissingRoute } from '../api/not-found.js';
+import { listFederationLinks, restartFederationLink } from '../api/links.js';
+import { mapMissingRoute } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';

@@ -1,5 +1,5 @@
-import { mapMissingRoute } from '../api/not-found.js';
-import { listShovels, restartShovel } from '../api/shovels.js';
+import { listShovels, restartShovel } from '../api/links.js';
+import { mapMissingRoute } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';

@@ -1,4 +1,4 @@
-import { mapNotFound } from '../api/not-found.js';
+import { mapNotFound } from '../api/refusals.js';
 import { getVhost, startVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';

@@ -1,6 +1,6 @@
 import { parseJson } from '../api/json.js';
 import { putGlobalParameter } from '../api/parameters.js';
-import { withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
+import { withRefusalExitCode } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';

@@ -1,6 +1,5 @@
-import { mapNotFound } from '../api/not-found.js';
 import { parsePolicy, putPolicy } from '../api/policies.js';
-import { noSuchVhost, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { policyArguments, policyBanner, policyOptions } from '../cli/flags/policy.js';
 import { withQuorumQueueHint } from '../cluster/mirroring.js';
@@ -25,7 +24,7 @@ export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPol
     const { cluster, args, flags, version } = this;
     const policy = parsePolicy({ args, flags });
     if (flags['dry-run']) {
-      const { dryRunPolicy } = await import('../cluster/definitions/dry-policy.js');
+      const { dryRunPolicy } = await import('../cluster/definitions/dry-run.js');
       return dryRunPolicy(this.context, 'operator_policies', policy);
     }
     const put = putPolicy(cluster.api, flags.vhost, args.name, policy, 'operator-policies');

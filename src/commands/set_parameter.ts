@@ -1,6 +1,5 @@
-import { mapNotFound } from '../api/not-found.js';
 import { putParameter } from '../api/parameters.js';
-import { noSuchVhost, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { erlangBinary, evaluateOnAnyNode } from '../cli/evaluate.js';
 import { json, text, vhost } from '../cli/flags/input.js';
@@ -13,7 +12,7 @@ import {
   hidePasswords,
   parseParameterValue,
   withoutPasswords,
-} from '../cluster/links/passwords.js';
+} from '../cluster/links.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { readText } from '../text-lines.js';

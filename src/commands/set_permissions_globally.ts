@@ -1,6 +1,5 @@
-import { isFound, mapNotFound } from '../api/not-found.js';
 import { explainRejectedPermission, putPermission } from '../api/permissions.js';
-import { noSuchUser } from '../api/rabbitmqctl-errors.js';
+import { isFound, mapNotFound, noSuchUser } from '../api/refusals.js';
 import { getUser } from '../api/users.js';
 import { getVhost, listVhosts } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';

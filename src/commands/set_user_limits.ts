@@ -1,7 +1,6 @@
-import { parseObjectArgument } from '../api/json-argument.js';
+import { parseObjectArgument } from '../api/json.js';
 import { type LimitValues, putUserLimit } from '../api/limits.js';
-import { mapNotFound } from '../api/not-found.js';
-import { noSuchUser, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchUser, withRefusalExitCode } from '../api/refusals.js';
 import { getUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text } from '../cli/flags/input.js';

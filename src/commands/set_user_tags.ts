@@ -1,4 +1,4 @@
-import { noSuchUser } from '../api/rabbitmqctl-errors.js';
+import { noSuchUser } from '../api/refusals.js';
 import { changeUser, existingPasswordFields } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, words } from '../cli/flags/input.js';

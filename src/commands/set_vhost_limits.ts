@@ -1,7 +1,6 @@
-import { parseObjectArgument } from '../api/json-argument.js';
+import { parseObjectArgument } from '../api/json.js';
 import { putVhostLimits } from '../api/limits.js';
-import { mapNotFound } from '../api/not-found.js';
-import { noSuchVhost, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
 import { getVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, vhost } from '../cli/flags/input.js';

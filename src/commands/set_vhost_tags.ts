@@ -1,9 +1,8 @@
-import { mapNotFound } from '../api/not-found.js';
-import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, words } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { changeVhost } from '../cluster/change-vhost.js';
+import { changeVhost } from '../cluster/vhosts.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

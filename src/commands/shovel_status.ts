@@ -1,4 +1,4 @@
-import { listShovels } from '../api/shovels.js';
+import { listShovels } from '../api/links.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { mapsAsRows } from '../cli/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';

@@ -1,5 +1,5 @@
-import { mapNotFound } from '../api/not-found.js';
 import { noSuchMember, shrinkOnNode } from '../api/quorum-queues.js';
+import { mapNotFound } from '../api/refusals.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { flag, text } from '../cli/flags/input.js';
 import { runWithUnknownOutcome } from '../cli/http-gaps.js';

@@ -1,5 +1,5 @@
-import { mapNotFound } from '../api/not-found.js';
 import { getQueue, synchroniseQueue } from '../api/queues.js';
+import { mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';

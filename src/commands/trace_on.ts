@@ -1,8 +1,8 @@
-import { isFound } from '../api/not-found.js';
+import { isFound } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { okValue } from '../cli/ok-value.js';
-import { changeVhost } from '../cluster/change-vhost.js';
+import { changeVhost } from '../cluster/vhosts.js';
 import type { Result } from '../format/result.js';
 
 export default class TraceOn extends BaseCommand<typeof TraceOn> {

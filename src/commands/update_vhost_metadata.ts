@@ -1,11 +1,10 @@
-import { mapNotFound } from '../api/not-found.js';
-import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
+import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { protectVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { option, optionalFlag, text } from '../cli/flags/input.js';
 import { checkQueueType, defaultQueueType } from '../cli/flags/queues.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { changeVhost } from '../cluster/change-vhost.js';
+import { changeVhost } from '../cluster/vhosts.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -1,9 +1,8 @@
 import { tlsVersions } from '../api/api-settings.js';
 import { nearest } from '../nearest.js';
 import { passwordIn, splitUrl } from './addresses.js';
-import { passwordKeys, readPasswordSource, readTokenSource, tokenKeys } from './config-credentials.js';
 import type { ClusterEntry, Config } from './config-file.js';
-import { ConfigSection } from './config-section.js';
+import { ConfigSection, passwordKeys, readPasswordSource, readTokenSource, tokenKeys } from './config-section.js';
 import { findThresholdProblem, thresholdNames } from './health-thresholds.js';
 import {
   type ApiValues,

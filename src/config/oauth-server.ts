@@ -4,8 +4,8 @@ import { sendWebRequest, type WebResponse } from '../api/web-request.js';
 import { type ErrorFacts, NotPermitted } from '../errors.js';
 import { environmentProxy } from './environment-proxy.js';
 import type { OAuthClient } from './layer.js';
-import type { ProcessContext } from './process-context.js';
 import { isToken, readSecretFromSource } from './secrets.js';
+import type { ProcessContext } from './settings.js';
 
 type Form = Readonly<Record<string, string>>;
 

@@ -6,8 +6,8 @@ import { Interrupted, NotPermitted, UsageError } from '../errors.js';
 import type { OAuthClient } from './layer.js';
 import { OAuthRefused, type TokenGrant, TokenServer } from './oauth-server.js';
 import { cacheDirectory, readPrivate, writePrivate } from './private-file.js';
-import type { ProcessContext } from './process-context.js';
 import { isToken } from './secrets.js';
+import type { ProcessContext } from './settings.js';
 
 /**
  * Returns the cached token unless it has expired or was refused, else a new one from the token server.

@@ -2,7 +2,7 @@ import { ConfigError, UsageError } from '../errors.js';
 import { decodeFirstLine, secretVariableText } from '../text-lines.js';
 import type { Environment } from './flags-and-env.js';
 import type { PasswordSource, SecretSource, Setting, TokenSource } from './layer.js';
-import type { ProcessContext } from './process-context.js';
+import type { ProcessContext } from './settings.js';
 import { describeErrno, readFileOrPipe, unreadable } from './user-files.js';
 
 /** The available ways to fetch a password. */

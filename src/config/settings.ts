@@ -1,9 +1,13 @@
+import type { ApiSettings } from '../api/api-settings.js';
+import type { ManagementApi } from '../api/management-api.js';
+import type { Host } from '../ssh/host.js';
 import { chooseTarget } from './choose-target.js';
 import type { ClusterEntry, Config } from './config-file.js';
 import { type Environment, environmentLayer, flagLayer, readVariable, type SettingsFlags } from './flags-and-env.js';
 import type { HealthValues, Layer, PartialSettings, Setting } from './layer.js';
 import { completeNodeName, isThisMachine, type LocalMachine } from './node-name.js';
 import { builtIn, firstSetting, type NodeSettings, nodeSettings } from './node-settings.js';
+import type { PasswordInputs } from './secrets.js';
 
 export type { Environment, SettingsFlags } from './flags-and-env.js';
 export type { Setting } from './layer.js';
@@ -138,4 +142,18 @@ const hasFixedAddress = ({ api }: Layer): boolean =>
 function configOrigin(flags: SettingsFlags, env: Environment): string {
   if (flags.config !== undefined) return 'flag --config';
   return readVariable(env, 'RABBITCTL_CONFIG') ? 'environment RABBITCTL_CONFIG' : 'built in';
+}
+
+/** The process facilities that a cluster needs. */
+export interface ProcessContext extends PasswordInputs {
+  /** Prints a line on stderr. */
+  readonly warn: (line: string) => void;
+  /** Aborted by Ctrl-C: ends every request and every remote command. */
+  readonly signal?: AbortSignal | undefined;
+  /** Requests and remote commands, redacted: for --debug. */
+  readonly debug?: ((line: string) => void) | undefined;
+  /** Replaces the API client in tests. */
+  readonly openApi?: ((settings: ApiSettings) => ManagementApi) | undefined;
+  /** Replaces SSH and local processes in tests. */
+  readonly openHost?: ((settings: NodeSettings) => Host) | undefined;
 }

@@ -1,7 +1,7 @@
 import { getListeners, type Listener } from '../api/overview.js';
-import { type BalancerProtocol, listenerProtocols, protocolNames } from '../cluster/balancer-protocols.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
-import { memberNames } from '../cluster/members.js';
+import { memberNames } from '../cluster/discovery.js';
+import { type BalancerProtocol, listenerProtocols, protocolNames } from '../cluster/load-balancer.js';
 import { hostOf } from '../config/node-name.js';
 import { CheckFailed, DataError } from '../errors.js';
 

@@ -1,4 +1,4 @@
-import { isPlainHttp } from '../cluster/balancer-protocols.js';
+import { isPlainHttp } from '../cluster/load-balancer.js';
 import type { ClusterServices } from './cluster-services.js';
 import { formatEndpoint, headerComment, serverName } from './file-text.js';
 import type { BoundService } from './run-balancer.js';

@@ -5,8 +5,7 @@ import { compareVersions } from '../cluster/capabilities.js';
 import { DefinedObjects } from '../cluster/definitions/defined-objects.js';
 import { findObstacles, obstacleText } from '../cluster/definitions/import-obstacles.js';
 import { placeDefinitions } from '../cluster/definitions/placement.js';
-import { loadDefinitions, requireDefinitions } from '../cluster/definitions/read-definitions.js';
-import { fileSource } from '../cluster/definitions/source.js';
+import { fileSource, loadDefinitions, requireDefinitions } from '../cluster/definitions/read-definitions.js';
 import { lockParameter, planParameter } from '../cluster/runs/lock-record.js';
 import { DataError } from '../errors.js';
 

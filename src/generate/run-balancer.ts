@@ -1,5 +1,5 @@
-import { type BalancerProtocol, defaultBalancedProtocols } from '../cluster/balancer-protocols.js';
 import type { Cluster } from '../cluster/cluster.js';
+import { type BalancerProtocol, defaultBalancedProtocols } from '../cluster/load-balancer.js';
 import { DataError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { type ClusterServices, clusterServices, type Service } from './cluster-services.js';

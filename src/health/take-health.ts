@@ -17,8 +17,8 @@ import { answering, askedDirectly, membersOf, type NodeAnswers, rowOf, type Snap
 import type { Thresholds } from '../checks/thresholds.js';
 import { checkVersions } from '../checks/versions.js';
 import { checkVhostsOfCluster } from '../checks/vhosts.js';
-import { isAddressOf } from '../cluster/balanced-address.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
+import { isAddressOf } from '../cluster/load-balancer.js';
 import { isLoopback } from '../config/node-name.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { findCurrentRun, withRunAdvice } from './current-run.js';

@@ -3,18 +3,18 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ObjectKind } from '../api/definitions.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { compareDefinitions } from '../cluster/definitions/compare-definitions.js';
-import { differencesJson, differencesText } from '../cluster/definitions/difference-report.js';
+import { compareDefinitions, differencesJson, differencesText } from '../cluster/definitions/differences.js';
 import { jsonPieces, writePieces } from '../cluster/definitions/lazy-list.js';
 import { placeForComparison } from '../cluster/definitions/placement.js';
 import {
   type DefinitionsFile,
+  type DefinitionsSource,
   fetchDefinitions,
+  fileSource,
   loadDefinitions,
   type ReadDefinitionsOptions,
   requireDefinitions,
 } from '../cluster/definitions/read-definitions.js';
-import { type DefinitionsSource, fileSource } from '../cluster/definitions/source.js';
 import { lockParameter, planParameter } from '../cluster/runs/lock-record.js';
 import { readingFile } from '../file-error.js';
 import type { Result } from '../format/result.js';

@@ -1,5 +1,5 @@
 import type { Cluster, Node } from '../cluster/cluster.js';
-import { memberNames } from '../cluster/members.js';
+import { memberNames } from '../cluster/discovery.js';
 import type { NodeKind } from '../cluster/runs/run-kind.js';
 import { isFullName } from '../config/node-name.js';
 import type { Result } from '../format/result.js';

@@ -1,7 +1,7 @@
 import { getOverview, identityColumns } from '../api/overview.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
+import { memberNames } from '../cluster/discovery.js';
 import { shortReason } from '../cluster/failover-api.js';
-import { memberNames } from '../cluster/members.js';
 import { CheckFailed, CliError, DataError, Interrupted, TimedOut, Unavailable } from '../errors.js';
 import { stopwatch } from '../stopwatch.js';
 import type { HttpRecord } from './record.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { consumerItems } from '../../src/api/channels.js';
+import { consumerItems } from '../../src/api/connections.js';
 import { exportDefinitions } from '../../src/api/definitions.js';
 import { ApiRefused, ApiUnavailable } from '../../src/api/errors.js';
 import { listFeatureFlags } from '../../src/api/feature-flags.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { jsonText } from '../../src/cli/flags/json-text.js';
 import { parseUris, urisWithPasswords } from '../../src/cli/flags/links.js';
-import { hideInToolOutput, hidePasswords } from '../../src/cluster/links/passwords.js';
+import { hideInToolOutput, hidePasswords } from '../../src/cluster/links.js';
 import { groupQueues, parseShardName, shardName } from '../../src/cluster/shards.js';
 import declareShovel from '../../src/commands/declare_shovel.js';
 import declareUpstream from '../../src/commands/declare_upstream.js';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { afterEach, beforeEach, expect } from 'vitest';
 import type { OAuthClient } from '../../src/config/layer.js';
-import type { ProcessContext } from '../../src/config/process-context.js';
 import { Tokens } from '../../src/config/secrets.js';
+import type { ProcessContext } from '../../src/config/settings.js';
 import { authorizationServer } from './authorization-server.js';
 
 export const origin = 'clusters.prod in c.toml:3';

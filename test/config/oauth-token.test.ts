@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { TokenServer } from '../../src/config/oauth-server.js';
 import { deviceLogin } from '../../src/config/oauth-token.js';
-import type { ProcessContext } from '../../src/config/process-context.js';
+import type { ProcessContext } from '../../src/config/settings.js';
 import { open, startBroker, three } from '../cluster/opened.js';
 import { authorizationServer, given, refusing } from './authorization-server.js';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { getOverview } from '../../src/api/overview.js';
 import { findObstacles } from '../../src/cluster/definitions/import-obstacles.js';
-import { fetchBroker, fetchImportTarget } from '../../src/cluster/definitions/import-target.js';
+import { fetchBroker, fetchImportTarget } from '../../src/cluster/definitions/import-preview.js';
 import { parseDefinitions } from '../../src/cluster/definitions/read-definitions.js';
 import { api } from '../api/servers.js';
 import type { Lab } from '../lab/lab.js';

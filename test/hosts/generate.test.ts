@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { protocolNames } from '../../src/cluster/balancer-protocols.js';
+import { protocolNames } from '../../src/cluster/load-balancer.js';
 import { clusterServices } from '../../src/generate/cluster-services.js';
 import { haproxy } from '../../src/generate/haproxy.js';
 import { nginx } from '../../src/generate/nginx.js';

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { listQueues } from '../../src/api/queues.js';
 import { hasFeature } from '../../src/cluster/capabilities.js';
 import { policyMismatches } from '../../src/cluster/definitions/quorum/convert.js';
-import { reassignPolicies } from '../../src/cluster/definitions/quorum/policy-choice.js';
+import { reassignPolicies } from '../../src/cluster/definitions/quorum/policies.js';
 import {
   declarations,
   hasRelaxedCheck,

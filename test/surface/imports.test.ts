@@ -172,7 +172,7 @@ it('node tools are called through node.tool(), except for discovery and streamed
       .includes('ssh/rabbitmqctl.js');
   expect(importers('src/ssh/rabbitmqctl.ts').filter(importsRunner)).toEqual(['src/cluster/tool-call.ts']);
   expect(new Set(importers('src/cluster/tool-call.ts'))).toEqual(
-    new Set(['src/cluster/broker-node.ts', 'src/cluster/node-tool-queries.ts', 'src/cli/node-tool.ts']),
+    new Set(['src/cluster/broker-node.ts', 'src/cluster/discovery.ts', 'src/cli/node-tool.ts']),
   );
   const addLongnames = outsideSsh.filter((file) => readFileSync(file, 'utf8').includes("'--longnames'"));
   expect(addLongnames).toEqual(['src/cluster/tool-call.ts']);

@@ -1,4 +1,4 @@
-import { getAlarms } from '../../cluster/status/alarms.js';
+import { getAlarms } from '../../cluster/status/node-check.js';
 import { alarmFinding } from '../alarms.js';
 import type { HealthFinding } from '../finding.js';
 import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../leaders.js';

@@ -2,7 +2,7 @@ import type { FeatureFlag } from '../../api/feature-flags.js';
 import type { ClusterNode } from '../../api/nodes.js';
 import type { Overview } from '../../api/overview.js';
 import type { Queue } from '../../api/queues.js';
-import type { CurrentUser } from '../../api/who-am-i.js';
+import type { CurrentUser } from '../../api/users.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';

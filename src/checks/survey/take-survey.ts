@@ -2,7 +2,7 @@ import { listFeatureFlags } from '../../api/feature-flags.js';
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import { getOverview } from '../../api/overview.js';
 import { listQueues } from '../../api/queues.js';
-import { getCurrentUser } from '../../api/who-am-i.js';
+import { getCurrentUser } from '../../api/users.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';

@@ -1,4 +1,4 @@
-import { type BalancerProtocol, protocolNames } from '../../cluster/balancer-protocols.js';
+import { type BalancerProtocol, protocolNames } from '../../cluster/load-balancer.js';
 import { UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
 import { parsedOption, rabbitctlOnly, withDefault } from './input.js';

@@ -1,4 +1,4 @@
-import { hideInUri } from '../../cluster/links/passwords.js';
+import { hideInUri } from '../../cluster/links.js';
 import { readSecretFile } from '../../config/secrets.js';
 import { DataError, UsageError } from '../../errors.js';
 import { decodeLines } from '../../text-lines.js';

@@ -1,5 +1,4 @@
-import type { FederationLink } from '../../api/federation-links.js';
-import type { Shovel } from '../../api/shovels.js';
+import type { FederationLink, Shovel } from '../../api/links.js';
 import { NotOverHttp } from '../../errors.js';
 import { parseErlang } from '../../format/erlang/parse.js';
 import { printErlang } from '../../format/erlang/print.js';

@@ -2,7 +2,7 @@ import type { Fields, ObjectKind } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { visible } from '../../format/visible.js';
 import type { DefinedObject, DefinedObjects } from './defined-objects.js';
-import { objectText } from './difference-report.js';
+import { objectText } from './differences.js';
 import { LazyList } from './lazy-list.js';
 import { kindSpecs } from './object-kinds.js';
 import { type Broker, findRefusals, missingReferenceEffect, type Refusal } from './refusals.js';

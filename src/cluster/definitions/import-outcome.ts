@@ -1,4 +1,5 @@
 // Reports what an import really did: the server stops at a refused object, and is silent about those that it skips.
+
 import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { CheckFailed, CliError, DataError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
@@ -6,10 +7,9 @@ import { visible } from '../../format/visible.js';
 import { redactText } from '../../ssh/redact.js';
 import { isServerError } from '../fallback.js';
 import type { DefinedObjects } from './defined-objects.js';
-import { objectText } from './difference-report.js';
+import { objectText } from './differences.js';
 import { findObstacles, obstacleText } from './import-obstacles.js';
-import { findImportMismatches, mismatchAt } from './import-preview.js';
-import { fetchBroker, fetchImportTarget } from './import-target.js';
+import { fetchBroker, fetchImportTarget, findImportMismatches, mismatchAt } from './import-preview.js';
 import { firstLines } from './lazy-list.js';
 
 export interface FinishedImport {

@@ -5,7 +5,7 @@ import { type Fields, rewriteList } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { utf8Chunks } from '../../text-input.js';
 import type { DefinedObjects } from './defined-objects.js';
-import type { DefinitionsSource } from './source.js';
+import type { DefinitionsSource } from './read-definitions.js';
 
 /** True for the exchange of a link, for its bindings, and for its queue, which is briefly absent while the link restarts. */
 export function belongsToLink(kind: string, record: Fields): boolean {

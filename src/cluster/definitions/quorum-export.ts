@@ -5,8 +5,7 @@ import { asRecord } from '../../api/shapes.js';
 import { DataError } from '../../errors.js';
 import { changePolicies, hasKeys, listOf, policiesOf, withoutKeys } from './document.js';
 import { type ConversionOptions, convertVhost, type QueueConversion } from './quorum/convert.js';
-import { withDefaults } from './quorum/policy-choice.js';
-import { freeName, noLimit } from './quorum/policy-copies.js';
+import { freeName, noLimit, withDefaults } from './quorum/policies.js';
 import { defaultQueueTypeToSet } from './quorum/redeclaration.js';
 import { type Change, droppableFeatures, foreignKeys, isAtLeast } from './quorum/settings.js';
 

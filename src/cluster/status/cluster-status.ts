@@ -3,10 +3,10 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import { getFullOverview, getOverview, identityColumns, type Overview } from '../../api/overview.js';
 import { CliError, Unavailable } from '../../errors.js';
-import { isAddressOf, nodesBehind } from '../balanced-address.js';
 import { hasFeature } from '../capabilities.js';
 import type { Cluster, Node } from '../cluster.js';
-import { getAlarms } from './alarms.js';
+import { isAddressOf, nodesBehind } from '../load-balancer.js';
+import { getAlarms } from './node-check.js';
 
 /** The data of `cluster_status`, gathered over HTTP and printed in three formats. */
 export interface ClusterStatus {

@@ -2,10 +2,10 @@ import { type ClusterNode, getNodeWithMemory } from '../../api/nodes.js';
 import { getFullOverview, type Overview } from '../../api/overview.js';
 import type { Properties, Term } from '../../format/erlang/term.js';
 import type { Node } from '../cluster.js';
-import { getAlarms } from './alarms.js';
 import type { Alarm } from './cluster-status.js';
 import { alarmLine } from './cluster-status-format.js';
 import { listenerJson, listenerLine } from './listeners.js';
+import { getAlarms } from './node-check.js';
 
 /** The part of rabbitmqctl's `status` JSON that is available over HTTP. Amounts are in bytes. */
 export interface NodeStatus {

@@ -3,8 +3,12 @@ import { asRecord } from '../../api/shapes.js';
 import { belongsToLink } from '../../cluster/definitions/link-exchanges.js';
 import { vhostKinds } from '../../cluster/definitions/object-kinds.js';
 import { placeDefinitions } from '../../cluster/definitions/placement.js';
-import { parseDefinitions, requireDefinitions } from '../../cluster/definitions/read-definitions.js';
-import { collectBytes, fileSource } from '../../cluster/definitions/source.js';
+import {
+  collectBytes,
+  fileSource,
+  parseDefinitions,
+  requireDefinitions,
+} from '../../cluster/definitions/read-definitions.js';
 import { decodeText } from '../../text-input.js';
 import { withoutLock } from '../steps/before-nodes.js';
 

@@ -1,7 +1,7 @@
 import { LoginRefused } from '../../api/errors.js';
 import { type ManagementApi, path } from '../../api/management-api.js';
-import { isFound } from '../../api/not-found.js';
 import { listUserPermissions, putPermission } from '../../api/permissions.js';
+import { isFound } from '../../api/refusals.js';
 import { existingPasswordFields, getUser, putUser, tagsOf } from '../../api/users.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';

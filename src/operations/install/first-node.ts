@@ -1,4 +1,4 @@
-import { getCurrentUser } from '../../api/who-am-i.js';
+import { getCurrentUser } from '../../api/users.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { TimedOut, UsageError } from '../../errors.js';

@@ -2,7 +2,7 @@ import { commandToType } from '../../advice.js';
 import { getGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { memberNames } from '../../cluster/members.js';
+import { memberNames } from '../../cluster/discovery.js';
 import { type LockRecord, lockParameter, lockRecordOf, planParameter } from '../../cluster/runs/lock-record.js';
 import { mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
 import { CliError, Unavailable } from '../../errors.js';

@@ -9,9 +9,9 @@ import {
 } from '../../api/connections.js';
 import { listVhostLimits } from '../../api/limits.js';
 import { type ManagementApi, path } from '../../api/management-api.js';
-import { emptyIfNotFound, isFound } from '../../api/not-found.js';
 import { listParameters, type Parameter, putParameter } from '../../api/parameters.js';
 import { deletePermission, listVhostPermissions, type Permission, putPermission } from '../../api/permissions.js';
+import { emptyIfNotFound, isFound } from '../../api/refusals.js';
 import { asRecord } from '../../api/shapes.js';
 import { getUser } from '../../api/users.js';
 import { getVhost } from '../../api/vhosts.js';

@@ -1,14 +1,14 @@
 import { commandToType } from '../../advice.js';
 import { listVhostLimits, putVhostLimits } from '../../api/limits.js';
-import { isFound } from '../../api/not-found.js';
 import { deleteParameter, putParameter } from '../../api/parameters.js';
 import { listVhostPermissions, listVhostTopicPermissions, putTopicPermission } from '../../api/permissions.js';
 import { listPolicies, type Policy } from '../../api/policies.js';
 import type { Queue } from '../../api/queues.js';
+import { isFound } from '../../api/refusals.js';
 import { declareExchange, declareQueue, exchangeItems, listExchangeNames } from '../../api/topology.js';
 import { getVhost, putVhost } from '../../api/vhosts.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
-import { exactPatterns, noLimit } from '../../cluster/definitions/quorum/policy-copies.js';
+import { exactPatterns, noLimit } from '../../cluster/definitions/quorum/policies.js';
 import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';

@@ -3,11 +3,11 @@
 // A buffer is a quorum queue too, because a classic queue refuses messages while its node is down.
 
 import { getMessages } from '../../api/messages.js';
-import { isFound } from '../../api/not-found.js';
 import { deleteQueue, type Queue } from '../../api/queues.js';
+import { isFound } from '../../api/refusals.js';
 import { declareQueue } from '../../api/topology.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
-import { reassignPolicies } from '../../cluster/definitions/quorum/policy-choice.js';
+import { reassignPolicies } from '../../cluster/definitions/quorum/policies.js';
 import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
 import { CheckFailed } from '../../errors.js';
 import { setConnectionLimit } from './access.js';

@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
-import { isFound } from '../../api/not-found.js';
 import { hasStatisticsDisabled } from '../../api/overview.js';
 import { listVhostPermissions } from '../../api/permissions.js';
 import { listQueues, type Queue } from '../../api/queues.js';
+import { isFound } from '../../api/refusals.js';
 import { getVhost } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/message-parts.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';

@@ -2,11 +2,11 @@
 // are: only a classic queue has an exact count over HTTP, and only its deletion can demand that it is empty.
 
 import { printJson } from '../../api/json.js';
-import { isFound } from '../../api/not-found.js';
 import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../../api/policies.js';
 import { deleteQueue } from '../../api/queues.js';
+import { isFound } from '../../api/refusals.js';
 import { declareQueue, exchangeItems } from '../../api/topology.js';
-import { noLimit } from '../../cluster/definitions/quorum/policy-copies.js';
+import { noLimit } from '../../cluster/definitions/quorum/policies.js';
 import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';

@@ -1,10 +1,10 @@
 import { commandToType } from '../../advice.js';
 import { sameArguments } from '../../api/bindings.js';
-import { isFound } from '../../api/not-found.js';
 import { deletePolicy, listPolicies } from '../../api/policies.js';
+import { isFound } from '../../api/refusals.js';
 import { joinNames } from '../../checks/message-parts.js';
-import { changeVhost } from '../../cluster/change-vhost.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
+import { changeVhost } from '../../cluster/vhosts.js';
 import { CheckFailed, CliError, Interrupted, Locked } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';

@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
-import { isFound } from '../../api/not-found.js';
+import { isFound } from '../../api/refusals.js';
+import { whoAmI } from '../../api/users.js';
 import { getVhost } from '../../api/vhosts.js';
-import { whoAmI } from '../../api/who-am-i.js';
 import { CheckFailed, Locked } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
 import type { Abort, ClosingWords, ClusterProcedure } from '../engine/procedure.js';

@@ -1,11 +1,11 @@
 import { type Binding, bind, listBindings, sameArguments } from '../../api/bindings.js';
-import { isFound } from '../../api/not-found.js';
 import { listPolicies, type Policy } from '../../api/policies.js';
 import { deleteQueue } from '../../api/queues.js';
+import { isFound } from '../../api/refusals.js';
 import { deleteExchange, listExchangeNames } from '../../api/topology.js';
 import { joinNames } from '../../checks/message-parts.js';
 import { policyMismatches, typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
-import { reassignPolicies } from '../../cluster/definitions/quorum/policy-choice.js';
+import { reassignPolicies } from '../../cluster/definitions/quorum/policies.js';
 import { mergeDefinitions } from '../../cluster/definitions/quorum/settings.js';
 import { CheckFailed } from '../../errors.js';
 import { refuseAllConnections, setConnectionLimit } from './access.js';

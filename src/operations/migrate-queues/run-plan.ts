@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
-import { emptyIfNotFound, isFound } from '../../api/not-found.js';
 import { listParameters } from '../../api/parameters.js';
 import { listVhostPermissions } from '../../api/permissions.js';
+import { emptyIfNotFound, isFound } from '../../api/refusals.js';
 import { exchangeItems } from '../../api/topology.js';
 import { checkVhost, getVhost } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/message-parts.js';

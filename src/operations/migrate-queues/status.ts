@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
-import { emptyIfNotFound } from '../../api/not-found.js';
 import { listVhostPermissions } from '../../api/permissions.js';
 import { listEveryQueue } from '../../api/queues.js';
+import { emptyIfNotFound } from '../../api/refusals.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { counted } from '../../format/prose.js';

@@ -1,6 +1,6 @@
 import { readStoppedMachine, type StoppedMachine } from '../../checks/survey/stopped-machine.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
-import { memberNames } from '../../cluster/members.js';
+import { memberNames } from '../../cluster/discovery.js';
 import { isFullName } from '../../config/node-name.js';
 import { CliError } from '../../errors.js';
 import { mayBeUnreachable } from './unreachable.js';

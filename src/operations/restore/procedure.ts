@@ -1,5 +1,5 @@
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import { objectText } from '../../cluster/definitions/difference-report.js';
+import { objectText } from '../../cluster/definitions/differences.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError, DataError, FileError, UsageError } from '../../errors.js';

@@ -1,21 +1,28 @@
 import { join } from 'node:path';
 import { getOverview, identityColumns } from '../../api/overview.js';
-import { getCurrentUser } from '../../api/who-am-i.js';
+import { getCurrentUser } from '../../api/users.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { seriesOf } from '../../checks/tables/upgrade-path.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { isPassword } from '../../cluster/definitions/compare-definitions.js';
 import type { DefinedObjects } from '../../cluster/definitions/defined-objects.js';
-import { fieldsText, objectText } from '../../cluster/definitions/difference-report.js';
+import { fieldsText, isPassword, objectText } from '../../cluster/definitions/differences.js';
 import { findObstacles, obstacleText } from '../../cluster/definitions/import-obstacles.js';
-import { type ImportPreview, previewImport } from '../../cluster/definitions/import-preview.js';
-import { fetchBroker, fetchImportTarget } from '../../cluster/definitions/import-target.js';
+import {
+  fetchBroker,
+  fetchImportTarget,
+  type ImportPreview,
+  previewImport,
+} from '../../cluster/definitions/import-preview.js';
 import { firstLines } from '../../cluster/definitions/lazy-list.js';
 import { belongsToLink, hasLinkExchanges, withoutLinkExchanges } from '../../cluster/definitions/link-exchanges.js';
 import { type PlacedDefinitions, placeDefinitions } from '../../cluster/definitions/placement.js';
-import { loadDefinitions, requireDefinitions } from '../../cluster/definitions/read-definitions.js';
-import { type DefinitionsSource, fileSource } from '../../cluster/definitions/source.js';
+import {
+  type DefinitionsSource,
+  fileSource,
+  loadDefinitions,
+  requireDefinitions,
+} from '../../cluster/definitions/read-definitions.js';
 import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';

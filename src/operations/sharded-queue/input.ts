@@ -1,6 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { printJson } from '../../api/json.js';
-import { type JsonCommandArgument, parseObjectArgument } from '../../api/json-argument.js';
+import { type JsonCommandArgument, parseObjectArgument, printJson } from '../../api/json.js';
 import type { ShardingKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';

@@ -3,10 +3,9 @@ import { parseJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { getMessages } from '../../api/messages.js';
 import { listNodes } from '../../api/nodes.js';
-import { isFound, mapNotFound } from '../../api/not-found.js';
 import { listPolicies } from '../../api/policies.js';
 import { deleteQueue, listEveryQueue, listQueues, type Queue } from '../../api/queues.js';
-import { noSuchVhost } from '../../api/rabbitmqctl-errors.js';
+import { isFound, mapNotFound, noSuchVhost } from '../../api/refusals.js';
 import {
   declareExchange,
   declareQueue,

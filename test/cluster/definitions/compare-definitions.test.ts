@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { compareDefinitions } from '../../../src/cluster/definitions/compare-definitions.js';
-import { differencesJson, differencesText } from '../../../src/cluster/definitions/difference-report.js';
+import { compareDefinitions, differencesJson, differencesText } from '../../../src/cluster/definitions/differences.js';
 import { jsonPieces } from '../../../src/cluster/definitions/lazy-list.js';
 import { parseDefinitions, requireDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
 

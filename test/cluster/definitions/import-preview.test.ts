@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { dryRunJson, dryRunLines } from '../../../src/cluster/definitions/dry-import.js';
+import { dryRunJson, dryRunLines } from '../../../src/cluster/definitions/dry-run.js';
 import { findObstacles } from '../../../src/cluster/definitions/import-obstacles.js';
 import { findImportMismatches, previewImport } from '../../../src/cluster/definitions/import-preview.js';
 import { jsonPieces } from '../../../src/cluster/definitions/lazy-list.js';

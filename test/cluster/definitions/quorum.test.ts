@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Policy } from '../../../src/api/policies.js';
 import type { Queue } from '../../../src/api/queues.js';
 import { convertVhost, policyMismatches } from '../../../src/cluster/definitions/quorum/convert.js';
-import { currentPolicy, withDefaults } from '../../../src/cluster/definitions/quorum/policy-choice.js';
+import { currentPolicy, withDefaults } from '../../../src/cluster/definitions/quorum/policies.js';
 import { convertSettings } from '../../../src/cluster/definitions/quorum/settings.js';
 import { random } from '../../operations/simulation/random.js';
 

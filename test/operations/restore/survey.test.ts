@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Cluster } from '../../../src/cluster/cluster.js';
 import { previewImport } from '../../../src/cluster/definitions/import-preview.js';
-import { parseDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
-import { collectBytes } from '../../../src/cluster/definitions/source.js';
+import { collectBytes, parseDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
 import { importPreviewLines, lockoutVerdicts, readBackupDefinitions } from '../../../src/operations/restore/survey.js';
 
 const boss = { name: 'boss', password_hash: 'one', tags: ['administrator'] };

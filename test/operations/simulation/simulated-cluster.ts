@@ -1,6 +1,6 @@
 import type { Cluster, Node } from '../../../src/cluster/cluster.js';
+import { memberNames } from '../../../src/cluster/discovery.js';
 import { FailoverApi } from '../../../src/cluster/failover-api.js';
-import { memberNames } from '../../../src/cluster/members.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import { nodeBroker } from '../../../src/ssh/broker-service.js';
 import { systemdLauncher } from '../../../src/ssh/launcher.js';

@@ -1,5 +1,4 @@
-import { channelColumns } from '../../../src/cluster/columns/channels-and-consumers.js';
-import { connectionColumns } from '../../../src/cluster/columns/connections.js';
+import { channelColumns, connectionColumns } from '../../../src/cluster/columns/clients.js';
 import { masks } from '../masks.js';
 import type { Row } from '../row.js';
 

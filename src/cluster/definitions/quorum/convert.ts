@@ -8,9 +8,12 @@ import {
   type FullPolicy,
   fitsType,
   hasClearWinner,
+  noLimit,
+  type PolicyCopy,
+  type PolicyNeed,
+  planCopies,
   withDefaults,
-} from './policy-choice.js';
-import { noLimit, type PolicyCopy, type PolicyNeed, planCopies } from './policy-copies.js';
+} from './policies.js';
 import {
   type Change,
   type ConversionTarget,

@@ -5,7 +5,7 @@ import { listGlobalParameters } from '../../../api/parameters.js';
 import type { Permission } from '../../../api/permissions.js';
 import { asRecord } from '../../../api/shapes.js';
 import type { Cluster } from '../../../cluster/cluster.js';
-import type { PolicyCopy } from '../../../cluster/definitions/quorum/policy-copies.js';
+import type { PolicyCopy } from '../../../cluster/definitions/quorum/policies.js';
 import type { Settings } from '../../../cluster/definitions/quorum/settings.js';
 import type { ClusterState } from '../../../cluster/runs/state-name.js';
 import { DataError } from '../../../errors.js';

@@ -1,7 +1,7 @@
 import { commandToType } from '../../../advice.js';
 import { printJson } from '../../../api/json.js';
 import type { Cluster } from '../../../cluster/cluster.js';
-import { noLimit, type PolicyCopy } from '../../../cluster/definitions/quorum/policy-copies.js';
+import { noLimit, type PolicyCopy } from '../../../cluster/definitions/quorum/policies.js';
 import type { ClientAdvice } from '../../../cluster/definitions/quorum/redeclaration.js';
 import { counted, folded } from '../../../format/prose.js';
 import type { Result } from '../../../format/result.js';

@@ -1,5 +1,11 @@
-import { type Channel, type Consumer, channelItems, consumerItems } from '../../../api/channels.js';
-import { type ClientConnection, listClientConnections } from '../../../api/connections.js';
+import {
+  type Channel,
+  type ClientConnection,
+  type Consumer,
+  channelItems,
+  consumerItems,
+  listClientConnections,
+} from '../../../api/connections.js';
 import { listFeatureFlags } from '../../../api/feature-flags.js';
 import { type LimitValues, listVhostLimits } from '../../../api/limits.js';
 import type { ManagementApi } from '../../../api/management-api.js';
@@ -9,8 +15,8 @@ import { listParameters } from '../../../api/parameters.js';
 import { listVhostPermissions, type Permission } from '../../../api/permissions.js';
 import { listPolicies } from '../../../api/policies.js';
 import { listEveryQueue, listQueues, type Queue } from '../../../api/queues.js';
+import { whoAmI } from '../../../api/users.js';
 import { checkVhost, listVhosts, type Vhost } from '../../../api/vhosts.js';
-import { whoAmI } from '../../../api/who-am-i.js';
 import { askEach } from '../../../checks/each-node.js';
 import { environmentOf } from '../../../checks/listeners.js';
 import { settingsOfTerms } from '../../../checks/tables/config-settings.js';

@@ -5,7 +5,7 @@ import { joinNames } from '../../../checks/message-parts.js';
 import { hasStaleMirror } from '../../../checks/mirrors.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import { typeOfQueue } from '../../../cluster/definitions/quorum/convert.js';
-import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policy-choice.js';
+import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policies.js';
 import { type Change, droppableFeatures, featureOf, isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
 import { duration } from '../../../format/time-text.js';
 import { limitOf } from './record.js';

@@ -3,7 +3,7 @@ import type { Queue } from '../../../api/queues.js';
 import { joinNames } from '../../../checks/message-parts.js';
 import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.js';
 import { typeOfQueue, type VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
-import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policy-choice.js';
+import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policies.js';
 import { mergeDefinitions, type Settings } from '../../../cluster/definitions/quorum/settings.js';
 import { deadLetterRoute, isTemporary } from './record.js';
 import type { VhostSurvey } from './survey.js';

@@ -1,6 +1,80 @@
 import { commandToType } from '../advice.js';
-import { DataError } from '../errors.js';
-import { AccessRefused, ApiUnavailable } from './errors.js';
+import { DataError, NoSuchUser, NotFound } from '../errors.js';
+import { AccessRefused, ApiRefused, ApiUnavailable } from './errors.js';
+import type { ManagementApi } from './management-api.js';
+import { whoAmI } from './users.js';
+
+/** Returns false if the request throws NotFound. Rethrows other errors. */
+export async function isFound(request: Promise<unknown>): Promise<boolean> {
+  try {
+    await request;
+    return true;
+  } catch (error) {
+    if (error instanceof NotFound) return false;
+    throw error;
+  }
+}
+
+/** Replaces NotFound with rabbitmqctl's error, which `explain` builds. */
+export async function mapNotFound<T>(request: Promise<T>, explain: (cause: NotFound) => Error): Promise<T> {
+  try {
+    return await request;
+  } catch (error) {
+    throw error instanceof NotFound ? explain(error) : error;
+  }
+}
+
+/**
+ * Returns an empty list if the virtual host does not exist. RabbitMQ also answers 404 for a wrong path prefix or port,
+ * so this verifies that the API is there and throws ApiUnavailable if not.
+ */
+export async function emptyIfNotFound<T>(api: ManagementApi, request: Promise<readonly T[]>): Promise<readonly T[]> {
+  if (await isFound(request)) return request;
+  await whoAmI(api);
+  return [];
+}
+
+/** A version without the route answers 404, or 405 to writes, because it treats the path as a static file (seen on 3.8.9). */
+export const isMissingRoute = (error: unknown): error is NotFound | ApiRefused =>
+  error instanceof NotFound || (error instanceof ApiRefused && error.status === 405);
+
+/** Throws the error from `explain` if this version lacks the route. */
+export async function mapMissingRoute<T>(request: Promise<T>, explain: (cause: Error) => Error): Promise<T> {
+  try {
+    return await request;
+  } catch (error) {
+    throw isMissingRoute(error) ? explain(error) : error;
+  }
+}
+
+/** rabbitmqctl's error for a missing user. Pass `exitCode` for commands that do not exit with 67. */
+export const noSuchUser =
+  (name: string, exitCode = 67) =>
+  (cause?: Error | NotFound): NoSuchUser =>
+    new NoSuchUser(`User "${name}" does not exist`, { exitCode, ...(cause === undefined ? {} : { cause }) });
+
+/** rabbitmqctl's error for a missing virtual host. Pass `exitCode` for commands that do not exit with 65. */
+export const noSuchVhost =
+  (vhost: string, exitCode = 65) =>
+  (cause?: NotFound): DataError =>
+    new DataError(`Virtual host '${vhost}' does not exist`, { exitCode, ...(cause === undefined ? {} : { cause }) });
+
+/**
+ * Maps a server refusal (HTTP 400) to exit code 69, like rabbitmqctl; other bad data is 65. An error with a cause is
+ * already translated.
+ */
+export async function withRefusalExitCode<T>(request: Promise<T>): Promise<T> {
+  try {
+    return await request;
+  } catch (error) {
+    if (!(error instanceof DataError) || error.cause !== undefined) throw error;
+    throw new DataError(error.message, { exitCode: 69, cause: error });
+  }
+}
+
+/** rabbitmqctl's error for a missing parameter or policy. */
+export const noSuchParameter = (cause?: unknown): DataError =>
+  new DataError('Parameter does not exist', { exitCode: 69, ...(cause === undefined ? {} : { cause }) });
 
 /** A permission that a request needs on a queue or exchange. */
 export interface RequiredPermission {

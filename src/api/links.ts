@@ -1,6 +1,29 @@
 import { type ManagementApi, path } from './management-api.js';
 import { expectList } from './shapes.js';
 
+/** A shovel as one node reports it. The fields present depend on its state. */
+export interface Shovel {
+  readonly node?: string;
+  readonly name?: string;
+  readonly vhost?: string;
+  /** `static` or `dynamic`. */
+  readonly type?: string;
+  readonly state?: string;
+  /** `2026-11-28 16:30:02`. */
+  readonly timestamp?: string;
+  readonly [field: string]: unknown;
+}
+
+/** Lists all shovels of the cluster. Throws NotFound if rabbitmq_shovel_management is disabled. */
+export async function listShovels(api: ManagementApi): Promise<readonly Shovel[]> {
+  return expectList(api, await api.request('GET', path`shovels`));
+}
+
+/** Throws NotFound if the shovel does not exist or rabbitmq_shovel_management is disabled. */
+export async function restartShovel(api: ManagementApi, vhost: string, name: string): Promise<void> {
+  await api.request('DELETE', path`shovels/vhost/${vhost}/${name}/restart`);
+}
+
 /** A federation link and the node that runs it. */
 export interface FederationLink {
   readonly node?: string;

@@ -1,6 +1,30 @@
+import type { ManagementApi } from '../api/management-api.js';
+import { listNodes } from '../api/nodes.js';
 import type { Listener } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
 import type { Node, NodeVersion } from './cluster.js';
+import { allowsFallback } from './fallback.js';
+
+/**
+ * Returns the sorted names of all members, running or not. Falls back to `fallback` if HTTP cannot answer. Propagates
+ * API errors.
+ */
+export async function memberNames(
+  api: ManagementApi,
+  fallback?: () => Promise<readonly string[]>,
+): Promise<readonly string[]> {
+  try {
+    return (await listNodes(api, ['name'])).flatMap(({ name }) => name ?? []).sort();
+  } catch (error) {
+    if (fallback === undefined || !allowsFallback(error)) throw error;
+    return fallback();
+  }
+}
+
+/** Returns the member names from the node tool. */
+export async function sortedMembersViaTool(node: Node): Promise<readonly string[]> {
+  return (await membersViaTool(node)).sort();
+}
 
 // Node tool queries for facts that HTTP cannot give. They load the SSH code on first use, because most commands need
 // none.
@@ -14,7 +38,7 @@ export async function listenersViaTool(node: QueriedNode): Promise<Listener[]> {
 }
 
 /** The names of all members, as the running node knows them. */
-export async function membersViaTool(node: QueriedNode): Promise<string[]> {
+async function membersViaTool(node: QueriedNode): Promise<string[]> {
   const status = asRecord(await queryTool(node, 'rabbitmqctl', 'cluster_status'));
   const lists = [status.disk_nodes, status.ram_nodes, status.running_nodes];
   return [
