@@ -1,8 +1,7 @@
 import { commandToType } from '../advice.js';
 import { type FeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
-import { firstNode } from './each-node.js';
-import { type HealthFinding, type Outcome, outcome } from './finding.js';
-import { joinNames } from './message-parts.js';
+import { type HealthFinding, joinNames, type Outcome, outcome } from './finding.js';
+import { firstNode } from './node-queries.js';
 import { answering, type Snapshot } from './snapshot.js';
 
 /** Finds disabled stable feature flags. `versions` are the RabbitMQ versions that the nodes run. */

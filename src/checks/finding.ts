@@ -1,3 +1,6 @@
+import type { Queue } from '../api/queues.js';
+import type { CliError } from '../errors.js';
+
 /** In the order in which passed checks are listed. */
 export const checkNames = [
   ...['reach', 'members', 'running', 'partitions', 'maintenance', 'alarms', 'memory', 'disk', 'file-descriptors'],
@@ -62,4 +65,41 @@ export const mergeOutcomes = (outcomes: readonly Outcome[]): Outcome => ({
 export function worstOf(findings: readonly Pick<HealthFinding, 'level'>[]): Level {
   if (findings.some(({ level }) => level === 'critical')) return 'critical';
   return findings.length > 0 ? 'warning' : 'ok';
+}
+
+/** Lists the first five names and counts the rest. */
+export const joinNames = (names: readonly string[]): string =>
+  names.slice(0, 5).join(', ') + (names.length > 5 ? ` and ${names.length - 5} more` : '');
+
+/** Returns `orders in /shop`, or just the name if the virtual host is the default or absent. */
+export const queueName = (vhost: string | undefined, name: string | undefined): string =>
+  vhost === undefined || vhost === '' || vhost === '/' ? `${name}` : `${name} in ${vhost}`;
+
+/** Returns an error's message and hint. */
+export const errorWithHint = ({ message, hint }: CliError): string =>
+  hint === undefined ? message : `${message}\n${hint}`;
+
+/** Returns the display names of queues. */
+export const queueNames = (queues: readonly Pick<Queue, 'name' | 'vhost'>[]): readonly string[] =>
+  queues.map(({ vhost, name }) => queueName(vhost, name));
+
+/** A message and the nodes that share it. */
+export interface Grouped<Said> {
+  readonly said: Said;
+  readonly nodes: readonly string[];
+}
+
+/** Merges identical messages about different nodes. `key` defines equality. */
+export function groupByMessage<Said extends { readonly node?: string }>(
+  all: readonly Said[],
+  key: (said: Said) => unknown,
+): readonly Grouped<Said>[] {
+  const groups = new Map<string, { readonly said: Said; readonly nodes: string[] }>();
+  for (const said of all) {
+    const name = JSON.stringify(key(said));
+    const group = groups.get(name) ?? { said, nodes: [] };
+    if (said.node !== undefined) group.nodes.push(said.node);
+    groups.set(name, group);
+  }
+  return [...groups.values()];
 }

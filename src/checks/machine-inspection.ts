@@ -4,8 +4,8 @@ import { CliError, Interrupted } from '../errors.js';
 import { findBroker } from '../ssh/broker-scripts.js';
 import type { BrokerProbe } from '../ssh/broker-service.js';
 import { nodeBroker } from '../ssh/broker-service.js';
-import { type ClockOffset, clockOffset } from '../ssh/clock-offset.js';
 import { runAsRoot } from '../ssh/sudo.js';
+import { type ClockOffset, clockOffset } from './clock.js';
 import { attempt, type Diagnosis, ok, skipped } from './diagnosis.js';
 
 /** The facts about a node that could be collected from its machine. */

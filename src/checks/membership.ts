@@ -1,9 +1,8 @@
 import { commandToType } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
 import type { Overview } from '../api/overview.js';
-import { firstNode } from './each-node.js';
 import { type HealthFinding, mergeOutcomes, type Outcome, outcome } from './finding.js';
-import type { NamedNode } from './node-queries.js';
+import { firstNode, type NamedNode } from './node-queries.js';
 import { checkReach, hangingAdvice, hangs } from './reach.js';
 import { membersOf, type Snapshot } from './snapshot.js';
 import { drainedNodes, type NodeView, viewsOf } from './views.js';

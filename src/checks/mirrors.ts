@@ -2,8 +2,7 @@ import { commandToType } from '../advice.js';
 import { listQueues, type Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { migrationAdvice } from '../cluster/mirroring.js';
-import type { HealthFinding } from './finding.js';
-import { joinNames } from './message-parts.js';
+import { type HealthFinding, joinNames } from './finding.js';
 import { type NamedNode, runsAtLeast } from './node-queries.js';
 import { type CriticalQueue, criticalQueues } from './quorum.js';
 

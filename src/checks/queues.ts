@@ -1,11 +1,21 @@
 import { commandToType } from '../advice.js';
-import { type Queue, queueItems } from '../api/queues.js';
-import { firstNode } from './each-node.js';
-import { type HealthFinding, mergeOutcomes, type Outcome } from './finding.js';
-import { isLeaderless, leaderlessFinding, withoutElectedLeader } from './leaders.js';
-import { joinNames, queueName, queueNames } from './message-parts.js';
+import { ApiRefused } from '../api/errors.js';
+import { type ManagementApi, path } from '../api/management-api.js';
+import { listQueues, type Queue, queueItems } from '../api/queues.js';
+import { type CliError, NotFound, NotPermitted } from '../errors.js';
+import {
+  type HealthFinding,
+  joinNames,
+  mergeOutcomes,
+  type Outcome,
+  outcome,
+  queueName,
+  queueNames,
+} from './finding.js';
 import { hasStaleMirror, staleMirrorsFinding } from './mirrors.js';
-import type { Snapshot } from './snapshot.js';
+import { askEach, firstNode, type NamedNode } from './node-queries.js';
+import { type CriticalQueue, queuesInAnswer } from './quorum.js';
+import { answering, type Snapshot } from './snapshot.js';
 import { formatNumber, levelOf, type Thresholds, thresholdText } from './thresholds.js';
 
 /**
@@ -101,4 +111,120 @@ function mergeLeaderless({ found, notChecked }: Outcome): Outcome {
   const names = new Set(both.flatMap((finding) => finding.names ?? []));
   const rest = found.filter((finding) => !both.includes(finding));
   return { found: [...(names.size === 0 ? [] : [leaderlessFinding([...names])]), ...rest], notChecked };
+}
+
+/** Describes queues that are down or have no leader. */
+export const leaderlessFinding = (names: readonly string[]): HealthFinding => ({
+  ...{ check: 'leaders', level: 'critical', names },
+  message: `queues without a leader, or down: ${joinNames(names)}`,
+  advice: `Start the nodes that have their replicas. List those nodes: ${commandToType('list_queues', ['name', 'type', 'state', 'members'])}`,
+});
+
+/** Returns the queues and streams that have no leader or are not running, as `VHOST NAME`. Throws API errors. */
+export async function listLeaderlessQueues(via: NamedNode): Promise<readonly string[]> {
+  const queues = await listQueues(via.node.api, undefined, ['type', 'state', 'leader', 'node']);
+  return queues.filter(isLeaderless).map(({ vhost, name }) => `${vhost} ${name}`);
+}
+
+/** Needs the columns type, state, leader and node. A quorum queue that has lost its majority still names its last leader. */
+export const isLeaderless = ({ state, type, leader, node }: Queue): boolean =>
+  (state !== undefined && outOfService.has(state)) || (type !== 'classic' && state !== undefined && !(leader ?? node));
+
+const outOfService: ReadonlySet<string> = new Set(['down', 'minority', 'stopped', 'crashed', 'terminated']);
+
+/**
+ * Returns the quorum queues of all virtual hosts that this member sees without an elected leader. Undefined before 4.1,
+ * which lacks the check. Throws API errors.
+ */
+export async function withoutElectedLeader({ node }: NamedNode): Promise<readonly CriticalQueue[] | undefined> {
+  try {
+    await node.api.request('GET', path`health/checks/quorum-queues-without-elected-leaders/all-vhosts`);
+    return [];
+  } catch (error) {
+    if (error instanceof NotFound) return undefined;
+    if (!(error instanceof ApiRefused) || error.answer.status !== 'failed') throw error;
+    return queuesInAnswer(error.answer, String(error.answer.reason ?? error.message));
+  }
+}
+
+/** The queues of `health --queues`. */
+export interface NamedQueues {
+  readonly vhost: string;
+  readonly names: readonly string[];
+  readonly minConsumers: number | undefined;
+}
+
+/**
+ * Checks that the queues exist and have enough consumers. The user asked for these very queues, so an unknown result is
+ * a warning: an alert must not end only because the numbers are missing.
+ */
+export async function checkNamedQueues({ nodes }: Snapshot, wanted: NamedQueues): Promise<Outcome> {
+  const { found, unchecked } = await askEach(answering(nodes).slice(0, 1), async ({ node }) => {
+    const queues = await findQueues(node.api, wanted);
+    return [...missingQueues(queues, wanted), ...missingConsumers(queues, wanted)];
+  });
+  return outcome(
+    [...found, ...unchecked.flatMap(({ error }) => unlisted(error, wanted))],
+    unchecked.map(() => ({ check: 'consumers', reason: 'the queues could not be listed' })),
+  );
+}
+
+async function findQueues(api: ManagementApi, { vhost, names, minConsumers }: NamedQueues): Promise<readonly Queue[]> {
+  const wanted = new Set<string | undefined>(names);
+  const found: Queue[] = [];
+  for await (const batch of queueItems(api, vhost, [minConsumers === undefined ? 'name' : 'consumers']))
+    found.push(...batch.filter(({ name }) => wanted.has(name)));
+  return found;
+}
+
+function missingQueues(queues: readonly Queue[], { vhost, names: wanted }: NamedQueues): readonly HealthFinding[] {
+  const existing = new Set(queues.map(({ name }) => name));
+  const names = wanted.filter((name) => !existing.has(name)).map((name) => queueName(vhost, name));
+  if (names.length === 0) return [];
+  return [
+    {
+      ...{ check: 'queues', level: 'critical', names },
+      message: `${joinNames(names)} ${names.length === 1 ? 'does' : 'do'} not exist`,
+      advice: `Check the names and -p, or start the application that declares the queues. List all queues: ${commandToType('list_queues', [], { 'all-vhosts': true })}`,
+    },
+  ];
+}
+
+function missingConsumers(queues: readonly Queue[], { vhost, minConsumers }: NamedQueues): readonly HealthFinding[] {
+  if (minConsumers === undefined) return [];
+  const label = ({ name }: Queue) => queueName(vhost, name);
+  const few = queues.filter(({ consumers }) => typeof consumers === 'number' && consumers < minConsumers);
+  const unknown = queues.filter(({ consumers }) => typeof consumers !== 'number').map(label);
+  const count = ({ consumers }: Queue) => (consumers === 0 ? 'none' : `${consumers} of ${minConsumers}`);
+  const list = `List the consumers: ${commandToType('list_consumers', [], { vhost })}`;
+  const findings: readonly HealthFinding[] = [
+    {
+      ...{ check: 'consumers', level: 'critical', names: few.map(label) },
+      message: joinNames(few.map((queue) => `${label(queue)} has ${count(queue)}`)),
+      advice: `Start the applications that consume from these queues. ${list}`,
+    },
+    {
+      ...{ check: 'consumers', level: 'warning', names: unknown },
+      message: `the server reports no count for ${joinNames(unknown)}`,
+      advice: `The queue is new or down, or the server keeps no statistics. ${list}`,
+    },
+  ];
+  return findings.filter(({ names = [] }) => names.length > 0);
+}
+
+function unlisted(error: CliError, { vhost, names }: NamedQueues): readonly HealthFinding[] {
+  const grant = `The user needs access to the virtual host. An administrator can grant it without any rights: ${commandToType('set_permissions', ['USER', '^$', '^$', '^$'], { vhost, username: 'ADMIN' })}`;
+  // 4.3 also answers 404 to a user without access.
+  if (error instanceof NotFound)
+    return [
+      {
+        ...{ check: 'queues', level: 'critical', names: names.map((name) => queueName(vhost, name)) },
+        message: `the virtual host ${vhost} does not exist, or the user has no access to it`,
+        advice: `Check -p against this list: ${commandToType('list_vhosts')}\n${grant}`,
+      },
+    ];
+  const advice = error instanceof NotPermitted ? grant : 'Try again, with a longer --timeout if the node is busy.';
+  return [
+    { check: 'queues', level: 'warning', message: `cannot list the queues in ${vhost}: ${error.message}`, advice },
+  ];
 }

@@ -1,8 +1,7 @@
 import { commandOnMachine, commandToType } from '../advice.js';
 import { ApiUnavailable, NoConnectionInTime } from '../api/errors.js';
 import { NotPermitted, TimedOut } from '../errors.js';
-import { type HealthFinding, type Outcome, outcome } from './finding.js';
-import { joinNames } from './message-parts.js';
+import { type HealthFinding, joinNames, type Outcome, outcome } from './finding.js';
 import { answering, type NodeAnswers, rowOf, type Snapshot } from './snapshot.js';
 
 /**

@@ -1,10 +1,8 @@
 import { commandToType } from '../advice.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
-import { eachNode, firstNode } from './each-node.js';
-import { type HealthFinding, mergeOutcomes, type Outcome } from './finding.js';
-import { joinNames } from './message-parts.js';
-import { failedServerCheck, type NamedNode } from './node-queries.js';
+import { type HealthFinding, joinNames, mergeOutcomes, type Outcome } from './finding.js';
+import { eachNode, failedServerCheck, firstNode, type NamedNode } from './node-queries.js';
 import { askedDirectly, rowOf, type Snapshot } from './snapshot.js';
 
 /** Asks each node. For nodes that cannot be asked directly, uses the states that any node reports for all. */

@@ -1,8 +1,7 @@
+import { checkHttpAccess, checkPeerConnections, type InspectedNode } from '../checks/connectivity.js';
 import { type Diagnosis, firstFailure, type NodeDiagnosis } from '../checks/diagnosis.js';
-import { checkHttpAccess } from '../checks/http-access.js';
 import { checkMachine } from '../checks/machine.js';
 import { inspectMachine } from '../checks/machine-inspection.js';
-import { checkPeerConnections, type InspectedNode } from '../checks/peer-connections.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import { CliError, Interrupted } from '../errors.js';

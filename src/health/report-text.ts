@@ -1,7 +1,6 @@
-import type { HealthFinding, NotChecked } from '../checks/finding.js';
+import { type Grouped, groupByMessage, type HealthFinding, type NotChecked } from '../checks/finding.js';
 import { migrationAdvice } from '../cluster/mirroring.js';
 import { type Paint, painter } from '../format/colours.js';
-import { type Grouped, groupByMessage } from '../format/grouped.js';
 import { counted, paragraph } from '../format/prose.js';
 import { visible } from '../format/visible.js';
 import { runText } from './current-run.js';

@@ -1,6 +1,5 @@
-import type { HealthFinding, Level } from '../checks/finding.js';
+import { groupByMessage, type HealthFinding, type Level } from '../checks/finding.js';
 import { painter } from '../format/colours.js';
-import { groupByMessage } from '../format/grouped.js';
 import { clockTime, duration, localTime } from '../format/time-text.js';
 import { visible } from '../format/visible.js';
 import type { EventRecord, HealthRecord, WatchRecord } from '../watch/record.js';

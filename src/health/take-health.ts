@@ -1,19 +1,24 @@
 import type { ManagementApi } from '../api/management-api.js';
-import { checkCertificates } from '../checks/certificates.js';
 import { checkClocks } from '../checks/clock.js';
 import { checkDeprecatedFeatures } from '../checks/deprecated-features.js';
-import { eachNode } from '../checks/each-node.js';
 import { checkFeatureFlags } from '../checks/feature-flags.js';
 import { type CheckName, mergeOutcomes, type Outcome } from '../checks/finding.js';
-import { checkListeners } from '../checks/listeners.js';
+import { checkCertificates, checkListeners } from '../checks/listeners.js';
 import { checkMembership } from '../checks/membership.js';
-import { checkMetadataStore } from '../checks/metadata-store.js';
-import { checkNamedQueues, type NamedQueues } from '../checks/named-queues.js';
-import { askNodesVia, notAskedDirectly } from '../checks/one-url.js';
-import { checkQueues } from '../checks/queues.js';
-import { checkQuorum } from '../checks/quorum.js';
+import { eachNode } from '../checks/node-queries.js';
+import { checkNamedQueues, checkQueues, type NamedQueues } from '../checks/queues.js';
+import { checkMetadataStore, checkQuorum } from '../checks/quorum.js';
 import { checkChurn, checkResources } from '../checks/resources.js';
-import { answering, askedDirectly, membersOf, type NodeAnswers, rowOf, type Snapshot } from '../checks/snapshot.js';
+import {
+  answering,
+  askedDirectly,
+  askNodesVia,
+  membersOf,
+  type NodeAnswers,
+  notAskedDirectly,
+  rowOf,
+  type Snapshot,
+} from '../checks/snapshot.js';
 import type { Thresholds } from '../checks/thresholds.js';
 import { checkVersions } from '../checks/versions.js';
 import { checkVhostsOfCluster } from '../checks/vhosts.js';

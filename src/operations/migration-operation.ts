@@ -1,4 +1,4 @@
-import { joinNames } from '../checks/message-parts.js';
+import { joinNames } from '../checks/finding.js';
 import type { RunOptions } from '../cluster/runs/run-options.js';
 import { CheckFailed } from '../errors.js';
 import type { Result } from '../format/result.js';

@@ -1,4 +1,4 @@
-import { queueName } from '../checks/message-parts.js';
+import { queueName } from '../checks/finding.js';
 import { type ClientList, clientColumns, clientMatches } from './clients.js';
 import { formatAge, formatAmount, formatRate } from './format-numbers.js';
 import { fitColumns, type Line, rowLine, type ScreenColumn, sparkline, titleLine } from './layout.js';

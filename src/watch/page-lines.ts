@@ -1,5 +1,5 @@
 import wrapAnsi from 'wrap-ansi';
-import { queueName } from '../checks/message-parts.js';
+import { queueName } from '../checks/finding.js';
 import { displayWidth } from '../format/display-width.js';
 import { visible } from '../format/visible.js';
 import { type Detail, recordedDetails } from './details.js';

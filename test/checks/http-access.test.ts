@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { openApi } from '../../src/api/client.js';
-import { checkHttpAccess } from '../../src/checks/http-access.js';
+import { checkHttpAccess } from '../../src/checks/connectivity.js';
 import type { Node } from '../../src/cluster/cluster.js';
 
 const servers: Server[] = [];

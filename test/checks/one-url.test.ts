@@ -2,9 +2,8 @@ import { expect, it } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
 import type { ManagementApi } from '../../src/api/management-api.js';
 import { compareViews } from '../../src/checks/membership.js';
-import { askNodesVia } from '../../src/checks/one-url.js';
 import { checkReach } from '../../src/checks/reach.js';
-import { membersOf, type NodeAnswers, type Snapshot } from '../../src/checks/snapshot.js';
+import { askNodesVia, membersOf, type NodeAnswers, type Snapshot } from '../../src/checks/snapshot.js';
 import type { Node } from '../../src/cluster/cluster.js';
 import { administrator, fakeApi } from '../commands/fakes.js';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { checkPeerConnections } from '../../src/checks/connectivity.js';
 import type { InspectedFacts } from '../../src/checks/machine-inspection.js';
-import { checkPeerConnections } from '../../src/checks/peer-connections.js';
 import type { Node } from '../../src/cluster/cluster.js';
 
 /** A node whose machine answers the connection script with this output. */

@@ -3,10 +3,10 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { listQueues, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import { runAsRoot } from '../../ssh/sudo.js';
-import { joinNames, queueName } from '../message-parts.js';
+import { joinNames, queueName } from '../finding.js';
 import { hasStaleMirror } from '../mirrors.js';
 import type { MemberSurvey } from '../survey/survey.js';
-import { disk } from './disk.js';
+import { disk } from './capacity.js';
 import { ownInstallation, reach } from './reach.js';
 import { answeringMembers, type Check, eachMember, type RunFinding, toVerdicts } from './verdict.js';
 

@@ -1,11 +1,9 @@
 import { getAlarms } from '../../cluster/status/node-check.js';
-import { alarmFinding } from '../alarms.js';
-import type { HealthFinding } from '../finding.js';
-import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../leaders.js';
+import { type HealthFinding, queueNames } from '../finding.js';
 import { checkMaintenance, compareViews, disagreementFinding } from '../membership.js';
-import { queueNames } from '../message-parts.js';
-import { checkMetadataStore, metadataGroupProblem, metadataStoreFinding } from '../metadata-store.js';
-import { initialSyncPending } from '../quorum.js';
+import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../queues.js';
+import { checkMetadataStore, initialSyncPending, metadataGroupProblem, metadataStoreFinding } from '../quorum.js';
+import { alarmFinding } from '../resources.js';
 import type { MemberSurvey, Survey } from '../survey/survey.js';
 import { checkVhosts } from '../vhosts.js';
 import {

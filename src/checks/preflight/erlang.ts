@@ -1,8 +1,7 @@
 import { compareVersions } from '../../cluster/capabilities.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { pendingMembers } from '../survey/node-progress.js';
-import { type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.js';
+import { type MemberSurvey, pendingMembers, sourceVersion, targetVersion } from '../survey/survey.js';
 import { erlangRange, isErlangSupported, unmetErlangMinimum } from '../tables/erlang-ranges.js';
 import { lastKnownPatchBefore } from '../tables/upgrade-path.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';

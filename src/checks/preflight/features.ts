@@ -1,9 +1,25 @@
+import { commandToType } from '../../advice.js';
 import type { FeatureFlag } from '../../api/feature-flags.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import { migrationAdvice } from '../../cluster/mirroring.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import { comparePackageVersions } from '../../ssh/packages/package-version.js';
+import { featuresInDefinitions, loggedFeatures, reportedFeatures } from '../deprecated-features.js';
 import { checkStableFlags, enableFlagsText } from '../feature-flags.js';
-import { runningVersions, sourceVersion, targetVersion } from '../survey/survey.js';
-import { flagsRequiredBefore } from '../tables/features.js';
-import { asBlocker, type Check, missingDataBlockers, type RunFinding, toVerdicts } from './verdict.js';
+import { errorWithHint, type HealthFinding } from '../finding.js';
+import { askEach } from '../node-queries.js';
+import { type MemberSurvey, runningVersions, type Survey, sourceVersion, targetVersion } from '../survey/survey.js';
+import { settingsOf } from '../tables/config-settings.js';
+import { deniedSince, flagsRequiredBefore, unreportedFeatures } from '../tables/features.js';
+import { entersSpan } from '../tables/upgrade-path.js';
+import {
+  answeringMembers,
+  asBlocker,
+  type Check,
+  missingDataBlockers,
+  type RunFinding,
+  toVerdicts,
+} from './verdict.js';
 
 /** Checks that all stable feature flags, and those that the target version requires, are enabled. */
 export const flags: Check = (survey, options) => {
@@ -42,4 +58,127 @@ const blocker = (message: string): RunFinding => ({ level: 'blocker', override: 
 /** Returns the flag names and how to enable them. */
 function turnOn(flags: readonly FeatureFlag[]): string {
   return `${flags.flatMap(({ name }) => name ?? []).join(', ')}. ${enableFlagsText(flags)}`;
+}
+
+/** From 3.13: features in use that the target denies, unless every node permits them. */
+export const deprecatedFeatures: Check = async (survey, options) => {
+  const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
+  const [via] = answeringMembers(survey.members);
+  if (from === undefined || to === undefined || via === undefined) return [];
+  const reported = await reportedFeatures(via.member);
+  if (reported === undefined) return [];
+  const unreported = unreportedFeatures(from);
+  // The check `ram-nodes` finds RAM nodes.
+  const hidden = [...new Set([...unreported, ...unreportedFeatures(to)])].filter((name) => {
+    const denial = deniedSince[name];
+    if (denial === undefined || name === 'ram_node_type' || !entersSpan(denial, from, to)) return false;
+    return !isPermitted(name, survey) && !reported.some(({ names }) => names?.includes(name));
+  });
+  const found = await Promise.all([
+    ...reported.map((feature) => reportedFinding(feature, to, survey)),
+    hidden.length === 0 ? [] : searchFor(hidden, to, via, survey),
+  ]);
+  const passed = `the broker reports no deprecated feature in use, but cannot detect ${unreported.join(', ')}`;
+  return toVerdicts('deprecated-features', found.flat(), passed);
+};
+
+async function reportedFinding(
+  { names = [], message }: HealthFinding,
+  to: string,
+  survey: Survey,
+): Promise<RunFinding> {
+  const [name = ''] = names;
+  const denial = deniedSince[name];
+  if (denial === undefined || compareVersions(to, denial.since) < 0) return { level: 'warning', message };
+  if (denial.gone === undefined && isPermitted(name, survey)) {
+    return {
+      level: 'warning',
+      message: `${name} is in use, and ${to} allows it only while ${permitKey(name)} is true`,
+    };
+  }
+  if (denial.debianPermitsSince !== undefined && (await allGetDebianPackage(survey, denial.debianPermitsSince))) {
+    return {
+      level: 'warning',
+      message: `${name} is in use: Debian's package of ${to} permits it, other builds deny it`,
+    };
+  }
+  return denied(
+    name,
+    to,
+    `${remedy(name)}. List the features in use: ${commandToType('list_deprecated_features', [], { used: true })}`,
+  );
+}
+
+const denied = (name: string, to: string, detail: string): RunFinding => ({
+  ...{ level: 'blocker', override: 'deprecated-features' },
+  message: `${name} is in use, and ${to} denies it (${deniedSince[name]?.source}). ${detail}${name === 'classic_queue_mirroring' ? `\n${migrationAdvice()}` : ''}`,
+});
+
+const remedy = (name: string): string =>
+  `Stop using it${deniedSince[name]?.gone ? '' : `, or set ${permitKey(name)} = true on every node first`}`;
+
+/** Looks in the definitions and logs for features that the broker does not report, and names those that stay unknown. */
+async function searchFor(
+  features: readonly string[],
+  to: string,
+  via: MemberSurvey,
+  survey: Survey,
+): Promise<readonly RunFinding[]> {
+  const [defined, logs] = await Promise.all([
+    featuresInDefinitions(via.member, to, features),
+    askEach(answeringMembers(survey.members), searchLog),
+  ]);
+  const found: RunFinding[] = [];
+  const unknown: string[] = [];
+  for (const feature of features) {
+    const logged = logs.found.filter(({ name }) => name === feature);
+    const where = logged.map(({ node, day }) => (day === undefined ? node : `${node} on ${day}`)).join(', ');
+    const users = defined.get(feature);
+    if (users !== undefined) found.push(denied(feature, to, users));
+    else if (logged.some(({ isRecent }) => isRecent))
+      found.push(denied(feature, to, `Logged by ${where}. ${remedy(feature)}`));
+    else if (logged.length === 0) unknown.push(feature);
+    else {
+      const message = `${feature} was logged by ${where}, and ${to} denies it. If clients still use it, set ${permitKey(feature)} = true on every node first`;
+      found.push({ level: 'warning', message });
+    }
+  }
+  for (const { node, error } of logs.unchecked) {
+    found.push({ level: 'warning', node: node.name, message: `its log was not searched: ${errorWithHint(error)}` });
+  }
+  if (unknown.length === 0) return found;
+  const message = `the broker cannot tell whether clients use ${unknown.join(', ')}, which ${to} denies. Check your clients, or set these keys to true on every node first: ${unknown.map(permitKey).join(', ')}`;
+  return [...found, { level: 'warning', message }];
+}
+
+async function searchLog({ member, name, view, probe }: MemberSurvey) {
+  const files = view?.find((row) => row.name === name)?.log_files ?? [`/var/log/rabbitmq/${name}.log`];
+  const logged = await loggedFeatures(member, probe?.unit ?? 'rabbitmq-server', files);
+  return logged.map((feature) => ({ ...feature, node: name }));
+}
+
+const permitKey = (feature: string): string => `deprecated_features.permit.${feature}`;
+
+const isPermitted = (feature: string, { members }: Survey): boolean =>
+  members.every(({ files }) => {
+    const settings = files === undefined ? [] : settingsOf(files);
+    // The map in advanced.config replaces all keys of rabbitmq.conf.
+    const map = settings.findLast(({ name }) => name === 'rabbit.permit_deprecated_features');
+    if (map !== undefined) return map.value.replaceAll("'", '').split(/[{},]/).includes(`${feature}=>true`);
+    return settings.some(({ name, value }) => name === permitKey(feature) && value === 'true');
+  });
+
+/** Debian and Team RabbitMQ use the same version numbers, so only the maintainer identifies the build. */
+async function allGetDebianPackage({ members }: Survey, since: string): Promise<boolean> {
+  const answers = await Promise.all(
+    members.map(async ({ member, candidate }) => {
+      if (candidate === undefined || comparePackageVersions(candidate, since) < 0 || member.packages.name !== 'apt')
+        return false;
+      const { stdout } = await member.node.host.run(['apt-cache', 'show', `rabbitmq-server=${candidate}`], {
+        deadline: 60_000,
+      });
+      return stdout.match(/^Maintainer: .*/gm)?.every((line) => /[@.]debian\.org>/.test(line)) === true;
+    }),
+  );
+  return answers.every(Boolean);
 }

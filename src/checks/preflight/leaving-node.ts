@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
-import { errorWithHint, joinNames, queueName } from '../message-parts.js';
+import { errorWithHint, joinNames, queueName } from '../finding.js';
 import { maxAdvisedCommands, replicaCommand } from '../replica-commands.js';
-import type { LeavingNode } from '../survey/leave-survey.js';
+import type { LeavingNode } from '../survey/joining-and-leaving.js';
 import { isReplicated, majorityOf, type QueueCopies } from '../survey/queue-copies.js';
 import type { MemberSurvey } from '../survey/survey.js';
 import { type Check, membersBefore, type RunFinding, toVerdicts } from './verdict.js';

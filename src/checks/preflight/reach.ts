@@ -3,7 +3,7 @@ import { tagHint } from '../../api/errors.js';
 import { changesMembers, mayBeStopped } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
-import { errorWithHint } from '../message-parts.js';
+import { errorWithHint } from '../finding.js';
 import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 

@@ -1,14 +1,13 @@
 import { commandToType } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
-import { joinNames, queueName, queueNames } from '../message-parts.js';
+import { joinNames, queueName, queueNames } from '../finding.js';
 import { mirrorCritical, syncsAutomatically } from '../mirrors.js';
 import { type CriticalQueue, checkQuorum } from '../quorum.js';
 import { maxAdvisedCommands, replicaAdvice } from '../replica-commands.js';
 import { type MembershipChange, queuesWithoutSpare } from '../survey/fault-tolerance.js';
-import { pendingMembers } from '../survey/node-progress.js';
 import { copiesIn, queueTitle } from '../survey/queue-copies.js';
-import type { Survey } from '../survey/survey.js';
+import { pendingMembers, type Survey } from '../survey/survey.js';
 import { asBlocker, type Check, eachMember, membersBefore, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Checks that no node's turn breaks a majority. Separates structural problems from those that waiting resolves. */

@@ -1,8 +1,7 @@
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
-import { askEach } from '../each-node.js';
-import type { Finding, HealthFinding } from '../finding.js';
-import { errorWithHint } from '../message-parts.js';
+import { errorWithHint, type Finding, type HealthFinding } from '../finding.js';
+import { askEach } from '../node-queries.js';
 import type { MemberSurvey, Survey } from '../survey/survey.js';
 
 /** A finding before a run; its message includes the advice. A blocker stops the run before it changes anything. */

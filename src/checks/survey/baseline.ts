@@ -3,8 +3,8 @@ import { listQueues, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { isLeaderless } from '../leaders.js';
 import { hasStaleMirror, syncsAutomatically } from '../mirrors.js';
+import { isLeaderless } from '../queues.js';
 
 /** The state of the cluster before the run, for the final verification. */
 export interface Baseline {

@@ -5,10 +5,9 @@ import { type Check, missingDataBlockers, toVerdicts } from '../../checks/prefli
 import { versions } from '../../checks/preflight/versions.js';
 import { takeBaseline } from '../../checks/survey/baseline.js';
 import { predictFaultTolerance, replicasMissingOn } from '../../checks/survey/fault-tolerance.js';
-import { type JoiningNode, surveyJoiningNodes } from '../../checks/survey/join-survey.js';
-import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import { type JoiningNode, surveyJoiningNodes } from '../../checks/survey/joining-and-leaving.js';
 import { copiesIn, isReplicated } from '../../checks/survey/queue-copies.js';
-import type { Survey } from '../../checks/survey/survey.js';
+import type { NodeProgress, Survey } from '../../checks/survey/survey.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { runClusterState } from '../engine/cluster-state.js';

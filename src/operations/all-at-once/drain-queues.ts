@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
-import { raisedAlarms } from '../../checks/alarms.js';
 import { askNodeToolOrThrow } from '../../checks/node-queries.js';
 import { filledQueues, queuesWithLengths } from '../../checks/preflight/all-at-once.js';
+import { raisedAlarms } from '../../checks/resources.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';

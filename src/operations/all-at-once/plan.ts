@@ -1,6 +1,5 @@
 import { onMachineOf } from '../../checks/preflight/all-at-once.js';
-import { initialProgress } from '../../checks/survey/node-progress.js';
-import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
+import { initialProgress, type MemberSurvey, type Survey } from '../../checks/survey/survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { Procedure } from '../engine/procedure.js';
 import { makePlan } from '../preflight/make-plan.js';

@@ -4,7 +4,7 @@ import type { RequestOptions } from '../../api/management-api.js';
 import { getFullOverview, putClusterName } from '../../api/overview.js';
 import { isFound } from '../../api/refusals.js';
 import { getCurrentUser, getUser } from '../../api/users.js';
-import { joinNames } from '../../checks/message-parts.js';
+import { joinNames } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { importWithoutGrants } from '../../cluster/definitions/import.js';

@@ -1,4 +1,4 @@
-import { isReplaced } from '../../checks/survey/node-progress.js';
+import { isReplaced } from '../../checks/survey/survey.js';
 import { isDrained } from '../../checks/views.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { type BrokerProbe, isSameInstance } from '../../ssh/broker-service.js';

@@ -1,4 +1,4 @@
-import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
 import type { Engine } from './engine.js';

@@ -1,5 +1,5 @@
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { NodeView } from '../../checks/views.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';

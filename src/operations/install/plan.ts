@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { errorWithHint } from '../../checks/message-parts.js';
+import { errorWithHint } from '../../checks/finding.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';

@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
-import { inspectMachine } from '../../checks/survey/join-survey.js';
+import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';

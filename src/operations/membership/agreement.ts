@@ -1,7 +1,6 @@
-import { readLocalView } from '../../checks/survey/local-view.js';
 import { listCopiesOn, queueTitle } from '../../checks/survey/queue-copies.js';
 import type { Survey } from '../../checks/survey/survey.js';
-import { type NodeView, viewFrom } from '../../checks/views.js';
+import { type NodeView, readLocalView, viewFrom } from '../../checks/views.js';
 import { TimedOut } from '../../errors.js';
 import type { NodeContext } from '../engine/node-context.js';
 import { Paused } from '../engine/paused.js';

@@ -1,4 +1,4 @@
-import { isApplicationRunning } from '../../checks/survey/local-view.js';
+import { isApplicationRunning } from '../../checks/views.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';
 import { CliError } from '../../errors.js';

@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import { commandToType } from '../../advice.js';
-import { inspectMachine } from '../../checks/survey/join-survey.js';
-import { isApplicationRunning } from '../../checks/survey/local-view.js';
-import { viewFrom } from '../../checks/views.js';
+import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
+import { isApplicationRunning, viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { runAsRabbitmq } from '../../ssh/sudo.js';

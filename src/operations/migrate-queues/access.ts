@@ -15,7 +15,7 @@ import { emptyIfNotFound, isFound } from '../../api/refusals.js';
 import { asRecord } from '../../api/shapes.js';
 import { getUser } from '../../api/users.js';
 import { getVhost } from '../../api/vhosts.js';
-import { joinNames } from '../../checks/message-parts.js';
+import { joinNames } from '../../checks/finding.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import type { MigrationRun } from './migration-run.js';
 import { localVhostOf, uriKeys, withPause } from './plan/link-uris.js';

@@ -3,7 +3,7 @@
 import { commandToType } from '../../advice.js';
 import { listPolicies } from '../../api/policies.js';
 import type { Queue } from '../../api/queues.js';
-import { joinNames } from '../../checks/message-parts.js';
+import { joinNames } from '../../checks/finding.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
 import { CheckFailed } from '../../errors.js';

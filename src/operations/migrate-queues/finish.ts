@@ -4,7 +4,7 @@ import { listVhostPermissions } from '../../api/permissions.js';
 import { listQueues, type Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { getVhost } from '../../api/vhosts.js';
-import { joinNames } from '../../checks/message-parts.js';
+import { joinNames } from '../../checks/finding.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { isServing } from '../../cluster/shards.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';

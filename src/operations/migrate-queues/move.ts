@@ -5,7 +5,7 @@ import { deletePolicy, listPolicies, type Policy, putPolicy } from '../../api/po
 import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { declareExchange, declareQueue, deleteExchange, listExchangeNames } from '../../api/topology.js';
-import { joinNames } from '../../checks/message-parts.js';
+import { joinNames } from '../../checks/finding.js';
 import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';

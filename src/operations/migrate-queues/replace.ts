@@ -3,7 +3,7 @@ import { listPolicies, type Policy } from '../../api/policies.js';
 import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { deleteExchange, listExchangeNames } from '../../api/topology.js';
-import { joinNames } from '../../checks/message-parts.js';
+import { joinNames } from '../../checks/finding.js';
 import { policyMismatches, typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { reassignPolicies } from '../../cluster/definitions/quorum/policies.js';
 import { mergeDefinitions } from '../../cluster/definitions/quorum/settings.js';

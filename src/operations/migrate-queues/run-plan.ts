@@ -5,7 +5,7 @@ import { listVhostPermissions } from '../../api/permissions.js';
 import { emptyIfNotFound, isFound } from '../../api/refusals.js';
 import { exchangeItems } from '../../api/topology.js';
 import { checkVhost, getVhost } from '../../api/vhosts.js';
-import { joinNames } from '../../checks/message-parts.js';
+import { joinNames } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunNodes } from '../../cluster/runs/member.js';

@@ -1,7 +1,12 @@
 import type { Check } from '../../checks/preflight/verdict.js';
 import { takeBaseline } from '../../checks/survey/baseline.js';
-import { initialProgress, type NodeProgress } from '../../checks/survey/node-progress.js';
-import { customDataBase, type MemberSurvey, type Survey } from '../../checks/survey/survey.js';
+import {
+  customDataBase,
+  initialProgress,
+  type MemberSurvey,
+  type NodeProgress,
+  type Survey,
+} from '../../checks/survey/survey.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';

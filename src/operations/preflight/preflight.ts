@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
-import { errorWithHint } from '../../checks/message-parts.js';
+import { errorWithHint } from '../../checks/finding.js';
 import { canDrainQueues, diskOfMachines, promotion, reachAndInstall } from '../../checks/preflight/all-at-once.js';
-import { capacity, shape } from '../../checks/preflight/capacity.js';
+import { capacity, disk, shape } from '../../checks/preflight/capacity.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';
 import {
   alarms,
@@ -11,17 +11,14 @@ import {
   metadataStore,
   vhosts,
 } from '../../checks/preflight/cluster-health.js';
-import { deprecatedFeatures } from '../../checks/preflight/deprecated-features.js';
-import { disk } from '../../checks/preflight/disk.js';
 import { erlang } from '../../checks/preflight/erlang.js';
-import { flags } from '../../checks/preflight/features.js';
-import { packages, sharedPackages } from '../../checks/preflight/packages.js';
+import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
 import { reach } from '../../checks/preflight/reach.js';
 import { mirrorSync, mirrors, quorum } from '../../checks/preflight/replicas.js';
 import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
-import { lasting } from '../../checks/preflight/stopping.js';
+import { lasting } from '../../checks/preflight/stop-and-start.js';
 import type { Check, Verdict } from '../../checks/preflight/verdict.js';
-import { path, versions } from '../../checks/preflight/versions.js';
+import { packages, path, sharedPackages, versions } from '../../checks/preflight/versions.js';
 import type { Survey } from '../../checks/survey/survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';

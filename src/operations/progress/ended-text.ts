@@ -1,4 +1,4 @@
-import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { folded, paragraph, textWidth, wrapped } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';

@@ -1,4 +1,4 @@
-import { joinNames } from '../../checks/message-parts.js';
+import { joinNames } from '../../checks/finding.js';
 import { allReplicasCommand, growCommand, maxAdvisedCommands, replicaCommand } from '../../checks/replica-commands.js';
 import type { FaultTolerance, MissingReplicas } from '../../checks/survey/fault-tolerance.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';

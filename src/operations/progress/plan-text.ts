@@ -1,7 +1,7 @@
+import { type Grouped, groupByMessage } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { changesMembers, isUpgrade, mayBeStopped, targetsOneNode } from '../../cluster/runs/run-kind.js';
 import { overrides, type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
-import { type Grouped, groupByMessage } from '../../format/grouped.js';
 import { counted, folded, paragraph } from '../../format/prose.js';
 import { type NodePlan, nothingToDo, type Plan } from '../records/plan.js';
 import { afterwardsText } from './membership-text.js';

@@ -1,4 +1,4 @@
-import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
 import type { RunKind } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';

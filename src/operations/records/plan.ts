@@ -1,7 +1,7 @@
 import type { Baseline } from '../../checks/survey/baseline.js';
 import type { FaultTolerance } from '../../checks/survey/fault-tolerance.js';
-import type { NodeProgress } from '../../checks/survey/node-progress.js';
 import type { RestoredStart } from '../../checks/survey/start-order.js';
+import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import type { Package, PackageChange } from '../../ssh/packages/package-manager.js';

@@ -6,7 +6,7 @@ import type { Check } from '../../checks/preflight/verdict.js';
 import type { Baseline } from '../../checks/survey/baseline.js';
 import { takeBaseline } from '../../checks/survey/baseline.js';
 import { type MembershipChange, predictFaultTolerance } from '../../checks/survey/fault-tolerance.js';
-import { type LeavingNode, surveyLeavingNode } from '../../checks/survey/leave-survey.js';
+import { type LeavingNode, surveyLeavingNode } from '../../checks/survey/joining-and-leaving.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { runClusterState } from '../engine/cluster-state.js';

@@ -8,8 +8,12 @@ import type { Check } from '../../checks/preflight/verdict.js';
 import { versions } from '../../checks/preflight/versions.js';
 import { takeBaseline } from '../../checks/survey/baseline.js';
 import { type MembershipChange, predictFaultTolerance } from '../../checks/survey/fault-tolerance.js';
-import { type JoiningNode, surveyJoiningNodes } from '../../checks/survey/join-survey.js';
-import { type LeavingNode, surveyLeavingNode } from '../../checks/survey/leave-survey.js';
+import {
+  type JoiningNode,
+  type LeavingNode,
+  surveyJoiningNodes,
+  surveyLeavingNode,
+} from '../../checks/survey/joining-and-leaving.js';
 import { isReplicated, queueKey } from '../../checks/survey/queue-copies.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import { viewFrom } from '../../checks/views.js';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { commandToType } from '../../advice.js';
-import type { NodeProgress } from '../../checks/survey/node-progress.js';
+import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';

@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { raisedAlarms } from '../../checks/alarms.js';
+import { raisedAlarms } from '../../checks/resources.js';
 import { viewFrom } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';

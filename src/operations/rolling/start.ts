@@ -1,9 +1,8 @@
 import { commandToType } from '../../advice.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
-import { isApplicationRunning, readLocalView } from '../../checks/survey/local-view.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
-import { viewFrom } from '../../checks/views.js';
+import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';

@@ -1,5 +1,5 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
-import { isReplaced, type NodeProgress } from '../../checks/survey/node-progress.js';
+import { isReplaced, type NodeProgress } from '../../checks/survey/survey.js';
 import { viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';

@@ -1,11 +1,11 @@
 import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
+import { joinNames, queueName } from '../../checks/finding.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
-import { joinNames, queueName } from '../../checks/message-parts.js';
 import { brokerFindings } from '../../checks/preflight/reach.js';
 import { quorumCriticalByTool } from '../../checks/quorum.js';
-import { isApplicationRunning } from '../../checks/survey/local-view.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
+import { isApplicationRunning } from '../../checks/views.js';
 import { systemClock } from '../../clock.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { mayStartDuringRun } from '../../cluster/runs/lock-record.js';

@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { joinNames } from '../../checks/message-parts.js';
+import { joinNames } from '../../checks/finding.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';
 import { type RestoredStart, type StartOrder, type StoppedNode, startOrder } from '../../checks/survey/start-order.js';
 import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';

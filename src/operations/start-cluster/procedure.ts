@@ -1,5 +1,5 @@
 import { deleteGlobalParameter } from '../../api/parameters.js';
-import { startChecks } from '../../checks/preflight/starting.js';
+import { startChecks } from '../../checks/preflight/stop-and-start.js';
 import { type StartingNode, startOrder, surveyStartingNode } from '../../checks/survey/start-order.js';
 import type { StoppedMachine } from '../../checks/survey/stopped-machine.js';
 import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';

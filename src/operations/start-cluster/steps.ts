@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
-import { forceBootWarning } from '../../checks/preflight/starting.js';
-import { isApplicationRunning, readLocalView } from '../../checks/survey/local-view.js';
+import { forceBootWarning } from '../../checks/preflight/stop-and-start.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
+import { isApplicationRunning, readLocalView } from '../../checks/views.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { runJob } from '../engine/job.js';

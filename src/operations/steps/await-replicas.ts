@@ -1,6 +1,6 @@
 import { commandToType } from '../../advice.js';
 import { synchroniseQueue } from '../../api/queues.js';
-import { joinNames, queueName } from '../../checks/message-parts.js';
+import { joinNames, queueName } from '../../checks/finding.js';
 import { listSyncingQueues, mirrorCritical } from '../../checks/mirrors.js';
 import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/quorum.js';
 import { compareVersions } from '../../cluster/capabilities.js';

@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { joinNames, queueName } from '../../checks/message-parts.js';
+import { joinNames, queueName } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import {
   type Baseline,

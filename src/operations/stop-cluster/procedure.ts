@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { stopChecks } from '../../checks/preflight/stopping.js';
+import { stopChecks } from '../../checks/preflight/stop-and-start.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';
 import type { StopRecord } from '../../checks/survey/stopped-machine.js';

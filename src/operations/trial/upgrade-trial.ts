@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { exportDefinitions } from '../../api/definitions.js';
 import { parseJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
-import { errorWithHint } from '../../checks/message-parts.js';
+import { errorWithHint } from '../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import { seriesOf } from '../../checks/tables/upgrade-path.js';
 import type { Member } from '../../cluster/runs/member.js';

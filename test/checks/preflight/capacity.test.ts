@@ -1,8 +1,7 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { capacity } from '../../../src/checks/preflight/capacity.js';
-import { disk } from '../../../src/checks/preflight/disk.js';
+import { capacity, disk } from '../../../src/checks/preflight/capacity.js';
 import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
 const using = (...used: readonly number[]) => {

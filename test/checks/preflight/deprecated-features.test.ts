@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { deprecatedFeatures } from '../../../src/checks/preflight/deprecated-features.js';
+import { deprecatedFeatures } from '../../../src/checks/preflight/features.js';
 import { deniedSince } from '../../../src/checks/tables/features.js';
 import { type Facts, member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { joiningNodeChecks } from '../../../src/checks/preflight/joining-node.js';
-import type { JoiningNode, MachineView } from '../../../src/checks/survey/join-survey.js';
+import type { JoiningNode, MachineView } from '../../../src/checks/survey/joining-and-leaving.js';
 import type { Survey } from '../../../src/checks/survey/survey.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';

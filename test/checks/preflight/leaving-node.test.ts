@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { leavingNodeChecks } from '../../../src/checks/preflight/leaving-node.js';
-import type { LeavingNode } from '../../../src/checks/survey/leave-survey.js';
+import type { LeavingNode } from '../../../src/checks/survey/joining-and-leaving.js';
 import type { QueueCopies } from '../../../src/checks/survey/queue-copies.js';
 import type { Survey } from '../../../src/checks/survey/survey.js';
 import type { Member } from '../../../src/cluster/runs/member.js';

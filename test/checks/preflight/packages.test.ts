@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { packages } from '../../../src/checks/preflight/packages.js';
+import { packages } from '../../../src/checks/preflight/versions.js';
 import { CheckFailed, DataError } from '../../../src/errors.js';
 import { member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isReplaced } from '../../../src/checks/survey/node-progress.js';
+import { isReplaced } from '../../../src/checks/survey/survey.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import type { Engine } from '../../../src/operations/engine/engine.js';
 import { nodeContext } from '../../../src/operations/engine/node-context.js';

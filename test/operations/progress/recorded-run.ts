@@ -1,4 +1,4 @@
-import type { NodeProgress } from '../../../src/checks/survey/node-progress.js';
+import type { NodeProgress } from '../../../src/checks/survey/survey.js';
 import { type NodeState, nodeStates } from '../../../src/cluster/runs/state-name.js';
 import type { RunEvent, RunEventBody } from '../../../src/operations/records/event.js';
 

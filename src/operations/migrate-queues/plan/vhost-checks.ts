@@ -1,7 +1,7 @@
 import { commandToType } from '../../../advice.js';
 import { printJson } from '../../../api/json.js';
 import type { Queue } from '../../../api/queues.js';
-import { joinNames } from '../../../checks/message-parts.js';
+import { joinNames } from '../../../checks/finding.js';
 import { hasStaleMirror } from '../../../checks/mirrors.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import { typeOfQueue } from '../../../cluster/definitions/quorum/convert.js';

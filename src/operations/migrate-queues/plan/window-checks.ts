@@ -1,6 +1,6 @@
 import { commandToType } from '../../../advice.js';
 import type { Queue } from '../../../api/queues.js';
-import { joinNames } from '../../../checks/message-parts.js';
+import { joinNames } from '../../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.js';
 import { typeOfQueue, type VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
 import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policies.js';
