@@ -10,7 +10,7 @@ import type { Context, NodeToolOptions } from './context.js';
 import { reportFailure, withRequiredTag, withTargetHint } from './failure.js';
 import { type GlobalFlags, globalFlags } from './flags/global.js';
 import type { Values } from './flags/input.js';
-import type { Section } from './help/guides.js';
+import type { Section } from './help/topics.js';
 import { checkManyNodes } from './many-nodes.js';
 import { outputPlan } from './output-plan.js';
 import { type ParsedInput, parseInput } from './parse.js';

@@ -1,12 +1,12 @@
 import { hasFeature } from '../cluster/capabilities.js';
 import type { HttpColumn, HttpColumns } from '../cluster/columns/http-column.js';
+import type { Settings } from '../config/settings.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import { Atom, type Properties } from '../format/erlang/term.js';
-import { type Result, type Rows, value } from '../format/result.js';
+import { nothing, type Result, type Rows, value } from '../format/result.js';
 import { collectItems, type Items, mapBatches } from '../items.js';
 import { nearest } from '../nearest.js';
 import type { Context } from './context.js';
-import { handleMissingColumns } from './http-gaps.js';
 
 type HttpListContext = Pick<Context<unknown, unknown>, 'settings' | 'note' | 'outputFormat' | 'flags' | 'version'>;
 
@@ -106,3 +106,41 @@ export async function mapsAsRows(
 export const mapsAreSorted = (erlang: string): boolean => Number.parseInt(erlang, 10) < 26;
 
 const mixedKeysReason = 'HTTP cannot reproduce how the node tool prints shovels or links of mixed kinds';
+
+/**
+ * Handles columns that HTTP lacks: throws NotOverHttp to fall back to the node tool. With --api-only, warns that they
+ * are incomplete instead.
+ */
+export function handleMissingColumns(
+  columns: readonly string[],
+  { settings, note }: { readonly settings: Settings; readonly note: (line: string) => void },
+): void {
+  if (columns.length === 0) return;
+  const reason = `HTTP does not provide ${columns.join(', ')} as the node tool prints it`;
+  if (!settings.apiOnly.value) throw new NotOverHttp(reason);
+  note(`${reason}: values are empty or incomplete.`);
+}
+
+/** These formatters print nested lists, because rabbitmqctl receives some lists in groups, per queue or connection. */
+const groupingFormatters: ReadonlySet<string> = new Set(['erlang', 'string', 'string_per_line', 'inspect']);
+
+/** Throws NotOverHttp for a formatter that exposes rabbitmqctl's row grouping. With --api-only, all rows form one group. */
+export function rejectGroupingFormatter(rows: string, formatter: string | undefined, settings: Settings): void {
+  if (!settings.apiOnly.value && groupingFormatters.has(formatter ?? ''))
+    throw new NotOverHttp(`HTTP does not report which ${rows} the node tool groups together`);
+}
+
+/**
+ * Handles an action whose outcome HTTP does not report: throws NotOverHttp with `reason` to fall back to the node tool.
+ * With --api-only, performs the action and prints a note.
+ */
+export async function runWithUnknownOutcome(
+  reason: string,
+  { settings, note }: Pick<Context<unknown, unknown>, 'settings' | 'note'>,
+  perform: () => Promise<void>,
+): Promise<Result> {
+  if (!settings.apiOnly.value) throw new NotOverHttp(reason);
+  await perform();
+  note(`The server has started the operation; ${reason}.`);
+  return nothing;
+}

@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
 import { option, vhost } from '../cli/flags/input.js';
-import { checkConsumer } from '../cli/flags/streams.js';
+import { checkConsumer } from '../cli/flags/queues.js';
 
 export default class ActivateStreamConsumer extends NodeToolCommand<typeof ActivateStreamConsumer> {
   static override readonly section = 'plugin';

@@ -32,7 +32,7 @@ export default class Health extends BaseCommand<typeof Health> {
 
   override async failureOnStdout(error: unknown) {
     if (!this.flags.nagios || !(error instanceof CliError)) return undefined;
-    const { unknownLine } = await import('../health/nagios-line.js');
+    const { unknownLine } = await import('../health/report-text.js');
     return { line: unknownLine(error.message, this.flags.cluster), exitCode: 3 };
   }
 

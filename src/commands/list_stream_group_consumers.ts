@@ -1,6 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { columnsOf, option, verbose, vhost } from '../cli/flags/input.js';
-import { checkConsumer } from '../cli/flags/streams.js';
+import { checkConsumer } from '../cli/flags/queues.js';
 import { pickColumns } from '../cli/rows-over-http.js';
 import { onlyOnNodeColumns } from '../cluster/columns/http-column.js';
 import { NotOverHttp } from '../errors.js';

@@ -32,7 +32,7 @@ export default class OutputSchema extends BaseCommand<typeof OutputSchema> {
         hint: guess === undefined ? 'Name a command, such as list_queues.' : `Did you mean '${guess}'?`,
       });
     }
-    const schema = (await import('../output/schema.js')).outputSchema(name, flags.part);
+    const schema = (await import('../output/catalogue.js')).outputSchema(name, flags.part);
     return value(outputFormat === 'json' ? schema : JSON.stringify(schema, null, 2));
   }
 }

@@ -2,8 +2,7 @@ import { putParameter } from '../api/parameters.js';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { erlangBinary, evaluateOnAnyNode } from '../cli/evaluate.js';
-import { json, text, vhost } from '../cli/flags/input.js';
-import { jsonText } from '../cli/flags/json-text.js';
+import { json, jsonText, text, vhost } from '../cli/flags/input.js';
 import { fallbackReason } from '../cli/node-tool.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import {

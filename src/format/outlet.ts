@@ -1,4 +1,5 @@
 import { fileError } from '../file-error.js';
+import { visibleOutput } from './visible.js';
 
 /** An output destination: a stream, a stream with a line prefix, or memory. */
 export interface Outlet {
@@ -71,3 +72,102 @@ function createOutlet(stream: OutStream): Outlet {
 
 const isClosedPipe = (error: Error & { code?: string }): boolean =>
   ['EPIPE', 'ECONNRESET', 'ERR_STREAM_DESTROYED', 'ERR_STREAM_WRITE_AFTER_END'].includes(error.code ?? '');
+
+/** Strips the escape sequences that node tools up to 3.12 write even into pipes. Use one per stream. */
+export interface PipeFilter {
+  /** Adds a chunk and returns the bytes that are ready to write. */
+  take(chunk: Uint8Array): Uint8Array;
+  /** Returns the remaining bytes at the end of the stream. */
+  end(): Uint8Array;
+}
+
+/**
+ * Strips bold and colour escapes and converts VT100 line drawing to Unicode. Only sequences closed on the same line
+ * count as the tool's; other escapes may belong to a name and are kept.
+ */
+export function pipeFilter(): PipeFilter {
+  const line = partialLineBuffer(/\x1b/);
+  return {
+    take: (chunk) => encode(stripEscapes(line.take(Buffer.from(chunk).toString('latin1')))),
+    end: () => encode(stripEscapes(line.end())),
+  };
+}
+
+const stripEscapes = (text: string): string =>
+  text
+    .replace(/\x1b\(0([j-x]+)\x1b\(B/g, (_, letters: string) =>
+      letters.replace(/./g, (letter) => boxCharacters[letter] ?? letter),
+    )
+    // Bold, a colour or both, as the tools' ANSI module and its library of tables put them around a word.
+    .replace(/(?:\x1b\[(?:1|3[1-7])m){1,2}([^\x1b\n]*)\x1b\[0m/g, '$1');
+
+/** Latin-1 passes bytes through unchanged; only the inserted box characters need UTF-8. */
+const encode = (text: string): Uint8Array =>
+  Buffer.concat(
+    text.split(/([\u2500-\u257f]+)/).map((part, index) => Buffer.from(part, index % 2 === 1 ? 'utf8' : 'latin1')),
+  );
+
+const boxCharacters: Readonly<Record<string, string>> = {
+  j: '┘',
+  k: '┐',
+  l: '┌',
+  m: '└',
+  n: '┼',
+  q: '─',
+  t: '├',
+  u: '┤',
+  v: '┴',
+  w: '┬',
+  x: '│',
+};
+
+/** Converts bytes to text that is safe for a terminal. Use one per stream. */
+export interface TerminalFilter {
+  /** Adds a chunk and returns the text that is ready to write. */
+  take(chunk: Uint8Array): string;
+  /** Returns the remaining text at the end of the stream. */
+  end(): string;
+}
+
+/** Keeps bold, colours and boxes, and escapes all other control characters. Invalid UTF-8 becomes `\ufffd`. */
+export function terminalFilter(): TerminalFilter {
+  const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+  const line = partialLineBuffer(/[\x1b\r]/);
+  return {
+    take: (chunk) => visibleOutput(line.take(decoder.decode(chunk, { stream: true }))),
+    end: () => visibleOutput(line.take(decoder.decode()) + line.end()),
+  };
+}
+
+/** Buffers streamed text so that certain sequences are not split between chunks. */
+export interface PartialLineBuffer {
+  /** Adds a chunk and returns the text that is ready for processing. */
+  take(text: string): string;
+  /** Returns the remaining text at the end of the stream. */
+  end(): string;
+}
+
+/** Holds back an unterminated line from the first match of `sign`, because the rest of the sequence may still arrive. */
+function partialLineBuffer(sign: RegExp): PartialLineBuffer {
+  let held: string[] = [];
+  const release = (): string => {
+    const text = held.join('');
+    held = [];
+    return text;
+  };
+  return {
+    take(text) {
+      const start = text.lastIndexOf('\n') + 1;
+      if (held.length > 0 && start === 0) {
+        held.push(text);
+        return '';
+      }
+      const found = text.slice(start).search(sign);
+      if (found === -1) return release() + text;
+      const ready = release() + text.slice(0, start + found);
+      held.push(text.slice(start + found));
+      return ready;
+    },
+    end: release,
+  };
+}

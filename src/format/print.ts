@@ -1,8 +1,7 @@
 import { painter, type StreamColours } from './colours.js';
 import type { Term } from './erlang/term.js';
 import { type FormatOptions, type Formatter, isJson, isMachineReadable, loadFormatter } from './formatter.js';
-import { type Outlet, type Outlets, type OutStream, outlet } from './outlet.js';
-import { pipeFilter, terminalFilter } from './output-filters.js';
+import { type Outlet, type Outlets, type OutStream, outlet, pipeFilter, terminalFilter } from './outlet.js';
 import type { PassThroughResult, Result, Rows, Sink } from './result.js';
 import { visibleLines } from './visible.js';
 

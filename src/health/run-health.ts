@@ -16,9 +16,8 @@ import { folded } from '../format/prose.js';
 import type { Result } from '../format/result.js';
 import { visibleJson, visibleLines } from '../format/visible.js';
 import { nearest } from '../nearest.js';
-import { nagiosLine } from './nagios-line.js';
 import { reportJson } from './report.js';
-import { findingsText, reportText } from './report-text.js';
+import { findingsText, nagiosLine, reportText } from './report-text.js';
 import { type HealthOptions, takeHealth } from './take-health.js';
 
 /** The part of the command context that `health` uses. */

@@ -5,8 +5,7 @@ import type { Cluster, Node } from '../cluster/cluster.js';
 import { CliError, UsageError } from '../errors.js';
 import { aptPackages, aptVersions } from '../ssh/packages/apt.js';
 import { dnfPackages, dnfVersions } from '../ssh/packages/dnf.js';
-import { detectPackageManager } from '../ssh/packages/package-manager.js';
-import { comparePackageVersions, rabbitVersion } from '../ssh/packages/package-version.js';
+import { comparePackageVersions, detectPackageManager, rabbitVersion } from '../ssh/packages/package-manager.js';
 import type { OperationInput } from './operation.js';
 
 /** The package versions of one node. */

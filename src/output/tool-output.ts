@@ -2,7 +2,7 @@ import { parseJson, printJson } from '../api/json.js';
 import { CheckFailed, DataError } from '../errors.js';
 import { parseErlang } from '../format/erlang/parse.js';
 import type { Term } from '../format/erlang/term.js';
-import { pipeFilter } from '../format/output-filters.js';
+import { pipeFilter } from '../format/outlet.js';
 import type { PassThroughResult } from '../format/result.js';
 import type { Answer } from './shapes/answer.js';
 import { fieldsOf, toData } from './shapes/terms.js';

@@ -1,7 +1,6 @@
 import { ConfigError } from '../errors.js';
 import type { SshSettings } from './host.js';
-import { type ResolvedHost, resolveHost } from './ssh-config.js';
-import { expandPath, expandTokens } from './ssh-paths.js';
+import { expandPath, expandTokens, type ResolvedHost, resolveHost } from './ssh-config.js';
 
 /** Hop limit. A longer chain means that a jump host is reached through itself. */
 const maxHops = 8;

@@ -4,8 +4,7 @@ import { Duplex, type Readable, type Writable } from 'node:stream';
 import { CliError, ConfigError, Unavailable } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import { connectTimedOut, explainConnectError, loginAborted } from './connect-failures.js';
-import type { ResolvedHost } from './ssh-config.js';
-import { expandTokens } from './ssh-paths.js';
+import { expandTokens, type ResolvedHost } from './ssh-config.js';
 
 /** The byte stream that carries SSH. */
 export interface Route {

@@ -1,11 +1,22 @@
-import type { ManagementApi, RequestOptions } from '../api/management-api.js';
+import { printJson } from '../api/json.js';
+import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
+import { asRecord } from '../api/shapes.js';
 import type { Clock } from '../clock.js';
 import { CliError, NotFound } from '../errors.js';
 import { BackgroundRequest } from './background-request.js';
-import { fetchClients } from './clients.js';
-import { type Detail, fetchDetails } from './details.js';
+import { clientAddress, fetchClients, givenName } from './clients.js';
+import { formatAmount, formatBytes, formatRate } from './format-numbers.js';
 import type { QueueSort } from './record.js';
-import { type Fields, fetchMatchingQueues, type ListedQueue } from './requests.js';
+import {
+  type Fields,
+  fetchMatchingQueues,
+  type ListedQueue,
+  listedQueue,
+  numberOf,
+  pageSize,
+  rateIn,
+  textOf,
+} from './requests.js';
 import type { MainList, Subject } from './screen-state.js';
 
 /** Data that the screen needs and records do not have: a list, or the details of one object. */
@@ -80,3 +91,124 @@ async function fetchAnswer(
     return { problem: isGone ? `this ${question.kind} no longer exists, or you have no access to it` : error.message };
   }
 }
+
+/** A label and its text. The screen omits a detail without text. */
+export type Detail = readonly [label: string, text: string | null];
+
+/** Fetches the details of a queue, connection or channel. API errors propagate: NotFound if it is gone. */
+async function fetchDetails(
+  api: ManagementApi,
+  { kind, vhost, name }: Subject,
+  options: RequestOptions,
+): Promise<readonly Detail[]> {
+  if (kind === 'queue') return queueDetails(asRecord(await api.request('GET', path`queues/${vhost}/${name}`, options)));
+  if (kind === 'channel') return channelDetails(asRecord(await api.request('GET', path`channels/${name}`, options)));
+  const connection = asRecord(await api.request('GET', path`connections/${name}`, options));
+  const channels = numberOf(connection.channels)
+    ? await api.request('GET', path`connections/${name}/channels`, options)
+    : [];
+  return connectionDetails(connection, channels);
+}
+
+/** The details that a recording has. */
+export const recordedDetails = (queue: ListedQueue): readonly Detail[] => [
+  ['type', queue.type],
+  ['state', queue.state],
+  [
+    'messages',
+    queue.uncounted
+      ? 'unknown'
+      : `${amount(queue.messages)}: ${amount(queue.ready)} ready, ${amount(queue.unacknowledged)} unacknowledged`,
+  ],
+  ['published', perSecond(queue.publish)],
+  ['delivered', perSecond(queue.deliver)],
+  ['consumers', amount(queue.consumers)],
+];
+
+const queueDetails = (queue: Fields): readonly Detail[] => [
+  ...recordedDetails(listedQueue(queue)),
+  ['features', ['durable', 'exclusive', 'auto_delete'].filter((feature) => queue[feature] === true).join(', ')],
+  ['node', textOf(queue.leader) ?? textOf(queue.node)],
+  ['members', listOf(queue.members).join(', ')],
+  ['online', listOf(queue.online).join(', ')],
+  ['mirrors', listOf(queue.slave_nodes).join(', ')],
+  ['memory', formatBytes(numberOf(queue.memory))],
+  ['message bytes', formatBytes(numberOf(queue.message_bytes))],
+  ['arguments', pairs(queue.arguments)],
+  ['policy', textOf(queue.policy)],
+  ['operator policy', textOf(queue.operator_policy)],
+  ['policy keys', pairs(queue.effective_policy_definition)],
+  ...repeated('consumer', queue.consumer_details, (consumer) =>
+    consumerText(clientAddress(asRecord(consumer.channel_details)), consumer),
+  ),
+];
+
+function connectionDetails(connection: Fields, channels: unknown): readonly Detail[] {
+  const { product, version, platform } = asRecord(connection.client_properties);
+  const [since, heartbeat] = [numberOf(connection.connected_at), numberOf(connection.timeout)];
+  const traffic = (field: string) =>
+    `${formatBytes(numberOf(connection[field]))}, now ${formatBytes(rateIn(connection, field))}/s`;
+  return [
+    ['client name', givenName(connection)],
+    ['client', [product, version, platform].map(textOf).filter(Boolean).join(' ')],
+    ...clientDetails(connection),
+    ['protocol', textOf(connection.protocol)],
+    ['TLS', connection.ssl === false ? 'no' : textOf(connection.ssl_protocol)],
+    ['heartbeat', heartbeat === null ? null : heartbeat === 0 ? 'off' : `${heartbeat} s`],
+    ['connected', since === null ? null : new Date(since).toJSON()],
+    ['from client', traffic('recv_oct')],
+    ['to client', traffic('send_oct')],
+    ['channels', amount(connection.channels)],
+    ...repeated(
+      'channel',
+      channels,
+      (channel) =>
+        `${amount(channel.number)}: consumers ${amount(channel.consumer_count)}, unacknowledged ${amount(channel.messages_unacknowledged)}`,
+    ),
+  ];
+}
+
+const channelDetails = (channel: Fields): readonly Detail[] => [
+  ...clientDetails(channel),
+  ['mode', ['confirm', 'transactional'].filter((mode) => channel[mode] === true).join(', ')],
+  ['prefetch', prefetch(channel)],
+  ['unacknowledged', amount(channel.messages_unacknowledged)],
+  ['unconfirmed', amount(channel.messages_unconfirmed)],
+  ['published', perSecond(rateIn(asRecord(channel.message_stats), 'publish'))],
+  ['delivered', perSecond(rateIn(asRecord(channel.message_stats), 'deliver_get'))],
+  ['consumers', amount(channel.consumer_count)],
+  ...repeated('consumer', channel.consumer_details, (consumer) =>
+    consumerText(`queue ${textOf(asRecord(consumer.queue).name) ?? '–'}`, consumer),
+  ),
+];
+
+const clientDetails = (client: Fields): readonly Detail[] => [
+  ['state', textOf(client.state)],
+  ['user', textOf(client.user)],
+  ['virtual host', textOf(client.vhost)],
+  ['node', textOf(client.node)],
+];
+
+const consumerText = (place: string, consumer: Fields): string =>
+  [
+    place,
+    consumer.ack_required === false ? 'no acknowledgements' : `prefetch ${prefetch(consumer)}`,
+    ...(consumer.active === false ? ['inactive'] : []),
+    `tag ${textOf(consumer.consumer_tag) ?? '–'}`,
+  ].join(', ');
+
+/** One detail per element, up to a limit: a queue may have thousands of consumers. */
+function repeated(label: string, list: unknown, describe: (element: Fields) => string): readonly Detail[] {
+  const all = listOf(list);
+  const shown = all.slice(0, pageSize).map((element): Detail => [label, describe(asRecord(element))]);
+  return all.length > pageSize ? [...shown, ['', `and ${amount(all.length - pageSize)} more`]] : shown;
+}
+
+const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+const amount = (value: unknown): string => formatAmount(numberOf(value));
+const perSecond = (rate: number | null): string | null => (rate === null ? null : `${formatRate(rate)}/s`);
+const prefetch = ({ prefetch_count: count }: Fields): string => (count === 0 ? 'unlimited' : amount(count));
+const pairs = (table: unknown): string =>
+  Object.entries(asRecord(table))
+    .map(([key, value]) => `${key}=${textOf(value) ?? printJson(value)}`)
+    .join(', ');

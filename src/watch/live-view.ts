@@ -2,11 +2,20 @@ import type { ManagementApi } from '../api/management-api.js';
 import type { Clock } from '../clock.js';
 import { Frame } from './frame.js';
 import { Inspector } from './inspector.js';
-import { applyKey, nextIn, splitKeys } from './keys.js';
 import { mainList } from './main-list.js';
 import { type EventRecord, type QueueSort, queueSorts, type WatchRecord } from './record.js';
 import { keyContext, type Size, screenLines } from './screen-lines.js';
-import { History, initialView, queueKey, type ScreenState, type Subject, type View } from './screen-state.js';
+import {
+  applyKey,
+  History,
+  initialView,
+  nextIn,
+  queueKey,
+  type ScreenState,
+  type Subject,
+  splitKeys,
+  type View,
+} from './screen-state.js';
 
 /** The output terminal. */
 export interface Canvas {

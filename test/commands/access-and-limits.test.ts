@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { jsonText } from '../../src/cli/flags/json-text.js';
+import { jsonText } from '../../src/cli/flags/input.js';
 import clearPassword from '../../src/commands/clear_password.js';
 import clearTopicPermissions from '../../src/commands/clear_topic_permissions.js';
 import clearUserLimits from '../../src/commands/clear_user_limits.js';

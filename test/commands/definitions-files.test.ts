@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
-import { jsonText } from '../../src/cli/flags/json-text.js';
+import { jsonText } from '../../src/cli/flags/input.js';
 import importDefinitions from '../../src/commands/import_definitions.js';
 import setPolicy from '../../src/commands/set_policy.js';
 import { DataError, Unavailable } from '../../src/errors.js';

@@ -3,7 +3,7 @@ import { ApiUnavailable } from '../../src/api/errors.js';
 import { parseQueueNames } from '../../src/cli/flags/health.js';
 import command from '../../src/commands/health.js';
 import { ConfigError, NotFound, NotPermitted, UsageError } from '../../src/errors.js';
-import { unknownLine } from '../../src/health/nagios-line.js';
+import { unknownLine } from '../../src/health/report-text.js';
 import { failed, nodeOf, row } from '../checks/clusters.js';
 import { run } from '../cli/world.js';
 import { randomly } from '../hosts/random-argv.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { jsonText } from '../../src/cli/flags/json-text.js';
+import { jsonText } from '../../src/cli/flags/input.js';
 import { parseUris, urisWithPasswords } from '../../src/cli/flags/links.js';
 import { hideInToolOutput, hidePasswords } from '../../src/cluster/links.js';
 import { groupQueues, parseShardName, shardName } from '../../src/cluster/shards.js';

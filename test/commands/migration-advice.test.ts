@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { reportedFeatures } from '../../src/checks/deprecated-features.js';
 import { staleMirrorsFinding } from '../../src/checks/mirrors.js';
-import { jsonText } from '../../src/cli/flags/json-text.js';
+import { jsonText } from '../../src/cli/flags/input.js';
 import importDefinitions from '../../src/commands/import_definitions.js';
 import setPolicy from '../../src/commands/set_policy.js';
 import { DataError } from '../../src/errors.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ApiRefused, ApiUnavailable } from '../../src/api/errors.js';
 import { parseJson, printJson } from '../../src/api/json.js';
-import { jsonText } from '../../src/cli/flags/json-text.js';
+import { jsonText } from '../../src/cli/flags/input.js';
 import clearGlobalParameter from '../../src/commands/clear_global_parameter.js';
 import clearOperatorPolicy from '../../src/commands/clear_operator_policy.js';
 import clearParameter from '../../src/commands/clear_parameter.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseJson, printJson } from '../../src/api/json.js';
-import { jsonText } from '../../src/cli/flags/json-text.js';
+import { jsonText } from '../../src/cli/flags/input.js';
 import clearPolicy from '../../src/commands/clear_policy.js';
 import listPermissions from '../../src/commands/list_permissions.js';
 import listPolicies from '../../src/commands/list_policies.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
-import { jsonText } from '../../src/cli/flags/json-text.js';
+import { jsonText } from '../../src/cli/flags/input.js';
 import { pattern } from '../../src/cli/flags/topology.js';
 import declareBinding from '../../src/commands/declare_binding.js';
 import declareExchange from '../../src/commands/declare_exchange.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { LoginRefused, TagNeeded } from '../../src/api/errors.js';
-import { jsonText } from '../../src/cli/flags/json-text.js';
+import { jsonText } from '../../src/cli/flags/input.js';
 import addUser from '../../src/commands/add_user.js';
 import addVhost from '../../src/commands/add_vhost.js';
 import authenticateUser from '../../src/commands/authenticate_user.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { pipeFilter } from '../../src/format/output-filters.js';
+import { pipeFilter } from '../../src/format/outlet.js';
 
 const copied = (...chunks: readonly Uint8Array[]): string => {
   const copy = pipeFilter();

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
-import { terminalFilter } from '../../src/format/output-filters.js';
+import { terminalFilter } from '../../src/format/outlet.js';
 import { print } from '../../src/format/print.js';
 import type { Result } from '../../src/format/result.js';
 import { capture, options } from './printing.js';

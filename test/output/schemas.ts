@@ -2,9 +2,8 @@ import { Ajv, type ValidateFunction } from 'ajv';
 import { expect } from 'vitest';
 import { splitCommandLine } from '../../src/cli/bridge.js';
 import { parseInput } from '../../src/cli/parse.js';
-import { answerOf } from '../../src/output/catalogue.js';
+import { answerOf, outputSchema, type SchemaPart } from '../../src/output/catalogue.js';
 import { formatOutput } from '../../src/output/print-output.js';
-import { outputSchema, type SchemaPart } from '../../src/output/schema.js';
 import { table } from '../cli/world.js';
 
 export const ajv = new Ajv({ strict: true, allErrors: true });

@@ -5,9 +5,8 @@ import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ConfigError } from '../../src/errors.js';
 import { jumpSettings } from '../../src/ssh/jump-settings.js';
-import { parseOptions, resolveHost } from '../../src/ssh/ssh-config.js';
+import { expandPath, expandTokens, parseOptions, resolveHost } from '../../src/ssh/ssh-config.js';
 import { needsOpenSsh } from '../../src/ssh/ssh-host.js';
-import { expandPath, expandTokens } from '../../src/ssh/ssh-paths.js';
 import { attachTerminal } from '../../src/ssh/terminal.js';
 
 /** OpenSSH expands `~` to this directory and ignores $HOME. */

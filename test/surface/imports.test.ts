@@ -100,7 +100,7 @@ const homes: Readonly<Record<string, readonly string[]>> = {
   ssh2: ['src/ssh/connection.ts', 'src/ssh/login.ts', 'src/ssh/one-key.ts'],
   '@oclif/core': ['src/cli/'],
   undici: ['src/api/'],
-  'wrap-ansi': ['src/watch/page-lines.ts'],
+  'wrap-ansi': ['src/watch/screen-lines.ts'],
   chalk: ['src/format/colours.ts'],
   'cli-table3': ['src/format/pretty_table.ts', 'src/format/terminal-table.ts'],
   yaml: ['src/generate/new-cluster.ts', 'src/output/writers.ts'],

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { answers, variantsOf, withoutOutput } from '../../src/output/catalogue.js';
-import { outputSchema } from '../../src/output/schema.js';
+import { answers, outputSchema, variantsOf, withoutOutput } from '../../src/output/catalogue.js';
 import { ajv } from '../output/schemas.js';
 import { table } from './snapshot.js';
 

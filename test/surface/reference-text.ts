@@ -1,6 +1,6 @@
 import type { CommandTable } from '../../src/cli/command-table.js';
-import { sections } from '../../src/cli/help/guides.js';
 import { type HelpPage, helpPage, RabbitHelp } from '../../src/cli/help/help.js';
+import { sections } from '../../src/cli/help/topics.js';
 import { examples } from '../hosts/example-story.js';
 
 /**

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import { applyKey, splitKeys } from '../../src/watch/keys.js';
-import { initialView, type View } from '../../src/watch/screen-state.js';
+import { applyKey, initialView, splitKeys, type View } from '../../src/watch/screen-state.js';
 
 const reach = { furthest: { queues: 30, nodes: 0, events: 3 }, page: 10 };
 const after = (keys: string, view: View = initialView): View =>

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { DataError, Defect } from '../../src/errors.js';
 import type { WatchRecord } from '../../src/watch/record.js';
 import { Recording, readRecording, replay } from '../../src/watch/recording.js';
-import { Slots } from '../../src/watch/report-slots.js';
+import { Slots } from '../../src/watch/report-writer.js';
 import { QuickClock } from './clusters.js';
 import { nodeRecord, queueRecord, record } from './records.js';
 

@@ -5,8 +5,7 @@ import { expect, test } from 'vitest';
 import { formatBytes } from '../../src/watch/format-numbers.js';
 import type { WatchRecord } from '../../src/watch/record.js';
 import { chartFigure } from '../../src/watch/report-chart.js';
-import { Slots } from '../../src/watch/report-slots.js';
-import { ReportWriter } from '../../src/watch/report-writer.js';
+import { ReportWriter, Slots } from '../../src/watch/report-writer.js';
 import { nodeRecord, noon, queueRecord, record } from './records.js';
 
 async function pageOf(records: readonly WatchRecord[]): Promise<string> {

@@ -3,7 +3,7 @@ import type { FeatureFlag } from '../../api/feature-flags.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { migrationAdvice } from '../../cluster/mirroring.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import { comparePackageVersions } from '../../ssh/packages/package-version.js';
+import { comparePackageVersions } from '../../ssh/packages/package-manager.js';
 import { featuresInDefinitions, loggedFeatures, reportedFeatures } from '../deprecated-features.js';
 import { checkStableFlags, enableFlagsText } from '../feature-flags.js';
 import { errorWithHint, type HealthFinding } from '../finding.js';

@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import { comparePackageVersions } from '../../ssh/packages/package-version.js';
+import { comparePackageVersions } from '../../ssh/packages/package-manager.js';
 import { errorWithHint, joinNames } from '../finding.js';
 import { type MemberSurvey, pendingMembers, runningVersions, sourceVersion, targetVersion } from '../survey/survey.js';
 import { checkUpgradePath, type PathFacts, pathWarnings } from '../tables/upgrade-path.js';

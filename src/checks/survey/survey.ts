@@ -9,8 +9,7 @@ import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { CliError } from '../../errors.js';
 import { type BrokerProbe, isSameInstance } from '../../ssh/broker-service.js';
-import type { InstalledPackages, PackageChange } from '../../ssh/packages/package-manager.js';
-import { rabbitVersion } from '../../ssh/packages/package-version.js';
+import { type InstalledPackages, type PackageChange, rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { partitionHandlingOf, settingsOf } from '../tables/config-settings.js';
 import { distinctVersions } from '../versions.js';
 

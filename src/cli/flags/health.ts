@@ -7,8 +7,16 @@ import {
   thresholds,
 } from '../../config/health-thresholds.js';
 import { UsageError } from '../../errors.js';
-import { parsePositiveInteger } from './balancer.js';
-import { duration, type OptionFlag, option, parsedOption, rabbitctlOnly, type Values, vhost } from './input.js';
+import {
+  duration,
+  type OptionFlag,
+  option,
+  parsedOption,
+  parsePositiveInteger,
+  rabbitctlOnly,
+  type Values,
+  vhost,
+} from './input.js';
 
 type ThresholdFlags = { readonly [Name in ThresholdName]: OptionFlag<ThresholdValues | undefined> };
 

@@ -1,5 +1,4 @@
-import { integer, json, option, text, vhost, withDefault } from './input.js';
-import type { JsonText } from './json-text.js';
+import { integer, type JsonText, json, option, text, vhost, withDefault } from './input.js';
 
 /** Arguments of set_policy and set_operator_policy. */
 export const policyArguments = {

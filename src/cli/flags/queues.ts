@@ -1,5 +1,6 @@
+import { droppableFeatures } from '../../cluster/definitions/quorum/settings.js';
 import { DataError, UsageError } from '../../errors.js';
-import { option } from './input.js';
+import { option, parsedOption, rabbitctlOnly } from './input.js';
 
 /** `promotable` becomes a voter once it has caught up; `non_voter` never does. */
 const memberships = ['promotable', 'voter', 'non_voter'];
@@ -25,4 +26,100 @@ export const defaultQueueType = option('queue type to use if a client specifies 
 export function checkQueueType(word: string | undefined): void {
   if (word === undefined || ['quorum', 'stream', 'classic'].includes(word)) return;
   throw new DataError(`Default queue type must be one of: quorum, stream, classic. Provided: ${word || 'nothing'}`);
+}
+
+/** An option that takes some of `choices`, separated by commas. */
+export const someOf = <T extends string>(description: string, choices: readonly T[]) =>
+  rabbitctlOnly(
+    parsedOption(
+      `${description}, separated by commas: ${choices.join(', ')}`,
+      (words, name): readonly T[] =>
+        words.split(',').map((word) => {
+          const found = choices.find((choice) => choice === word.trim());
+          if (found !== undefined) return found;
+          throw new UsageError(`--${name}: unknown name "${word}"`, { hint: `Valid names: ${choices.join(', ')}.` });
+        }),
+      choices,
+    ),
+  );
+
+/** The options with which `migrate-queues plan` and `run` select queues. */
+export const selectionFlags = {
+  vhost: rabbitctlOnly(option('only the queues of this virtual host', 'p')),
+  pattern: rabbitctlOnly(parsedOption('only the queues whose names match this regular expression', parsePattern)),
+  policy: rabbitctlOnly(option('only the queues that have this policy or operator policy')),
+  into: rabbitctlOnly(option('move the queues to this new virtual host, instead of converting them in place')),
+  drop: someOf('features to give up where quorum queues lack them', droppableFeatures),
+};
+
+/** Throws UsageError if --into has no single virtual host to move from. */
+export function checkSelection({
+  vhost,
+  into,
+}: {
+  readonly vhost: string | undefined;
+  readonly into: string | undefined;
+}): void {
+  if (into === undefined) return;
+  if (vhost === undefined) throw new UsageError('--into needs --vhost, the virtual host that has the queues now');
+  if (into === vhost || into === '')
+    throw new UsageError('--into needs the name of a new virtual host', {
+      hint: 'To convert the queues in place, omit --into.',
+    });
+}
+
+function parsePattern(word: string, name: string): string {
+  try {
+    new RegExp(word);
+    return word;
+  } catch (cause) {
+    throw new UsageError(`--${name} takes a regular expression such as "^orders", not "${word}"`, { cause });
+  }
+}
+
+interface SuperStreamInput {
+  readonly partitions: number | undefined;
+  readonly 'binding-keys': string | undefined;
+  readonly 'routing-keys': string | undefined;
+  readonly 'max-length-bytes': string | undefined;
+  readonly 'max-age': string | undefined;
+  readonly 'stream-max-segment-size-bytes': string | undefined;
+  readonly 'leader-locator': string | undefined;
+  readonly 'initial-cluster-size': number | undefined;
+}
+
+/** Throws UsageError for options that no version accepts. */
+export function checkSuperStream(flags: SuperStreamInput): void {
+  const { partitions, 'initial-cluster-size': size } = flags;
+  if (flags['binding-keys'] !== undefined && flags['routing-keys'] !== undefined)
+    throw new UsageError('Specify --binding-keys only.');
+  const keys = flags['binding-keys'] ?? flags['routing-keys'];
+  if (partitions !== undefined && keys !== undefined)
+    throw new UsageError('Specify --partitions or --binding-keys, not both.');
+  if (partitions !== undefined && partitions < 1) throw new UsageError('The partition number must be greater than 0');
+  if (size !== undefined && size < 1)
+    throw new UsageError('Invalid value for --initial-cluster-size, the value must be positive.');
+  for (const [name, pattern, example] of valueFormats) {
+    const value = flags[name];
+    if (value !== undefined && !pattern.test(value))
+      throw new UsageError(`Invalid value for --${name}: "${value}"`, { hint: `Valid examples: ${example}.` });
+  }
+}
+
+const amount = /^\d+(\.\d+)?[a-z]*$/i;
+const valueFormats = [
+  ['max-length-bytes', amount, '100gb, 50mb'],
+  ['max-age', /^[+-]?P./, 'PT10M30S, P5DT8H'],
+  ['stream-max-segment-size-bytes', amount, '100gb, 50mb'],
+  // `random` and `least-leaders` exist up to 3.x.
+  ['leader-locator', /^(client-local|balanced|random|least-leaders)$/, 'client-local, balanced'],
+] as const;
+
+/** Throws UsageError if --stream or --reference is missing. */
+export function checkConsumer({
+  stream,
+  reference,
+}: Readonly<Record<'stream' | 'reference', string | undefined>>): void {
+  if (stream === undefined || reference === undefined)
+    throw new UsageError('not enough arguments: --stream and --reference are needed');
 }

@@ -1,6 +1,16 @@
 import { DataError, UsageError } from '../../errors.js';
-import { flag, type OptionFlag, oneOf, option, parsedOption, parseInteger, rabbitctlOnly, vhost } from './input.js';
-import { type JsonText, jsonText } from './json-text.js';
+import {
+  flag,
+  type JsonText,
+  jsonText,
+  type OptionFlag,
+  oneOf,
+  option,
+  parsedOption,
+  parseInteger,
+  rabbitctlOnly,
+  vhost,
+} from './input.js';
 
 /** JSON given by an option, parsed when it is used. */
 export const jsonOption = (description: string): OptionFlag<JsonText | undefined> =>

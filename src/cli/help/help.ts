@@ -5,9 +5,18 @@ import type { CommandSummary, CommandTable } from '../command-table.js';
 import { globalFlags } from '../flags/global.js';
 import type { Flag } from '../flags/input.js';
 import { displayedCommandName, programName } from '../program.js';
-import { guideOf, locateGuide, type Section, sections } from './guides.js';
 import { commandRequirements } from './requirements.js';
-import { exitCodeExceptions, exitCodes, firstCommands, sectionNames, sectionWords } from './topics.js';
+import {
+  exitCodeExceptions,
+  exitCodes,
+  firstCommands,
+  guideOf,
+  locateGuide,
+  type Section,
+  sectionNames,
+  sections,
+  sectionWords,
+} from './topics.js';
 
 /** oclif's help, with commands grouped by section. Each method returns plain text that fits the stream's width. */
 export class RabbitHelp extends Help {

@@ -1,6 +1,6 @@
 import { BaseCommand } from '../../cli/base-command.js';
+import { composeFlags } from '../../cli/flags/generate.js';
 import { text } from '../../cli/flags/input.js';
-import { composeFlags } from '../../cli/flags/new-cluster.js';
 import type { Result } from '../../format/result.js';
 
 export default class GenerateCompose extends BaseCommand<typeof GenerateCompose> {

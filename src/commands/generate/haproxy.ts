@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js';
-import { balancerFlags } from '../../cli/flags/balancer.js';
+import { balancerFlags } from '../../cli/flags/generate.js';
 import type { Result } from '../../format/result.js';
 
 export default class GenerateHaproxy extends BaseCommand<typeof GenerateHaproxy> {
@@ -13,8 +13,8 @@ export default class GenerateHaproxy extends BaseCommand<typeof GenerateHaproxy>
 
   async run(): Promise<Result> {
     const [{ runBalancer }, { haproxy }] = await Promise.all([
-      import('../../generate/run-balancer.js'),
-      import('../../generate/haproxy.js'),
+      import('../../generate/balancers.js'),
+      import('../../generate/balancers.js'),
     ]);
     return runBalancer(this.context, haproxy);
   }

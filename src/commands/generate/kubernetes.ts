@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js';
-import { kubernetesFlags } from '../../cli/flags/new-cluster.js';
+import { kubernetesFlags } from '../../cli/flags/generate.js';
 import type { Result } from '../../format/result.js';
 
 export default class GenerateKubernetes extends BaseCommand<typeof GenerateKubernetes> {

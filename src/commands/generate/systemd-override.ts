@@ -1,6 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js';
-import { parsePositiveInteger } from '../../cli/flags/balancer.js';
-import { flag, oneOf, parsedOption, rabbitctlOnly, withDefault } from '../../cli/flags/input.js';
+import { flag, oneOf, parsedOption, parsePositiveInteger, rabbitctlOnly, withDefault } from '../../cli/flags/input.js';
 import { UsageError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
 

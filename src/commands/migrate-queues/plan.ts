@@ -1,6 +1,6 @@
 import { BaseCommand } from '../../cli/base-command.js';
 import { flag, rabbitctlOnly } from '../../cli/flags/input.js';
-import { checkSelection, selectionFlags } from '../../cli/flags/queue-selection.js';
+import { checkSelection, selectionFlags } from '../../cli/flags/queues.js';
 import type { Result } from '../../format/result.js';
 
 export default class MigrateQueuesPlan extends BaseCommand<typeof MigrateQueuesPlan> {

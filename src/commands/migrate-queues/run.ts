@@ -1,7 +1,7 @@
 import { BaseCommand } from '../../cli/base-command.js';
 import { vhost } from '../../cli/flags/input.js';
 import { migrationFlags } from '../../cli/flags/operations.js';
-import { checkSelection, selectionFlags } from '../../cli/flags/queue-selection.js';
+import { checkSelection, selectionFlags } from '../../cli/flags/queues.js';
 import type { Result } from '../../format/result.js';
 import { timeoutsOf } from '../../operations/options/operation-flags.js';
 

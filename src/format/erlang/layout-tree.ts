@@ -1,6 +1,5 @@
 import { isPrintable, printAtom, printBinary, printFloat, printQuoted } from './print-leaves.js';
-import { propertyList } from './proplist.js';
-import { AmqpTable, Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from './term.js';
+import { AmqpTable, Atom, Dictionary, Float, ImproperList, Opaque, propertyList, type Term, Tuple } from './term.js';
 import { compareTerms } from './term-order.js';
 
 /** A term made ready for layout: its leaves are text, its length on one line is known. */

@@ -1,5 +1,15 @@
-import { propertyList } from './proplist.js';
-import { AmqpTable, Atom, Dictionary, Float, ImproperList, isProperties, Opaque, type Term, Tuple } from './term.js';
+import {
+  AmqpTable,
+  Atom,
+  Dictionary,
+  Float,
+  ImproperList,
+  isProperties,
+  Opaque,
+  propertyList,
+  type Term,
+  Tuple,
+} from './term.js';
 
 /** Compares terms in Erlang's map key order: by kind, then by value, with all integers before all floats. */
 export function compareTerms(left: Term, right: Term): number {

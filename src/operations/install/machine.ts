@@ -3,7 +3,7 @@ import { hostOf } from '../../config/node-name.js';
 import { CheckFailed } from '../../errors.js';
 import { brokerUnit } from '../../ssh/broker-service.js';
 import type { ExecOptions } from '../../ssh/host.js';
-import { firstInstallScript } from '../../ssh/packages/first-install.js';
+import { firstInstallScript } from '../../ssh/packages/apt.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 
 /** The progress of an installation. `started` is recorded before the first start, which creates the data. */

@@ -6,10 +6,13 @@ import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { hostOf } from '../../config/node-name.js';
 import { CheckFailed, CliError } from '../../errors.js';
-import { aptPackages } from '../../ssh/packages/apt.js';
-import { choosePackages, previewInstall } from '../../ssh/packages/first-install.js';
-import type { Package } from '../../ssh/packages/package-manager.js';
-import { comparePackageVersions, findVersion, rabbitVersion } from '../../ssh/packages/package-version.js';
+import { aptPackages, choosePackages, previewInstall } from '../../ssh/packages/apt.js';
+import {
+  comparePackageVersions,
+  findVersion,
+  type Package,
+  rabbitVersion,
+} from '../../ssh/packages/package-manager.js';
 import type { PlanResult } from '../engine/procedure.js';
 import { packagesText } from '../progress/package-text.js';
 import type { NodePlan, Plan } from '../records/plan.js';

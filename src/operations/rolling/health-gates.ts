@@ -4,7 +4,7 @@ import { viewFrom } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
-import { rabbitVersion } from '../../ssh/packages/package-version.js';
+import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import type { Step } from '../engine/node-turn.js';

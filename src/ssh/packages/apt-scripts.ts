@@ -1,4 +1,4 @@
-import { preventStart } from './prevent-start.js';
+import { preventStart } from './package-manager.js';
 
 /**
  * Retries a command for five minutes while another process holds a lock: apt waits only for dpkg's lock, apt-mark and

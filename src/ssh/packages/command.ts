@@ -1,8 +1,7 @@
 import { CheckFailed } from '../../errors.js';
 import type { BrokerProbe, BrokerService } from '../broker-service.js';
 import type { Host, Output } from '../host.js';
-import type { PackageManager } from './package-manager.js';
-import { rabbitVersion } from './package-version.js';
+import { type PackageManager, rabbitVersion } from './package-manager.js';
 
 /**
  * Manages RabbitMQ through the operator's own commands. Other packages, install times and holds are unknown: a node is

@@ -1,4 +1,4 @@
-import { preventStart } from './prevent-start.js';
+import { preventStart } from './package-manager.js';
 
 /** Prints the version locks. dnf 4's plugin stores one per line, dnf 5 uses TOML; both files are world-readable. */
 const locksFunction = `

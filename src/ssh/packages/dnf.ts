@@ -12,8 +12,14 @@ import {
   stageScript,
   versionsScript,
 } from './dnf-scripts.js';
-import type { InstalledPackages, Package, PackageChange, PackageManager } from './package-manager.js';
-import { findVersion, rabbitVersion } from './package-version.js';
+import {
+  findVersion,
+  type InstalledPackages,
+  type Package,
+  type PackageChange,
+  type PackageManager,
+  rabbitVersion,
+} from './package-manager.js';
 
 /**
  * Manages RabbitMQ as an RPM with dnf 4 or 5. Versions are VERSION-RELEASE as rpm prints them: `4.0.5-1.el8`. Like dnf,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { jsonText } from '../../../src/cli/flags/json-text.js';
+import { jsonText } from '../../../src/cli/flags/input.js';
 import { DataError } from '../../../src/errors.js';
 
 it.each(['{"max-length":10000}', '[]', ' 1 ', '"é☃"', 'null'])('%s is kept as it was typed, and parsed', (typed) => {

@@ -3,7 +3,7 @@ import { outageLockScript } from '../../../src/operations/lock/outage-lock.js';
 import { stopScript } from '../../../src/ssh/broker-control-scripts.js';
 import { probeScript } from '../../../src/ssh/broker-scripts.js';
 import type { Output } from '../../../src/ssh/host.js';
-import { rabbitVersion } from '../../../src/ssh/packages/package-version.js';
+import { rabbitVersion } from '../../../src/ssh/packages/package-manager.js';
 import { asRabbitmqScript, asRootScript } from '../../../src/ssh/sudo.js';
 import { toolScript } from '../../../src/ssh/tool-script.js';
 import { toolStops } from './invariants.js';

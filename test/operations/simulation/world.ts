@@ -1,5 +1,5 @@
 import type { RunEvent } from '../../../src/operations/records/event.js';
-import { rabbitVersion } from '../../../src/ssh/packages/package-version.js';
+import { rabbitVersion } from '../../../src/ssh/packages/package-manager.js';
 import { electLeader } from './leaders.js';
 import { newNode } from './new-node.js';
 import type { Random } from './random.js';

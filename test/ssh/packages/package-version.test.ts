@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { comparePackageVersions } from '../../../src/ssh/packages/package-version.js';
+import { comparePackageVersions } from '../../../src/ssh/packages/package-manager.js';
 
 // The expected order comes from `dpkg --compare-versions`.
 test.each([
