@@ -12,6 +12,6 @@ export default class CheckConfig extends BaseCommand<typeof CheckConfig> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/trial/check-config.js')).checkConfig(this.context);
+    return (await import('../operations/trial/run-trial.js')).checkConfig(this.context);
   }
 }

@@ -10,7 +10,7 @@ import { copiesIn, isReplicated } from '../../checks/survey/queue-copies.js';
 import type { NodeProgress, Survey } from '../../checks/survey/survey.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { runClusterState } from '../engine/cluster-state.js';
+import { runClusterState } from '../engine/engine.js';
 import type { Step } from '../engine/node-turn.js';
 import { nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
@@ -20,8 +20,8 @@ import { installEnd, installRollback, installStatus } from '../install/rollback.
 import { installTurn } from '../install/steps.js';
 import { awaitSeenByAll, withoutNodes } from '../membership/agreement.js';
 import { growSteps } from '../membership/grow-steps.js';
-import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../membership/join-rollback.js';
 import { type JoinFacts, joinSteps, readJoinFacts } from '../membership/join-steps.js';
+import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../membership/rollback.js';
 import { preflight } from '../preflight/preflight.js';
 import { replicasQuestion } from '../progress/membership-text.js';
 import type { NodePlan } from '../records/plan.js';

@@ -5,8 +5,7 @@ import { filledQueues, queuesWithLengths } from '../../checks/preflight/all-at-o
 import { raisedAlarms } from '../../checks/resources.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
-import { runClusterState } from '../engine/cluster-state.js';
-import type { Engine } from '../engine/engine.js';
+import { type Engine, runClusterState } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
 import { machineContext } from './outage.js';
 

@@ -1,7 +1,6 @@
 import { isUpgrade, type RunKind } from '../../cluster/runs/run-kind.js';
 import { CliError, Locked } from '../../errors.js';
-import { runClusterState } from '../engine/cluster-state.js';
-import type { Engine, RunConsole } from '../engine/engine.js';
+import { type Engine, type RunConsole, runClusterState } from '../engine/engine.js';
 import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { nodeConditions, turnRunner } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
@@ -9,8 +8,8 @@ import { readClusterLock } from '../lock/read-lock.js';
 import { runsOf } from '../records/journal.js';
 import { awaitCatchup, awaitRejoin, problemOf } from '../rolling/await-rejoin.js';
 import { assertNoDowngrade } from '../rolling/health-gates.js';
+import { hookAfter, hookBefore } from '../rolling/procedure.js';
 import { rollingStatus } from '../rolling/status.js';
-import { hookAfter, hookBefore } from '../rolling/turn.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
 import { holdPackages, saveInitialDefinitions, stagePackages } from '../steps/before-nodes.js';
 import { writeStopRecords } from '../stop-cluster/procedure.js';

@@ -1,15 +1,14 @@
 import { commandToType } from '../../advice.js';
 import { CheckFailed, CliError, Locked } from '../../errors.js';
-import type { Engine } from '../engine/engine.js';
+import { type Engine, maySkipNode } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
-import { maySkipNode } from '../engine/machine-failure.js';
 import { inspectNode } from '../engine/node-facts.js';
 import type { Procedure } from '../engine/procedure.js';
 import { ifUnreachable } from '../nodes/unreachable.js';
 import type { NodePlan } from '../records/plan.js';
 import { awaitRejoin } from '../rolling/await-rejoin.js';
 import { awaitIdle, enterState, hasOldPackages, isOldDataIntact, stopRestartLoop } from '../rolling/rollback.js';
-import { checkBrokerDown } from '../rolling/stop.js';
+import { checkBrokerDown } from '../rolling/stop-and-start.js';
 import { changesSeries, hasDataCopy, restoreData, wantsDataCopy } from '../steps/data-copy.js';
 import { deleteStopRecord } from '../stop-cluster/stop-record.js';
 import { admitPublishers } from './drain-queues.js';

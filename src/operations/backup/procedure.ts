@@ -7,8 +7,8 @@ import { CheckFailed, DataError, FileError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import { backUpConfiguration } from '../backup-files/configuration.js';
-import { assertEmptyDirectory } from '../backup-files/directory.js';
 import {
+  assertEmptyDirectory,
   dataFile,
   definitionsFile,
   hashBackupFile,
@@ -20,17 +20,16 @@ import {
 } from '../backup-files/manifest.js';
 import { findCustomBase, findCustomDataLocation } from '../backup-files/node-data.js';
 import { verifyDataArchive } from '../backup-files/verify.js';
-import { runClusterState } from '../engine/cluster-state.js';
-import type { Engine } from '../engine/engine.js';
+import { type Engine, runClusterState } from '../engine/engine.js';
 import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { type Turn, turnRunner } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import type { Procedure } from '../engine/procedure.js';
 import { makePlan } from '../preflight/make-plan.js';
 import { rollingChecks } from '../preflight/preflight.js';
+import { rollingTurn } from '../rolling/procedure.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
 import { halfWayFirst, rollingStatus } from '../rolling/status.js';
-import { rollingTurn } from '../rolling/turn.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
 import { writeDefinitions } from '../steps/before-nodes.js';
 

@@ -2,8 +2,14 @@ import { join } from 'node:path';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import { backUpConfiguration, listFilesToBackUp } from '../backup-files/configuration.js';
-import { assertEmptyDirectory, makeBackupDirectory, removeFailedBackup } from '../backup-files/directory.js';
-import { definitionsFile, type Manifest, writeManifest } from '../backup-files/manifest.js';
+import {
+  assertEmptyDirectory,
+  definitionsFile,
+  type Manifest,
+  makeBackupDirectory,
+  removeFailedBackup,
+  writeManifest,
+} from '../backup-files/manifest.js';
 import type { RunConsole } from '../engine/engine.js';
 import { readClusterLock } from '../lock/read-lock.js';
 import { lockedBy } from '../lock/run-lock.js';

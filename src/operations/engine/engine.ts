@@ -2,11 +2,15 @@ import type { MembershipSummary } from '../../checks/survey/fault-tolerance.js';
 import type { Clock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
+import { type ClusterState, defaultTimeouts } from '../../cluster/runs/state-name.js';
+import { CliError, Interrupted, Locked } from '../../errors.js';
 import type { ClusterLock } from '../lock/run-lock.js';
+import { isMachineFailure } from '../nodes/unreachable.js';
 import type { DisplayStyle, RendererKind, Screen } from '../progress/renderer.js';
 import type { RunEventBody } from '../records/event.js';
 import type { Plan } from '../records/plan.js';
 import type { Stopwatch } from './open-engine.js';
+import { Paused } from './paused.js';
 
 /** The context shared by all steps of a run. */
 export interface Engine extends RunNodes {
@@ -58,4 +62,44 @@ export interface RunConsole {
   /** Prints the --json output of plan, status and history. */
   printJson(value: unknown): void;
   readonly detailedExitCodes: boolean;
+}
+
+export const allowsUnreachedNode = ({ plan }: Engine): boolean => plan.options.overrides.includes('unreached-node');
+
+/** True if the node's machine fails and the operator allows skipping it. */
+export const maySkipNode = (engine: Engine, error: unknown): error is CliError =>
+  isMachineFailure(error) && allowsUnreachedNode(engine);
+
+/**
+ * Runs a cluster-wide state: announces it in the lock (if still held), performs it and reports it. Wraps failures in
+ * Paused; rethrows Locked and Interrupted.
+ */
+export async function runClusterState(
+  engine: Engine,
+  state: ClusterState,
+  perform: (timeout: number) => Promise<void>,
+  isLocked = true,
+): Promise<void> {
+  const { clock, stopwatch } = engine;
+  const [startedAt, waited] = [clock.now(), stopwatch.waited];
+  engine.signal.throwIfAborted();
+  engine.emit({ event: 'state', state });
+  try {
+    const lockProblem = isLocked ? await engine.lock.announce(undefined, state) : undefined;
+    if (lockProblem !== undefined) {
+      engine.emit({ event: 'warning', message: `the cluster lock could not be updated: ${lockProblem}` });
+    }
+    await perform(engine.plan.options.timeouts[state] ?? defaultTimeouts[state]);
+    const [seconds, awaited] = [(clock.now() - startedAt) / 1000, stopwatch.waited - waited];
+    engine.emit({ event: 'state-done', state, seconds, waited: awaited });
+  } catch (error) {
+    if (error instanceof Interrupted) throw error;
+    if (engine.signal.aborted) throw new Interrupted(`interrupted in ${state}`, { cause: error });
+    if (!(error instanceof CliError) || error instanceof Locked || error instanceof Paused) throw error;
+    throw new Paused(state, error.message, {
+      ...(error.node !== undefined && { node: error.node }),
+      ...(error.hint !== undefined && { hint: error.hint }),
+      cause: error,
+    });
+  }
 }

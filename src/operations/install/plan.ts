@@ -14,7 +14,7 @@ import {
   rabbitVersion,
 } from '../../ssh/packages/package-manager.js';
 import type { PlanResult } from '../engine/procedure.js';
-import { packagesText } from '../progress/package-text.js';
+import { packagesText } from '../progress/words.js';
 import type { NodePlan, Plan } from '../records/plan.js';
 import { type Configured, readConfiguration } from './configuration.js';
 import { readFiles } from './files.js';

@@ -4,7 +4,7 @@ import { jobName, runJob } from '../engine/job.js';
 import type { NodeContext } from '../engine/node-context.js';
 import { Paused } from '../engine/paused.js';
 import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.js';
-import { joiningNodeContext, joinRollback, joinStatus } from '../membership/join-rollback.js';
+import { joiningNodeContext, joinRollback, joinStatus } from '../membership/rollback.js';
 import type { NodeStatus } from '../progress/status-text.js';
 import type { NodePlan } from '../records/plan.js';
 import { admitsRemoteGuest } from './configuration.js';

@@ -6,7 +6,7 @@ import { memberNames } from '../../cluster/discovery.js';
 import { type LockRecord, lockParameter, lockRecordOf, planParameter } from '../../cluster/runs/lock-record.js';
 import { mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
 import { CliError, Unavailable } from '../../errors.js';
-import { discoverMembers } from '../nodes/discover-members.js';
+import { discoverMembers } from '../nodes/open-run-nodes.js';
 import { mayBeUnreachable } from '../nodes/unreachable.js';
 import type { Plan } from '../records/plan.js';
 import { readOutageLock, readOutagePlan } from './outage-lock.js';

@@ -22,8 +22,8 @@ import type { NodeContext } from '../engine/node-context.js';
 import type { Step } from '../engine/node-turn.js';
 import { changeReplicas, type ReplicaChangeFailure } from './change-replicas.js';
 import type { JoinFacts } from './join-steps.js';
-import { leavingNodeContext } from './leave-rollback.js';
 import { isDeferredUntilForget, needsNodeForMajority } from './leave-steps.js';
+import { leavingNodeContext } from './rollback.js';
 
 /** Selects the quorum queues and streams that need a replica on a node. */
 export type ReplicaFilter = (queue: QueueCopies) => boolean;

@@ -7,11 +7,12 @@ import {
 } from '../../checks/survey/queue-copies.js';
 import { isDrained, viewFrom } from '../../checks/views.js';
 import { CheckFailed } from '../../errors.js';
+import { maySkipNode } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
-import { isUnreachable, maySkipNode } from '../engine/machine-failure.js';
 import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import type { Step } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
+import { isUnreachable } from '../nodes/unreachable.js';
 import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.js';
 import { runStepTool } from '../steps/node-tool.js';
 import { changeReplicas, type ReplicaChangeFailure } from './change-replicas.js';

@@ -5,8 +5,7 @@ import { listEveryQueue, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { type CliError, TimedOut, Unavailable } from '../../errors.js';
-import { runClusterState } from '../engine/cluster-state.js';
-import type { Engine } from '../engine/engine.js';
+import { type Engine, runClusterState } from '../engine/engine.js';
 import { type PollOptions, waitUntil } from '../engine/wait-until.js';
 import { type Migration, migrationParameter, parameterValue } from './plan/record.js';
 

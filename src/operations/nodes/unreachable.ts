@@ -1,4 +1,13 @@
-import { CliError, ConfigError, Locked, NotPermitted, UsageError } from '../../errors.js';
+import {
+  CheckFailed,
+  CliError,
+  ConfigError,
+  Locked,
+  NotPermitted,
+  TimedOut,
+  Unavailable,
+  UsageError,
+} from '../../errors.js';
 
 /**
  * Whether an error may mean that the cluster is down. A refused login does not: a node answered, and the lock's holder
@@ -20,3 +29,10 @@ export const ifUnreachable =
     if (!mayBeUnreachable(error)) throw error;
     return fallback;
   };
+
+export const isUnreachable = (error: unknown): error is Unavailable | TimedOut =>
+  error instanceof Unavailable || error instanceof TimedOut;
+
+/** True if the machine is unreachable, refuses the login or sudo, has another host key, or fails a command. */
+export const isMachineFailure = (error: unknown): error is CliError =>
+  isUnreachable(error) || [NotPermitted, ConfigError, CheckFailed].some((kind) => error instanceof kind);

@@ -3,10 +3,9 @@ import { duration, localTime } from '../../format/time-text.js';
 import type { Package } from '../../ssh/packages/package-manager.js';
 import type { RunEvent } from '../records/event.js';
 import type { RecordedRun } from '../records/journal.js';
-import type { RunEndedEvent } from './ended-text.js';
-import { changesText, packageChanges, packagesText } from './package-text.js';
+import type { RunEndedEvent } from './event-text.js';
 import { type Json, plainJson } from './plain-json.js';
-import { runTitle } from './words.js';
+import { changesText, packageChanges, packagesText, runTitle } from './words.js';
 
 /** `reason` is why a run is paused. `done` of `nodes` are at the target. `seconds` is the total of all sittings. */
 export const historyColumns = [

@@ -5,10 +5,9 @@ import { overrides, type RunOptions, replacedNode } from '../../cluster/runs/run
 import { counted, folded, paragraph } from '../../format/prose.js';
 import { type NodePlan, nothingToDo, type Plan } from '../records/plan.js';
 import { afterwardsText } from './membership-text.js';
-import { changesText } from './package-text.js';
 import { type Json, plainJson } from './plain-json.js';
 import { runTextsOf } from './run-texts.js';
-import { runTitle } from './words.js';
+import { changesText, runTitle } from './words.js';
 
 /**
  * Returns the plan as shown before confirmation: the nodes in order with their changes, the verdicts and later prompts.

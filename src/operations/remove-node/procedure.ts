@@ -9,13 +9,13 @@ import { type MembershipChange, predictFaultTolerance } from '../../checks/surve
 import { type LeavingNode, surveyLeavingNode } from '../../checks/survey/joining-and-leaving.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { runClusterState } from '../engine/cluster-state.js';
+import { runClusterState } from '../engine/engine.js';
 import { nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
 import { withTimeLimit } from '../engine/wait-until.js';
 import { awaitForgotten, withoutNodes } from '../membership/agreement.js';
-import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../membership/leave-rollback.js';
 import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
+import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../membership/rollback.js';
 import { preflight } from '../preflight/preflight.js';
 import type { NodePlan } from '../records/plan.js';
 import { recordMembershipSummary, release } from '../steps/after-nodes.js';

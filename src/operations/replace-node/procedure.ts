@@ -1,10 +1,12 @@
 import { commandToType } from '../../advice.js';
+import { getGlobalParameter } from '../../api/parameters.js';
+import { asRecord } from '../../api/shapes.js';
 import { membership, metadataStore, vhosts } from '../../checks/preflight/cluster-health.js';
 import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
 import { replacedChecks, withUnmovableCopies } from '../../checks/preflight/leaving-node.js';
 import { reach } from '../../checks/preflight/reach.js';
 import { redundancy } from '../../checks/preflight/replicas.js';
-import type { Check } from '../../checks/preflight/verdict.js';
+import type { Check, Verdict } from '../../checks/preflight/verdict.js';
 import { versions } from '../../checks/preflight/versions.js';
 import { takeBaseline } from '../../checks/survey/baseline.js';
 import { type MembershipChange, predictFaultTolerance } from '../../checks/survey/fault-tolerance.js';
@@ -17,11 +19,12 @@ import {
 import { isReplicated, queueKey } from '../../checks/survey/queue-copies.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import { viewFrom } from '../../checks/views.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { planParameter } from '../../cluster/runs/lock-record.js';
 import { type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
 import { joiningNodePlan, joinProgress } from '../add-node/procedure.js';
-import { runClusterState } from '../engine/cluster-state.js';
-import type { Engine } from '../engine/engine.js';
+import { type Engine, runClusterState } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-context.js';
 import { nodeConditions, type Step, type Turn, turnRunner } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
@@ -35,12 +38,21 @@ import {
   growSteps,
   type ReplicaFilter,
 } from '../membership/grow-steps.js';
-import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../membership/join-rollback.js';
 import { type JoinFacts, joinSteps, readJoinFacts } from '../membership/join-steps.js';
-import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../membership/leave-rollback.js';
 import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
+import {
+  joinEnd,
+  joiningNodeContext,
+  joinRollback,
+  joinStatus,
+  leaveEnd,
+  leaveRollback,
+  leaveStatus,
+  leavingNodeContext,
+} from '../membership/rollback.js';
 import { preflight } from '../preflight/preflight.js';
-import type { NodePlan } from '../records/plan.js';
+import { type RecordedRun, runsOf } from '../records/journal.js';
+import type { NodePlan, Plan } from '../records/plan.js';
 import { leavingNodePlan, withoutLostQueues } from '../remove-node/procedure.js';
 import { recordMembershipSummary, release } from '../steps/after-nodes.js';
 import { saveInitialDefinitions } from '../steps/before-nodes.js';
@@ -181,3 +193,49 @@ function checksOf(
     ...replacedChecks(leavingNode),
   };
 }
+
+/**
+ * Blocks replacing a member with another member, which would only remove a node. The exception is an unfinished earlier
+ * run of the same replacement that added the new node, as shown by the local journals or by the plan left in the
+ * cluster. Throws API errors.
+ */
+export async function checkReplacementIsNew(
+  stateDirectory: string,
+  cluster: Cluster,
+  plan: Plan,
+): Promise<readonly Verdict[]> {
+  const [newNode, oldNode] = plan.nodes;
+  if (plan.options.kind !== 'replace-node' || newNode === undefined || oldNode === undefined) return [];
+  if (newNode.standing === 'to-do' || oldNode.standing === 'done') return [];
+  const runs = runsOf(stateDirectory, plan.cluster, plan.members).filter((run) => isSameReplacement(run.plan, plan));
+  const unfinished = runs.slice(runs.findLastIndex(isDone) + 1);
+  if (unfinished.some((run) => addsNewNode(run.plan) && hasJoined(run, newNode.name))) return [];
+  const storedPlan = asRecord(await getGlobalParameter(cluster.api, planParameter)) as unknown as Partial<Plan>;
+  if (
+    storedPlan.options !== undefined &&
+    storedPlan.nodes !== undefined &&
+    isSameReplacement(storedPlan as Plan, plan) &&
+    addsNewNode(storedPlan as Plan)
+  ) {
+    return [];
+  }
+  const size = plan.members.length + 1;
+  const message = [
+    `${newNode.name} is already a member: it cannot replace ${oldNode.name}, and the cluster would have ${size} node${size === 1 ? '' : 's'}`,
+    'Specify a new node that is not a member yet. Or, to shrink the cluster:',
+    `  ${commandToType('remove-node', [oldNode.name])}`,
+  ];
+  return [{ check: 'replacement', level: 'blocker', node: newNode.name, message: message.join('\n') }];
+}
+
+const isSameReplacement = ({ options }: Plan, plan: Plan): boolean =>
+  options.kind === 'replace-node' && options.nodes?.join() === plan.options.nodes?.join();
+
+/** True if the joining node was not a member when that run was planned. */
+const addsNewNode = ({ nodes }: Plan): boolean => nodes[0]?.standing === 'to-do';
+
+const hasJoined = ({ events }: RecordedRun, node: string): boolean =>
+  events.some((event) => event.event === 'state' && event.state === 'join' && event.node === node);
+
+const isDone = ({ events }: RecordedRun): boolean =>
+  events.some((event) => event.event === 'ended' && event.outcome === 'done');

@@ -13,7 +13,7 @@ import type { Step } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
 import { mirrorSynchroniser } from '../steps/await-replicas.js';
 import { revive } from '../steps/drain.js';
-import { withEmptyNodeCheck } from './start.js';
+import { withEmptyNodeCheck } from './stop-and-start.js';
 
 /** Waits until all nodes see the same members, all running, none drained or partitioned. */
 export const awaitRejoin: Step = {

@@ -13,7 +13,7 @@ import type { NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import type { Step } from '../engine/node-turn.js';
 import { createDataCopy, dropDataCopy, hasDataCopy, prepareDataCopy, wantsDataCopy } from '../steps/data-copy.js';
-import { checkBrokerDown } from './stop.js';
+import { checkBrokerDown } from './stop-and-start.js';
 
 /**
  * Backs up a stopped node: copies its data on its own machine if a new series may convert it and, on request, downloads

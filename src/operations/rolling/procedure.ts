@@ -1,13 +1,140 @@
-import { turnRunner } from '../engine/node-turn.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import type { Hook } from '../../cluster/runs/run-options.js';
+import { CheckFailed, CliError } from '../../errors.js';
+import { localHost } from '../../ssh/local.js';
+import { runJob } from '../engine/job.js';
+import type { NodeContext } from '../engine/node-context.js';
+import { hasReachedPhase, inspectNode, type NodeFacts } from '../engine/node-facts.js';
+import { nodeConditions, type Step, type Turn, type TurnFailure, turnRunner } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
 import { makePlan } from '../preflight/make-plan.js';
 import { rollingUpgradeChecks } from '../preflight/preflight.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
-import { holdPackages, saveInitialDefinitions, stagePackages } from '../steps/before-nodes.js';
+import { awaitMirrors, awaitQuorum } from '../steps/await-replicas.js';
+import { holdPackages, saveInitialDefinitions, stageAgain, stagePackages } from '../steps/before-nodes.js';
+import { drain, moveLeaders, revive, verifyDrain } from '../steps/drain.js';
 import { passTrial } from '../trial/upgrade-trial.js';
+import { awaitCatchup, awaitRejoin } from './await-rejoin.js';
+import { backup } from './backup-step.js';
+import { gate, soak } from './health-gates.js';
 import { planRollingRollback, rollingStateAfterAbort } from './rollback.js';
 import { halfWayFirst, rollingStatus } from './status.js';
-import { rollingTurn } from './turn.js';
+import { awaitBoot, CameBackEmpty, checkBrokerDown, proveDown, start, stop } from './stop-and-start.js';
+
+/** Revives a drained node that still runs, so that a paused run does not keep it out of service. */
+async function reviveIfItRuns({ context, mark }: TurnFailure<NodeFacts>): Promise<string> {
+  const { member } = context;
+  try {
+    const now = await inspectNode(context);
+    if (now.phase === 'drained') await revive(context);
+    else if (now.phase !== 'untouched') return nodeConditions[context.state];
+    mark('to-do');
+    return now.phase === 'drained' ? 'the node was drained and is back in service' : 'the node is in service';
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    context.warn(`${member.name} may still be drained, and could not be revived: ${error.message}`);
+    return nodeConditions['verify-drain'];
+  }
+}
+
+/** Runs the operator's hook before a node is changed. */
+export const hookBefore: Step = {
+  state: 'hook-before',
+  applies: ({ engine }) => engine.plan.options.hookBefore !== undefined,
+  isDone: (facts) => hasReachedPhase(facts, 'drained'),
+  perform: (context) => runHook(context, context.engine.plan.options.hookBefore),
+};
+
+/** Runs the operator's hook after the node has caught up. */
+export const hookAfter: Step = {
+  state: 'hook-after',
+  applies: ({ engine }) => engine.plan.options.hookAfter !== undefined,
+  isDone: () => false,
+  perform: (context) => runHook(context, context.engine.plan.options.hookAfter),
+};
+
+/** Runs a hook locally or on the node's machine, with NODE and CLUSTER set. A non-zero exit code stops the run. */
+async function runHook(context: NodeContext, hook: Hook | undefined): Promise<void> {
+  if (hook === undefined) return;
+  const { member, engine, timeout } = context;
+  const variables = [`NODE=${member.name}`, `CLUSTER=${engine.plan.cluster}`];
+  const local = hook.where === 'local';
+  const host = local ? localHost() : member.node.host;
+  // sshd lets no variables through, so `env` sets them.
+  const { code, stdout, stderr } = await engine.stopwatch.waiting(() =>
+    host.run(['env', ...variables, ...hook.argv], { deadline: timeout * 1000, signal: engine.signal }),
+  );
+  for (const line of `${stdout}${stderr}`.split('\n').filter((text) => text.trim() !== '')) context.note(line);
+  if (code !== 0)
+    throw new CheckFailed(`the hook ${hook.argv[0]} failed for ${member.name} with code ${code}`, {
+      node: member.name,
+    });
+}
+
+/** Installs exactly the staged packages while the broker is down. Journals the previous packages for a rollback. */
+export const install: Step = {
+  state: 'install',
+  applies: ({ engine }) => isUpgrade(engine.plan.options.kind),
+  // Can be true before the broker stops, if the package was installed without a restart.
+  isDone: (facts) => facts.onTarget,
+  perform: async (context) => {
+    const { member, plan, engine } = context;
+    const candidate = plan.candidate ?? '';
+    const { jobs } = await inspectNode(context);
+    const before = await member.packages.installed();
+    // An earlier attempt may have finished since the turn began, or between the two queries.
+    if (before.version === candidate && (await inspectNode(context)).onTarget) return;
+    engine.emit({
+      event: 'packages',
+      node: member.name,
+      when: 'before',
+      packages: before.packages,
+      changes: plan.changes,
+    });
+    // A machine that was rebooted meanwhile has started the broker again.
+    await runJob(
+      context,
+      'install',
+      member.packages.installArgv(candidate),
+      checkBrokerDown,
+      jobs.install.state === 'running',
+    );
+    const after = await member.packages.installed();
+    engine.emit({ event: 'packages', node: member.name, when: 'after', packages: after.packages });
+    if (after.version === candidate) return;
+    throw new CheckFailed(
+      `the package manager reported success, but ${member.name} has ${after.version}, not ${candidate}`,
+      { node: member.name },
+    );
+  },
+};
+
+/** The steps for each node of an upgrade or a restart. */
+export const rollingTurn: Turn<NodeFacts> = {
+  steps: [
+    ...[gate, hookBefore, awaitQuorum, awaitMirrors, moveLeaders, drain, verifyDrain, stop, proveDown, backup, install],
+    ...[start, awaitBoot, awaitRejoin, awaitCatchup, hookAfter, soak],
+  ],
+  look: inspectNode,
+  isBegun: ({ phase }) => phase !== 'untouched',
+  touchesIn: 'drain',
+  prepare: async (facts, contextIn) => {
+    // The node rebooted while it was being drained, or was drained again since.
+    if (facts.phase === 'replaced' && facts.drained) await revive(contextIn('await-boot'));
+    const isHalfWay = facts.phase !== 'untouched' && !facts.onTarget && facts.jobs.install.state !== 'running';
+    if (isHalfWay) await stageAgain(contextIn('install'));
+  },
+  stopped: async (stop) => {
+    const { error, facts, context } = stop;
+    const { state } = context;
+    const running = facts === undefined || !hasReachedPhase(facts, 'stopping');
+    const drained = running && (facts?.phase === 'drained' || ['drain', 'verify-drain', 'stop'].includes(state));
+    if (drained) return reviveIfItRuns(stop);
+    // After a failed start the service was stopped, or systemd would retry forever.
+    const failedStart = (state === 'start' && error instanceof CheckFailed) || error instanceof CameBackEmpty;
+    return failedStart ? 'the node is stopped, with the package that was installed' : nodeConditions[state];
+  },
+};
 
 /** Upgrades or restarts nodes, one after the other. */
 export const rolling: Procedure = {

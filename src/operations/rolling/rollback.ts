@@ -15,8 +15,7 @@ import type { NodePlan } from '../records/plan.js';
 import { changesSeries, hasDataCopy, isDataKept, restoreData, restoreDataLines } from '../steps/data-copy.js';
 import { revive } from '../steps/drain.js';
 import { awaitRejoin } from './await-rejoin.js';
-import { awaitBoot, start, unmaskPackageUnit } from './start.js';
-import { checkBrokerDown } from './stop.js';
+import { awaitBoot, checkBrokerDown, start, unmaskPackageUnit } from './stop-and-start.js';
 
 /** Plans the rollback that returns a half-done node to service as it was. */
 export async function planRollingRollback(engine: Engine, node: NodePlan): Promise<Rollback> {

@@ -1,12 +1,12 @@
 import { commandToType } from '../../advice.js';
 import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
 import { type CliError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
-import type { Engine, RunConsole } from '../engine/engine.js';
-import { allowsUnreachedNode, isMachineFailure } from '../engine/machine-failure.js';
+import { allowsUnreachedNode, type Engine, type RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import { type Abort, hasTurns, type NodeAfterAbort, type Procedure, type Rollback } from '../engine/procedure.js';
 import { isPlanMissing } from '../lock/run-lock.js';
 import { openRunNodes } from '../nodes/open-run-nodes.js';
+import { isMachineFailure } from '../nodes/unreachable.js';
 import { exitCodeOf } from '../records/event.js';
 import type { NodePlan, Plan } from '../records/plan.js';
 import { release } from '../steps/after-nodes.js';

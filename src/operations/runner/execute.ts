@@ -1,8 +1,7 @@
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
-import { runClusterState } from '../engine/cluster-state.js';
-import type { Engine } from '../engine/engine.js';
+import { type Engine, runClusterState } from '../engine/engine.js';
 import { Paused } from '../engine/paused.js';
 import { hasTurns, type TakeTurn } from '../engine/procedure.js';
 import { runTextsOf } from '../progress/run-texts.js';

@@ -17,7 +17,7 @@ import { runTextsOf } from '../progress/run-texts.js';
 import { exitCodeOf, type RunEvent, type RunResult } from '../records/event.js';
 import { newRunId, unfinishedRun } from '../records/journal.js';
 import { nothingToDo, type Plan } from '../records/plan.js';
-import { checkReplacementIsNew } from '../replace-node/check-replacement.js';
+import { checkReplacementIsNew } from '../replace-node/procedure.js';
 import { missingTrialWarnings, trialVerdicts } from '../trial/upgrade-trial.js';
 import { execute } from './execute.js';
 import { procedureOf } from './procedures.js';

@@ -11,8 +11,7 @@ import { CliError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import { verifyDefinitionsText } from '../backup-files/verify.js';
-import { runClusterState } from '../engine/cluster-state.js';
-import type { Engine } from '../engine/engine.js';
+import { type Engine, runClusterState } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-context.js';
 import type { NodePlan } from '../records/plan.js';
 

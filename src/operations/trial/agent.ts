@@ -1,5 +1,4 @@
-import { brokerDirectory } from './launch-files.js';
-import { trialDirectory } from './sandbox-scripts.js';
+import { brokerDirectory, trialDirectory } from './sandbox-scripts.js';
 
 /** A line of the agent's report. */
 export type AgentEvent =

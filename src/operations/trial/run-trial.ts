@@ -1,13 +1,13 @@
 import type { Node } from '../../cluster/cluster.js';
-import { CheckFailed } from '../../errors.js';
+import { defaultTimeouts } from '../../cluster/runs/state-name.js';
+import { CheckFailed, DataError, Unavailable } from '../../errors.js';
+import { type Result, value } from '../../format/result.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { agent, parseReport } from './agent.js';
-import { type BrokerSetup, packagedServer, readBrokerSetup } from './broker-setup.js';
+import { type BrokerSetup, packagedServer, parseSections, printSections, readBrokerSetup } from './broker-setup.js';
 import { type DefinitionStep, printSteps } from './definition-steps.js';
 import { judgeTrial, notTried, type TrialRecord, type TrialResult } from './judge.js';
-import { launchFiles } from './launch-files.js';
-import { parseSections, printSections } from './machine-text.js';
-import { sandboxScript } from './sandbox-scripts.js';
+import { launchFiles, sandboxScript } from './sandbox-scripts.js';
 
 export interface TrialRequest {
   /** The version to try, and the program that unpacks it. Default: the installed version. */
@@ -72,3 +72,32 @@ function cutOffOf(limit: string | undefined, seconds: number, limitKb: number): 
   if (limit === 'memory') return { isTime: false, text: `reached its memory limit of ${limitKb >> 10} MiB` };
   return { isTime: false, text: 'was killed, probably for lack of memory' };
 }
+
+interface CheckConfigInput {
+  readonly node: Node;
+  readonly flags: { readonly timeout?: number | undefined };
+  readonly signal: AbortSignal;
+  readonly outputFormat: 'text' | 'json' | 'erlang';
+}
+
+/**
+ * Tries the installed version with the configuration on disk. Throws DataError if it does not boot, and Unavailable
+ * if the trial is inconclusive: a script must not take that for permission to restart.
+ */
+export async function checkConfig({ node, flags, signal, outputFormat }: CheckConfigInput): Promise<Result> {
+  const seconds = Math.min(flags.timeout ?? defaultTimeouts.trial, longestSeconds);
+  const { boots, findings } = await runTrial(node, { steps: [], seconds, signal });
+  const messages = findings.map(({ message }) => message);
+  // A broker may boot and then stop.
+  const fails = findings.some(({ level }) => level === 'blocker');
+  if (boots === true && !fails) {
+    const [message = '', ...warnings] = messages;
+    return value(outputFormat === 'text' ? messages.join('\n') : { node: node.name, boots, message, warnings });
+  }
+  const [problem, ...details] = messages.join('\n').split('\n');
+  const facts = { node: node.name, ...(details.length > 0 && { hint: details.join('\n') }) };
+  throw new (fails ? DataError : Unavailable)(`${node.name}: ${problem}`, facts);
+}
+
+/** Even with `--timeout infinity`, a trial ends. */
+const longestSeconds = 86_400;

@@ -4,14 +4,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import {
   assertEmptyDirectory,
-  makeBackupDirectory,
-  removeFailedBackup,
-} from '../../../src/operations/backup-files/directory.js';
-import {
   findDamagedFiles,
   hashBackupFile,
   type Manifest,
+  makeBackupDirectory,
   readManifest,
+  removeFailedBackup,
   writeManifest,
 } from '../../../src/operations/backup-files/manifest.js';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { endedText, type RunEndedEvent } from '../../../src/operations/progress/ended-text.js';
+import { endedText, type RunEndedEvent } from '../../../src/operations/progress/event-text.js';
 import { commands } from './look.js';
 
 type EndedFields = Pick<RunEndedEvent, 'outcome'> & { readonly [Key in 'reason' | 'node' | 'message']?: string };
