@@ -1,5 +1,4 @@
 import { collectItems, type Items } from '../items.js';
-import { streamItems } from './items.js';
 import { printJson } from './json.js';
 import { type ManagementApi, path } from './management-api.js';
 import {
@@ -9,7 +8,7 @@ import {
   type RequiredPermission,
   withPermissionHint,
 } from './refusals.js';
-import { columnList, expectList } from './shapes.js';
+import { columnList, expectList, streamItems } from './shapes.js';
 
 export type DestinationType = 'queue' | 'exchange';
 

@@ -1,9 +1,8 @@
 import { NotOverHttp } from '../errors.js';
 import { collectItems, type Items, mapBatches } from '../items.js';
-import { streamItems } from './items.js';
 import { type ManagementApi, path } from './management-api.js';
 import { isFound } from './refusals.js';
-import { columnList, expectList } from './shapes.js';
+import { columnList, expectList, streamItems } from './shapes.js';
 
 /** A client connection of any protocol. Without statistics, the server reports only name, user, virtual host and node. */
 export interface Connection {

@@ -1,9 +1,8 @@
 import { TimedOut } from '../errors.js';
 import { collectItems, type Items } from '../items.js';
-import { streamItems } from './items.js';
 import { type ManagementApi, path, type RequestOptions } from './management-api.js';
 import { checkDeletableName } from './refusals.js';
-import { columnList, expectList, expectObject } from './shapes.js';
+import { columnList, expectList, expectObject, streamItems } from './shapes.js';
 
 /** A queue. The fields present depend on the requested columns, the version, and whether statistics are available yet. */
 export interface Queue {

@@ -1,5 +1,6 @@
 import { commandToType } from '../advice.js';
 import { DataError, NoSuchUser, NotFound } from '../errors.js';
+import { type Items, prefetchFirstBatch } from '../items.js';
 import { AccessRefused, ApiRefused, ApiUnavailable } from './errors.js';
 import type { ManagementApi } from './management-api.js';
 import { whoAmI } from './users.js';
@@ -32,6 +33,17 @@ export async function emptyIfNotFound<T>(api: ManagementApi, request: Promise<re
   if (await isFound(request)) return request;
   await whoAmI(api);
   return [];
+}
+
+/**
+ * Yields nothing if the virtual host does not exist. RabbitMQ also answers 404 for a wrong path prefix or port, so this
+ * verifies that the API is there and throws ApiUnavailable if not.
+ */
+export async function prefetchOrEmpty<Item>(api: ManagementApi, items: Items<Item>): Promise<Items<Item>> {
+  const prefetched = prefetchFirstBatch(items);
+  if (await isFound(prefetched)) return prefetched;
+  await whoAmI(api);
+  return (async function* () {})();
 }
 
 /** A version without the route answers 404, or 405 to writes, because it treats the path as a static file (seen on 3.8.9). */

@@ -1,5 +1,6 @@
+import { mapBatches } from '../items.js';
 import { ApiUnavailable } from './errors.js';
-import type { ManagementApi } from './management-api.js';
+import type { ManagementApi, Path, RequestOptions } from './management-api.js';
 
 /**
  * Returns the response as a list of objects, or throws ApiUnavailable if it is not a list. Checks only the outer shape:
@@ -45,4 +46,14 @@ function unexpectedResponse(api: ManagementApi, expected: string): ApiUnavailabl
     reached: true,
     hint: 'check the URL',
   });
+}
+
+/** Streams the elements of a list, skipping non-objects. */
+export async function* streamItems<Item extends object>(
+  api: ManagementApi,
+  path: Path,
+  query?: RequestOptions['query'],
+): AsyncGenerator<readonly Item[], void> {
+  const answer = api.items(path, query === undefined ? {} : { query });
+  yield* mapBatches(answer, filterObjects<Item>);
 }

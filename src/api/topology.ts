@@ -1,5 +1,4 @@
 import type { Items } from '../items.js';
-import { streamItems } from './items.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
 import {
   checkDeletableName,
@@ -10,7 +9,7 @@ import {
   type RequiredPermission,
   withPermissionHint,
 } from './refusals.js';
-import { columnList, expectList } from './shapes.js';
+import { columnList, expectList, streamItems } from './shapes.js';
 
 export type DeclareArguments = Readonly<Record<string, unknown>>;
 

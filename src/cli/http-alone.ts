@@ -1,6 +1,8 @@
 import type { Settings } from '../config/settings.js';
 import { NotOverHttp, Unavailable } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 import type { BaseCommand } from './base-command.js';
+import type { Context } from './context.js';
 import { neverStarted } from './retry.js';
 import type { ScriptInvocation } from './script-options.js';
 
@@ -52,4 +54,19 @@ export function instanceWith(
   const changed: CommandContext = Object.assign(Object.create(context), changes);
   const { settings, flags, cluster } = changed;
   return Object.assign(invocation.instance(changed), { settings, flags, cluster });
+}
+
+/**
+ * Handles an action whose outcome HTTP does not report: throws NotOverHttp with `reason` to fall back to the node tool.
+ * With --api-only, performs the action and prints a note.
+ */
+export async function runWithUnknownOutcome(
+  reason: string,
+  { settings, note }: Pick<Context<unknown, unknown>, 'settings' | 'note'>,
+  perform: () => Promise<void>,
+): Promise<Result> {
+  if (!settings.apiOnly.value) throw new NotOverHttp(reason);
+  await perform();
+  note(`The server has started the operation; ${reason}.`);
+  return nothing;
 }

@@ -3,7 +3,7 @@ import type { HttpColumn, HttpColumns } from '../cluster/columns/http-column.js'
 import type { Settings } from '../config/settings.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import { Atom, type Properties } from '../format/erlang/term.js';
-import { nothing, type Result, type Rows, value } from '../format/result.js';
+import { type Result, type Rows, value } from '../format/result.js';
 import { collectItems, type Items, mapBatches } from '../items.js';
 import { nearest } from '../nearest.js';
 import type { Context } from './context.js';
@@ -128,19 +128,4 @@ const groupingFormatters: ReadonlySet<string> = new Set(['erlang', 'string', 'st
 export function rejectGroupingFormatter(rows: string, formatter: string | undefined, settings: Settings): void {
   if (!settings.apiOnly.value && groupingFormatters.has(formatter ?? ''))
     throw new NotOverHttp(`HTTP does not report which ${rows} the node tool groups together`);
-}
-
-/**
- * Handles an action whose outcome HTTP does not report: throws NotOverHttp with `reason` to fall back to the node tool.
- * With --api-only, performs the action and prints a note.
- */
-export async function runWithUnknownOutcome(
-  reason: string,
-  { settings, note }: Pick<Context<unknown, unknown>, 'settings' | 'note'>,
-  perform: () => Promise<void>,
-): Promise<Result> {
-  if (!settings.apiOnly.value) throw new NotOverHttp(reason);
-  await perform();
-  note(`The server has started the operation; ${reason}.`);
-  return nothing;
 }

@@ -144,7 +144,7 @@ interface NamedObject {
 }
 
 /** Names of one kind of object, and whether they include every match of the prefix. */
-export interface NameList {
+interface NameList {
   readonly names: readonly string[];
   readonly complete: boolean;
 }

@@ -1,9 +1,9 @@
 import type { Binding } from '../api/bindings.js';
 import { sameArguments } from '../api/bindings.js';
 import type { Consumer } from '../api/connections.js';
-import { prefetchOrEmpty } from '../api/items.js';
 import type { ManagementApi } from '../api/management-api.js';
 import type { Queue } from '../api/queues.js';
+import { prefetchOrEmpty } from '../api/refusals.js';
 import { exchangeItems } from '../api/topology.js';
 import { collectItems, type Items } from '../items.js';
 

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { backupArguments, backupFlags } from '../cli/flags/backup.js';
+import { backupArguments, backupFlags } from '../cli/flags/operations.js';
 import type { Result } from '../format/result.js';
 import { validateBackupInput } from '../operations/backup/options.js';
 

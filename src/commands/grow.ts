@@ -3,7 +3,7 @@ import { mapNotFound } from '../api/refusals.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { flag, option, text } from '../cli/flags/input.js';
 import { checkMembership, checkStrategy, membership } from '../cli/flags/queues.js';
-import { runWithUnknownOutcome } from '../cli/rows-over-http.js';
+import { runWithUnknownOutcome } from '../cli/http-alone.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';

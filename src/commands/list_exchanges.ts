@@ -1,4 +1,4 @@
-import { prefetchOrEmpty } from '../api/items.js';
+import { prefetchOrEmpty } from '../api/refusals.js';
 import { exchangeItems } from '../api/topology.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';

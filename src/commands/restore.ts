@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { restoreArguments, restoreFlags } from '../cli/flags/backup.js';
+import { restoreArguments, restoreFlags } from '../cli/flags/operations.js';
 import type { Result } from '../format/result.js';
 import { validateBackupInput } from '../operations/backup/options.js';
 

@@ -36,13 +36,13 @@ const formatters: Readonly<Record<string, () => Promise<Formatter>>> = {
   pretty_table: () => import('./pretty_table.js'),
   csv: () => import('./csv.js'),
   json: () => import('./json.js'),
-  json_stream: () => import('./json_stream.js'),
+  json_stream: async () => (await import('./json.js')).jsonStream,
   erlang: () => import('./erlang.js'),
-  string: () => import('./string.js'),
-  string_per_line: () => import('./string_per_line.js'),
-  inspect: () => import('./inspect.js'),
-  report: () => import('./report.js'),
-  encrypted_conf_value: () => import('./encrypted_conf_value.js'),
+  string: async () => (await import('./string-formatters.js')).string,
+  string_per_line: async () => (await import('./string-formatters.js')).stringPerLine,
+  inspect: async () => (await import('./string-formatters.js')).inspect,
+  report: async () => (await import('./string-formatters.js')).report,
+  encrypted_conf_value: async () => (await import('./string-formatters.js')).encryptedConfValue,
 };
 
 export const formatterNames: readonly string[] = Object.keys(formatters);

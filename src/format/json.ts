@@ -1,5 +1,5 @@
 import type { Term } from './erlang/term.js';
-import type { Heading, RowFormatter } from './formatter.js';
+import type { Formatter, Heading, RowFormatter } from './formatter.js';
 import { bracketedList } from './formatter.js';
 import { jsonObject, jsonText } from './json-value.js';
 import type { Row } from './result.js';
@@ -12,5 +12,20 @@ export const formatValue = (value: Term): string =>
 export const formatRows = ({ columns, streamed }: Heading): RowFormatter =>
   bracketedList(streamed, (row) => rowObject(columns, row));
 
-export const rowObject = (columns: readonly string[], row: Row): string =>
+export const jsonStream: Formatter = {
+  formatValue,
+  /** Prints each object followed by an empty line, like the node tools. An empty list that is not streamed prints `[]`. */
+  formatRows({ columns, streamed }) {
+    let empty = true;
+    return {
+      row(row) {
+        empty = false;
+        return `${rowObject(columns, row)}\n\n`;
+      },
+      end: () => (empty && !streamed ? '[]\n' : ''),
+    };
+  },
+};
+
+const rowObject = (columns: readonly string[], row: Row): string =>
   jsonObject(row.map((value, index) => [columns[index] ?? String(index), value]));

@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
-import { prefetchOrEmpty, streamItems } from '../../src/api/items.js';
 import { streamJsonArray } from '../../src/api/json-stream.js';
 import { path } from '../../src/api/management-api.js';
+import { prefetchOrEmpty } from '../../src/api/refusals.js';
+import { streamItems } from '../../src/api/shapes.js';
 import { NotFound, Unavailable } from '../../src/errors.js';
 import { collectItems, prefetchFirstBatch } from '../../src/items.js';
 import { api, json, serve } from './servers.js';

@@ -8,7 +8,7 @@ import { jsonText } from '../../src/cli/flags/input.js';
 import importDefinitions from '../../src/commands/import_definitions.js';
 import setPolicy from '../../src/commands/set_policy.js';
 import { DataError, Unavailable } from '../../src/errors.js';
-import type { Manifest } from '../../src/operations/backup-files/manifest.js';
+import type { Manifest } from '../../src/operations/backup-files/backup-directory.js';
 import { readDefinitions } from '../../src/operations/create-cluster/definitions.js';
 import { readBackupDefinitions } from '../../src/operations/restore/survey.js';
 import { api, bodyOf, json, serve } from '../api/servers.js';

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Member } from '../../src/cluster/runs/member.js';
 import { restoreFiles } from '../../src/operations/backup-files/configuration.js';
 import { appendScript } from '../../src/operations/backup-files/node-data-scripts.js';
-import type { NodeContext } from '../../src/operations/engine/node-context.js';
+import type { NodeContext } from '../../src/operations/engine/node-turn.js';
 import { copyCookie } from '../../src/operations/membership/join-steps.js';
 import { createDataCopy } from '../../src/operations/steps/data-copy.js';
 import { writeStopRecord } from '../../src/operations/stop-cluster/stop-record.js';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { readManifest } from '../../src/operations/backup-files/manifest.js';
+import { readManifest } from '../../src/operations/backup-files/backup-directory.js';
 import { verifyBackupParts } from '../../src/operations/backup-files/verify.js';
 import { planText } from '../../src/operations/progress/plan-text.js';
 import { unfinishedRun } from '../../src/operations/records/journal.js';

@@ -1,7 +1,7 @@
-import { prefetchOrEmpty } from '../../api/items.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { hasStatisticsDisabled } from '../../api/overview.js';
 import { isStatisticsColumn, listQueues, type Queue, queueItems } from '../../api/queues.js';
+import { prefetchOrEmpty } from '../../api/refusals.js';
 import { NotOverHttp } from '../../errors.js';
 import { AmqpTable, Atom, Float, type Properties, type Term } from '../../format/erlang/term.js';
 import { type Items, prefetchFirstBatch } from '../../items.js';

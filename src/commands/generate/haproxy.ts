@@ -12,10 +12,7 @@ export default class GenerateHaproxy extends BaseCommand<typeof GenerateHaproxy>
   ];
 
   async run(): Promise<Result> {
-    const [{ runBalancer }, { haproxy }] = await Promise.all([
-      import('../../generate/balancers.js'),
-      import('../../generate/balancers.js'),
-    ]);
+    const { runBalancer, haproxy } = await import('../../generate/balancers.js');
     return runBalancer(this.context, haproxy);
   }
 }

@@ -12,10 +12,7 @@ export default class GenerateNginx extends BaseCommand<typeof GenerateNginx> {
   ];
 
   async run(): Promise<Result> {
-    const [{ runBalancer }, { nginx }] = await Promise.all([
-      import('../../generate/balancers.js'),
-      import('../../generate/balancers.js'),
-    ]);
+    const { runBalancer, nginx } = await import('../../generate/balancers.js');
     return runBalancer(this.context, nginx);
   }
 }

@@ -120,7 +120,7 @@ function describeSkippedKeys({ values }: Section, generation: Generation): strin
 
 // Where and as whom rabbitmqadmin connects. v1: `make_configuration` in bin/rabbitmqadmin. v2: `SharedSettings` in config.rs.
 
-export interface Connection {
+interface Connection {
   readonly url: string;
   readonly username: string;
   readonly password: string;

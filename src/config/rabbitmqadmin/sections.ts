@@ -77,7 +77,7 @@ export interface Entry {
 }
 
 /** The entries of each section, by key. */
-export type Sections = ReadonlyMap<string, ReadonlyMap<string, Entry>>;
+type Sections = ReadonlyMap<string, ReadonlyMap<string, Entry>>;
 
 type Fail = (line: number, reason: string) => never;
 

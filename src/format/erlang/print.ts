@@ -92,7 +92,7 @@ function pushOnOneLine(pending: LayoutPiece[], node: LayoutNode): void {
   }
 }
 
-export interface LayoutPage {
+interface LayoutPage {
   readonly columns: number;
   /** Indentation of a tagged tuple's items; if undefined, they align after the tag. */
   readonly tupleIndent: number | undefined;
@@ -117,7 +117,7 @@ export interface PlacedNode extends LayoutPosition {
 }
 
 /** Text, a node still to be laid out, or a node to be written on one line. */
-export type LayoutPiece = string | PlacedNode | LayoutNode;
+type LayoutPiece = string | PlacedNode | LayoutNode;
 
 /** Breaks a node that does not fit on its line. Returns its children with positions, to be laid out next. */
 function breakNode(place: PlacedNode, page: LayoutPage): LayoutPiece[] {

@@ -1,18 +1,26 @@
+import { onMachineOf } from '../../checks/preflight/all-at-once.js';
+import { initialProgress, type MemberSurvey, type Survey } from '../../checks/survey/survey.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { RunNodes } from '../../cluster/runs/member.js';
 import { isUpgrade, type RunKind } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError, Locked } from '../../errors.js';
 import { type Engine, type RunConsole, runClusterState } from '../engine/engine.js';
 import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { nodeConditions, turnRunner } from '../engine/node-turn.js';
-import type { Procedure } from '../engine/procedure.js';
+import type { PlanResult, Procedure } from '../engine/procedure.js';
 import { readClusterLock } from '../lock/read-lock.js';
+import { makePlan } from '../preflight/make-plan.js';
+import { allAtOnceChecks } from '../preflight/preflight.js';
 import { runsOf } from '../records/journal.js';
+import { type NodePlan, nothingToDo } from '../records/plan.js';
 import { awaitCatchup, awaitRejoin, problemOf } from '../rolling/await-rejoin.js';
 import { assertNoDowngrade } from '../rolling/health-gates.js';
 import { hookAfter, hookBefore } from '../rolling/procedure.js';
 import { rollingStatus } from '../rolling/status.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
 import { holdPackages, saveInitialDefinitions, stagePackages } from '../steps/before-nodes.js';
-import { writeStopRecords } from '../stop-cluster/procedure.js';
+import { isRamNode, writeStopRecords } from '../stop-cluster/procedure.js';
 import { passTrial } from '../trial/upgrade-trial.js';
 import { admitPublishers, drainQueues } from './drain-queues.js';
 import {
@@ -25,7 +33,6 @@ import {
   startAll,
   stopAll,
 } from './outage.js';
-import { planAllAtOnce } from './plan.js';
 import { planAllAtOnceRollback } from './rollback.js';
 
 /** Upgrades with one outage: all nodes stop, get the package and start. A node's turn only checks it afterwards. */
@@ -108,4 +115,33 @@ export async function currentUpgradeKind({ cluster, stateDirectory }: RunConsole
   if (held !== undefined) return isUpgrade(held.kind) ? held.kind : 'upgrade';
   const kinds = runsOf(stateDirectory, cluster.name, names).map(({ plan }) => plan.options.kind);
   return kinds.findLast(isUpgrade) ?? 'upgrade';
+}
+
+/** Plans the nodes in stop order. If any node needs the upgrade, all of them are stopped. */
+async function planAllAtOnce(cluster: Cluster, { members }: RunNodes, options: RunOptions): Promise<PlanResult> {
+  let survey: Survey | undefined;
+  const standing = (member: MemberSurvey, _: RunOptions, surveyed: Survey) => {
+    survey = surveyed;
+    // With custom commands, only the version shows that a broker is older than its files.
+    const isCurrent =
+      options.packages !== 'command' || member.overview?.rabbitmq_version === member.installed?.rabbitmq;
+    return isCurrent ? initialProgress(member, options) : 'to-do';
+  };
+  const { plan, verdicts } = await makePlan(cluster, members, options, { checks: allAtOnceChecks, standing });
+  if (nothingToDo(plan)) return { plan, verdicts };
+  // The last node to stop starts first, and converts the shared tables: it needs a disc and the newest data format.
+  const rank = (node: NodePlan) => (isRamNode(node.name, survey) ? 0 : node.standing === 'done' ? 2 : 1);
+  const nodes = plan.nodes
+    .toSorted((one, other) => rank(one) - rank(other))
+    .map((node): NodePlan => {
+      const [first] = onMachineOf(node.name, survey?.members ?? []);
+      return { ...node, standing: 'to-do', ...(first && first.name !== node.name && { machineOf: first.name }) };
+    });
+  const details = nodes.flatMap(({ name, machineOf }) => [
+    ...(isRamNode(name, survey)
+      ? [`${name} is a RAM node: it stops before the disc nodes and starts after them.`]
+      : []),
+    ...(machineOf === undefined ? [] : [`${name} shares its machine with ${machineOf}.`]),
+  ]);
+  return { plan: { ...plan, nodes, details, alreadyDone: 0 }, verdicts };
 }

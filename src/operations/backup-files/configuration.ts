@@ -18,7 +18,7 @@ import {
   hashBackupFile,
   type Manifest,
   nodeDirectory,
-} from './manifest.js';
+} from './backup-directory.js';
 import { rethrowAsDamagedCopy, verifyConfigurationArchive } from './verify.js';
 
 /** The source and destination of a backup. */

@@ -4,7 +4,7 @@ import { asRecord } from '../../api/shapes.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { CheckFailed, CliError, DataError } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
-import { type BackedUpNode, type BackupFile, type ConfigurationFile, findDamagedFiles } from './manifest.js';
+import { type BackedUpNode, type BackupFile, type ConfigurationFile, findDamagedFiles } from './backup-directory.js';
 import { readArchive } from './read-archive.js';
 
 // These functions verify that a backup is restorable, each by reading a whole file. They throw DataError with the file

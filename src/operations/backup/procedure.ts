@@ -6,7 +6,6 @@ import { customDataBase } from '../../checks/survey/survey.js';
 import { CheckFailed, DataError, FileError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
-import { backUpConfiguration } from '../backup-files/configuration.js';
 import {
   assertEmptyDirectory,
   dataFile,
@@ -17,7 +16,8 @@ import {
   readManifest,
   unfinishedManifest,
   writeManifest,
-} from '../backup-files/manifest.js';
+} from '../backup-files/backup-directory.js';
+import { backUpConfiguration } from '../backup-files/configuration.js';
 import { findCustomBase, findCustomDataLocation } from '../backup-files/node-data.js';
 import { verifyDataArchive } from '../backup-files/verify.js';
 import { type Engine, runClusterState } from '../engine/engine.js';

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
-import { backUpConfiguration, listFilesToBackUp } from '../backup-files/configuration.js';
 import {
   assertEmptyDirectory,
   definitionsFile,
@@ -9,7 +8,8 @@ import {
   makeBackupDirectory,
   removeFailedBackup,
   writeManifest,
-} from '../backup-files/manifest.js';
+} from '../backup-files/backup-directory.js';
+import { backUpConfiguration, listFilesToBackUp } from '../backup-files/configuration.js';
 import type { RunConsole } from '../engine/engine.js';
 import { readClusterLock } from '../lock/read-lock.js';
 import { lockedBy } from '../lock/run-lock.js';

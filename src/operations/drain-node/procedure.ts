@@ -9,8 +9,15 @@ import { drainedNodes, isDrained } from '../../checks/views.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
 import { type Engine, runClusterState } from '../engine/engine.js';
-import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
-import { nodeConditions, type Step, type Turn, type TurnFailure, turnRunner } from '../engine/node-turn.js';
+import {
+  checkPeersHealthy,
+  type NodeContext,
+  nodeConditions,
+  type Step,
+  type Turn,
+  type TurnFailure,
+  turnRunner,
+} from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
 import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
 import { makePlan } from '../preflight/make-plan.js';

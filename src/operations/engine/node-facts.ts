@@ -5,7 +5,7 @@ import { type BrokerProbe, isSameInstance } from '../../ssh/broker-service.js';
 import type { JobState } from '../../ssh/launcher.js';
 import type { InstalledPackages } from '../../ssh/packages/package-manager.js';
 import { jobName } from './job.js';
-import type { NodeContext } from './node-context.js';
+import type { NodeContext } from './node-turn.js';
 
 /**
  * A node's observed progress. A resumed run relies on this, never on the journal.

@@ -24,8 +24,7 @@ export const isMainFile = (path: string): boolean =>
   ) || path.startsWith(`${dropInDirectory}/`);
 
 /** Lists the paths in a file's content. */
-export const referencesOf = (content: string): readonly Reference[] =>
-  referencesIn(Buffer.from(content, 'latin1').toString());
+const referencesOf = (content: string): readonly Reference[] => referencesIn(Buffer.from(content, 'latin1').toString());
 
 /**
  * Reads the main files, the paths in `more`, and every path that their settings name. Read a member as rabbitmq: that

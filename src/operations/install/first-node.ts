@@ -2,7 +2,7 @@ import { getCurrentUser } from '../../api/users.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { TimedOut, UsageError } from '../../errors.js';
-import type { NodeContext } from '../engine/node-context.js';
+import type { NodeContext } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
 import { runCtlOrThrow, userExists } from '../steps/node-tool.js';
 import { type Files, pluginsFile } from './files.js';

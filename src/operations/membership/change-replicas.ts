@@ -1,7 +1,7 @@
 import type { QueueCopies } from '../../checks/survey/queue-copies.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CliError } from '../../errors.js';
-import type { NodeContext } from '../engine/node-context.js';
+import type { NodeContext } from '../engine/node-turn.js';
 import { runStepTool } from '../steps/node-tool.js';
 
 /** A failed replica change, with the node tool's message. */

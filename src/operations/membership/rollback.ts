@@ -5,7 +5,7 @@ import type { NodeState } from '../../cluster/runs/state-name.js';
 import { CliError } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
-import { type NodeContext, nodeContext } from '../engine/node-context.js';
+import { type NodeContext, nodeContext } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.js';
 import type { NodeStatus } from '../progress/status-text.js';

@@ -34,7 +34,7 @@ export interface EventText {
 
 /**
  * Returns an event's text without time and node. `before` are the node's previous packages. For `ended`, returns only a
- * headline (see ended-text.ts).
+ * headline (see `endedText`).
  */
 function eventText(event: RunEvent, before?: readonly Package[]): EventText {
   switch (event.event) {

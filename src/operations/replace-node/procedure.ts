@@ -25,8 +25,7 @@ import { type RunOptions, replacedNode } from '../../cluster/runs/run-options.js
 import { UsageError } from '../../errors.js';
 import { joiningNodePlan, joinProgress } from '../add-node/procedure.js';
 import { type Engine, runClusterState } from '../engine/engine.js';
-import type { NodeContext } from '../engine/node-context.js';
-import { nodeConditions, type Step, type Turn, turnRunner } from '../engine/node-turn.js';
+import { type NodeContext, nodeConditions, type Step, type Turn, turnRunner } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import type { Procedure } from '../engine/procedure.js';
 import { withTimeLimit } from '../engine/wait-until.js';

@@ -5,7 +5,7 @@ import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError, DataError } from '../../errors.js';
-import type { BackedUpNode, Manifest } from '../backup-files/manifest.js';
+import type { BackedUpNode, Manifest } from '../backup-files/backup-directory.js';
 import { findCustomBase, findCustomDataLocation, isDataRestored } from '../backup-files/node-data.js';
 import { verifyBackupParts } from '../backup-files/verify.js';
 import { openOutsiders } from '../nodes/open-members.js';

@@ -4,7 +4,7 @@ import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
-import { type Manifest, readManifest } from '../backup-files/manifest.js';
+import { type Manifest, readManifest } from '../backup-files/backup-directory.js';
 import { listPreviousData, replaceNodeData } from '../backup-files/node-data.js';
 import type { RunConsole } from '../engine/engine.js';
 import { MachineLock } from '../lock/machine-lock.js';

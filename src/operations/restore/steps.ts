@@ -4,12 +4,10 @@ import { join } from 'node:path';
 import { importWithoutGrants } from '../../cluster/definitions/import.js';
 import type { RestorePart } from '../../cluster/runs/run-options.js';
 import { readingFile, writingFile } from '../../file-error.js';
+import { type BackedUpNode, readManifest } from '../backup-files/backup-directory.js';
 import { archiveFiles, listConfigurationFiles, restoreFiles } from '../backup-files/configuration.js';
-import { type BackedUpNode, readManifest } from '../backup-files/manifest.js';
 import { rethrowAsDamagedCopy, verifyConfigurationArchive } from '../backup-files/verify.js';
-import type { NodeContext } from '../engine/node-context.js';
-import type { Step, Turn } from '../engine/node-turn.js';
-import { nodeConditions } from '../engine/node-turn.js';
+import { type NodeContext, nodeConditions, type Step, type Turn } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import { findChangedFiles, isImported, previewRestoreImport, readBackupDefinitions } from './survey.js';
 

@@ -27,8 +27,8 @@ import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js'
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
+import type { BackedUpNode, Manifest } from '../backup-files/backup-directory.js';
 import { listConfigurationFiles } from '../backup-files/configuration.js';
-import type { BackedUpNode, Manifest } from '../backup-files/manifest.js';
 import { verifyBackupParts } from '../backup-files/verify.js';
 
 /** Checks that the backup is intact and matches the target nodes. */

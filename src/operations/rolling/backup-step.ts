@@ -6,12 +6,11 @@ import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import { asRootArgv } from '../../ssh/sudo.js';
 import { runPastSudo } from '../../ssh/sudo-output.js';
-import { dataFile } from '../backup-files/manifest.js';
+import { dataFile } from '../backup-files/backup-directory.js';
 import { belongsToNode } from '../backup-files/node-data-scripts.js';
 import { readData, rethrowAsDamagedCopy } from '../backup-files/verify.js';
-import type { NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
-import type { Step } from '../engine/node-turn.js';
+import type { NodeContext, Step } from '../engine/node-turn.js';
 import { createDataCopy, dropDataCopy, hasDataCopy, prepareDataCopy, wantsDataCopy } from '../steps/data-copy.js';
 import { checkBrokerDown } from './stop-and-start.js';
 

@@ -5,9 +5,8 @@ import { compareVersions } from '../../cluster/capabilities.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
-import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
-import type { Step } from '../engine/node-turn.js';
+import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
 
 /** Checks before a node is changed: this run holds the lock, all other members are healthy, and there is no alarm. */
 export const gate: Step = {

@@ -3,9 +3,15 @@ import type { Hook } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { localHost } from '../../ssh/local.js';
 import { runJob } from '../engine/job.js';
-import type { NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase, inspectNode, type NodeFacts } from '../engine/node-facts.js';
-import { nodeConditions, type Step, type Turn, type TurnFailure, turnRunner } from '../engine/node-turn.js';
+import {
+  type NodeContext,
+  nodeConditions,
+  type Step,
+  type Turn,
+  type TurnFailure,
+  turnRunner,
+} from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
 import { makePlan } from '../preflight/make-plan.js';
 import { rollingUpgradeChecks } from '../preflight/preflight.js';

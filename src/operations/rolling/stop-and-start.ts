@@ -9,9 +9,8 @@ import { CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.j
 import { brokerUnit } from '../../ssh/broker-service.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { jobName, runJob } from '../engine/job.js';
-import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
-import type { Step } from '../engine/node-turn.js';
+import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
 import { ifUnreachable } from '../nodes/unreachable.js';

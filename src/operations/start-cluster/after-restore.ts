@@ -8,7 +8,7 @@ import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { isDown } from '../../ssh/broker-service.js';
 import { runAsRabbitmq } from '../../ssh/sudo.js';
 import type { Engine } from '../engine/engine.js';
-import type { NodeContext } from '../engine/node-context.js';
+import type { NodeContext } from '../engine/node-turn.js';
 import { isRetryableAfterStart, waitUntil } from '../engine/wait-until.js';
 
 /**

@@ -10,7 +10,7 @@ import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { type CliError, TimedOut } from '../../errors.js';
 import { allowsUnreachedNode, type Engine, maySkipNode, runClusterState } from '../engine/engine.js';
 import { jobName } from '../engine/job.js';
-import { nodeContext } from '../engine/node-context.js';
+import { nodeContext } from '../engine/node-turn.js';
 import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
 import { isUnreachable } from '../nodes/unreachable.js';
 import type { NodePlan } from '../records/plan.js';

@@ -5,9 +5,8 @@ import { listSyncingQueues, mirrorCritical } from '../../checks/mirrors.js';
 import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/quorum.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Member } from '../../cluster/runs/member.js';
-import type { NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
-import type { Step } from '../engine/node-turn.js';
+import type { NodeContext, Step } from '../engine/node-turn.js';
 
 /** Waits until nothing would lose its majority without this node. */
 export const awaitQuorum: Step = {

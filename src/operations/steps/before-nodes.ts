@@ -12,7 +12,7 @@ import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import { verifyDefinitionsText } from '../backup-files/verify.js';
 import { type Engine, runClusterState } from '../engine/engine.js';
-import type { NodeContext } from '../engine/node-context.js';
+import type { NodeContext } from '../engine/node-turn.js';
 import type { NodePlan } from '../records/plan.js';
 
 /** Downloads what the nodes still need, several at a time: a repository that is down stops the run before the first node stops. */

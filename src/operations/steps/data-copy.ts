@@ -4,7 +4,7 @@ import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsRoot, wrapAsRabbitmq } from '../../ssh/sudo.js';
-import type { NodeContext } from '../engine/node-context.js';
+import type { NodeContext } from '../engine/node-turn.js';
 import type { NodePlan } from '../records/plan.js';
 
 /**

@@ -7,9 +7,8 @@ import { drainedNodes, isDrained } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { TimedOut, Unavailable } from '../../errors.js';
-import { checkPeersHealthy, type NodeContext } from '../engine/node-context.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
-import type { Step } from '../engine/node-turn.js';
+import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import { checkQuorumSafe } from './await-replicas.js';
 

@@ -1,6 +1,6 @@
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
-import type { NodeContext } from '../engine/node-context.js';
+import type { NodeContext } from '../engine/node-turn.js';
 
 /**
  * Runs a node tool command within the state's timeout. Throws CheckFailed with its output, and the errors of `runTool`.

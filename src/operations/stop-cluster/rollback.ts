@@ -5,7 +5,7 @@ import { CliError } from '../../errors.js';
 import { isDown } from '../../ssh/broker-service.js';
 import type { Engine } from '../engine/engine.js';
 import { jobName, runJob } from '../engine/job.js';
-import { nodeContext } from '../engine/node-context.js';
+import { nodeContext } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.js';
 import type { NodeStatus } from '../progress/status-text.js';

@@ -136,7 +136,7 @@ function isLocked(text: string, packageName: string): boolean {
 }
 
 /** Parses the output of `versionsScript`, newest first. `known` is true if dnf listed any available version. */
-export function parseVersions(text: string): { readonly versions: readonly string[]; readonly known: boolean } {
+function parseVersions(text: string): { readonly versions: readonly string[]; readonly known: boolean } {
   const available = text.split('\n').filter((line) => /^\d\S*-\S+$/.test(line));
   const installed = rowsOf(text, 'installed').map(([version = '']) => version);
   const versions = [...new Set([...available, ...installed])];
@@ -152,7 +152,7 @@ const numericCollator = new Intl.Collator('en', { numeric: true });
  * Parses a transaction table (`name arch [epoch:]version repository size` under headings such as `Upgrading:`) and the
  * installed versions. Returns undefined if there is no table because dnf could not resolve the transaction.
  */
-export function parseChanges(text: string): readonly PackageChange[] | undefined {
+function parseChanges(text: string): readonly PackageChange[] | undefined {
   if (text.trim() === '') return [];
   const [table, summary] = text.split(/^Transaction Summary:?$/m);
   if (table === undefined || summary === undefined) return /^Nothing to do\.$/m.test(text) ? [] : undefined;

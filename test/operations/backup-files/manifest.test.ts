@@ -11,7 +11,7 @@ import {
   readManifest,
   removeFailedBackup,
   writeManifest,
-} from '../../../src/operations/backup-files/manifest.js';
+} from '../../../src/operations/backup-files/backup-directory.js';
 
 let place = '';
 beforeAll(() => {

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { BackedUpNode } from '../../../src/operations/backup-files/manifest.js';
-import { hashBackupFile } from '../../../src/operations/backup-files/manifest.js';
+import type { BackedUpNode } from '../../../src/operations/backup-files/backup-directory.js';
+import { hashBackupFile } from '../../../src/operations/backup-files/backup-directory.js';
 import {
   readData,
   verifyBackupParts,

@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { dataFile } from '../../../src/operations/backup-files/manifest.js';
-import type { NodeContext } from '../../../src/operations/engine/node-context.js';
+import { dataFile } from '../../../src/operations/backup-files/backup-directory.js';
+import type { NodeContext } from '../../../src/operations/engine/node-turn.js';
 import { backup } from '../../../src/operations/rolling/backup-step.js';
 import type { ExecOptions } from '../../../src/ssh/host.js';
 

@@ -3,7 +3,7 @@ import type { Member } from '../../../src/cluster/runs/member.js';
 import { CheckFailed, Locked, Unavailable } from '../../../src/errors.js';
 import type { Engine } from '../../../src/operations/engine/engine.js';
 import { jobName, runJob } from '../../../src/operations/engine/job.js';
-import { nodeContext } from '../../../src/operations/engine/node-context.js';
+import { nodeContext } from '../../../src/operations/engine/node-turn.js';
 import { Stopwatch } from '../../../src/operations/engine/open-engine.js';
 import { Paused } from '../../../src/operations/engine/paused.js';
 import type { NodePlan } from '../../../src/operations/records/plan.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
 import type { Override } from '../../../src/cluster/runs/run-options.js';
-import type { NodeContext } from '../../../src/operations/engine/node-context.js';
+import type { NodeContext } from '../../../src/operations/engine/node-turn.js';
 import { Stopwatch } from '../../../src/operations/engine/open-engine.js';
 import { createDataCopy } from '../../../src/operations/steps/data-copy.js';
 import { BrokerHome } from '../broker-home.js';
