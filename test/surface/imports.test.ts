@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
 import { importsOfSources, loadedWith } from './source-imports.js';
 
@@ -92,6 +93,32 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
 /** The files that every folder may import. advice.ts uses the quoting code of SSH. */
 const forAll = ['account.ts', 'advice.ts', 'on-abort.ts', 'text-input.ts', 'text-lines.ts'];
 
+/** The operations that neither use another operation nor serve one. */
+const standAlone = ['migrate-queues', 'sharded-queue', 'rebalance-leaders', 'single-node'];
+
+/** The folders of `src/operations`, lowest layer first (ARCHITECTURE.md). */
+const operationLayers: readonly (readonly string[])[] = [
+  // A run's data, options and nodes, and the files of a backup.
+  ['records', 'options', 'nodes', 'backup-files'],
+  ['lock', 'progress'],
+  // What a procedure is written with. It knows no operation.
+  ['engine'],
+  // What several operations share.
+  ['preflight', 'steps'],
+  ['membership', 'trial'],
+  ['install'],
+  // The operations. Those of a later row build on those of an earlier one.
+  ['rolling', 'add-node', 'remove-node', 'stop-cluster', 'restore', ...standAlone],
+  ['all-at-once', 'backup', 'drain-node', 'start-cluster', 'create-cluster', 'replace-node'],
+  // The table of procedures, and the code that starts, resumes and aborts a run with it.
+  ['runner'],
+  // The entry points for commands: the files directly in `src/operations`.
+  ['.'],
+];
+
+/** These count as `src/cli`: they describe command classes, and the command line loads them on demand. */
+const partsOfCli = ['src/cli/help', 'src/cli/completion'];
+
 /**
  * The places that may import each library. An unlisted library is a new dependency, which needs a reason in
  * ARCHITECTURE.md.
@@ -150,15 +177,26 @@ it('files have no import cycles', () => {
 });
 
 it('the folders of src have no import cycles, even for types', () => {
-  const folderOf = (file: string) => /^src\/([^/]+)\//.exec(file)?.[1];
-  const folders = new Map<string, readonly string[]>();
-  for (const [file, imports] of sources) {
-    const folder = folderOf(file);
-    if (folder === undefined) continue;
-    const others = imports.flatMap(({ target }) => folderOf(target) ?? []).filter((other) => other !== folder);
-    folders.set(folder, [...new Set([...(folders.get(folder) ?? []), ...others])]);
-  }
-  expect(circles(folders)).toEqual([]);
+  expect(circles(folderGraph((file) => file.split('/', 2).join('/')))).toEqual([]);
+});
+
+it('subfolders have no import cycles, with each other or with the files of their parent', () => {
+  expect(circles(folderGraph((file) => (partsOfCli.includes(dirname(file)) ? 'src/cli' : dirname(file))))).toEqual([]);
+});
+
+it('a folder of operations imports only from lower layers', () => {
+  const folderOf = (file: string) => /^src\/operations\/([^/]+)\//.exec(file)?.[1] ?? '.';
+  const layerOf = (file: string) => operationLayers.findIndex((layer) => layer.includes(folderOf(file)));
+  const isOperation = (file: string) => file.startsWith('src/operations/');
+  const files = [...sources.keys()].filter(isOperation);
+  expect(new Set(files.map(folderOf))).toEqual(new Set(operationLayers.flat()));
+  const broken = files.flatMap((file) =>
+    (sources.get(file) ?? [])
+      .filter(({ target }) => isOperation(target) && folderOf(target) !== folderOf(file))
+      .filter(({ target }) => layerOf(target) >= layerOf(file))
+      .map(({ target }) => `${file} → ${target}`),
+  );
+  expect(broken).toEqual([]);
 });
 
 it('node tools are called through node.tool(), except for discovery and streamed output', () => {
@@ -177,6 +215,20 @@ it('node tools are called through node.tool(), except for discovery and streamed
   const addLongnames = outsideSsh.filter((file) => readFileSync(file, 'utf8').includes("'--longnames'"));
   expect(addLongnames).toEqual(['src/cluster/tool-call.ts']);
 });
+
+/** Maps each folder to the other folders that it imports. The files directly in `src` are in no folder. */
+function folderGraph(folderOf: (file: string) => string): ReadonlyMap<string, readonly string[]> {
+  const isInFolder = (file: string) => /^src\/[^/]+\//.test(file);
+  const folders = new Map<string, readonly string[]>();
+  for (const [file, imports] of sources) {
+    if (!isInFolder(file)) continue;
+    const folder = folderOf(file);
+    const targets = imports.map(({ target }) => target).filter(isInFolder);
+    const others = targets.map(folderOf).filter((other) => other !== folder);
+    folders.set(folder, [...new Set([...(folders.get(folder) ?? []), ...others])]);
+  }
+  return folders;
+}
 
 /** Lists each import cycle once, as `a → b → a`. */
 function circles(graph: ReadonlyMap<string, readonly string[]>): readonly string[] {

@@ -40,7 +40,7 @@ it.each([...nodeStates, ...membershipStates, ...restoreStates, ...clusterStates]
   },
 );
 
-const checks = join(root, 'src/operations/preflight');
+const checks = join(root, 'src/checks/preflight');
 
 it('every check is described', () => {
   const texts = readdirSync(checks).map((file) => readFileSync(join(checks, file), 'utf8'));
