@@ -53,13 +53,15 @@ export function commandToType(command: string, words: readonly string[] = [], op
       ...nodeArgs,
       ...command.split(' '),
     ],
-    ...(typeof vhost === 'string' && vhost !== '/' ? ['-p', vhost] : []),
+    ...(typeof vhost === 'string' && vhost !== '/' ? vhostArgs(vhost) : []),
     ...optionArgs,
     // A queue may be called --all.
     ...(words.some((word) => word.startsWith('-')) ? ['--'] : []),
     ...words,
   ]);
 }
+
+const vhostArgs = (vhost: string): readonly string[] => (vhost.startsWith('-') ? [`--vhost=${vhost}`] : ['-p', vhost]);
 
 /**
  * Formats a command to run on the machine itself, for tasks that rabbitctl has no command for. `machine` is a host name

@@ -5,6 +5,7 @@ import { getOverview, identityColumns } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
 import { compareVersions } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
+import { withToolOptions } from '../cluster/tool-words.js';
 import { CheckFailed, CliError, Interrupted, NotFound, TimedOut } from '../errors.js';
 import { parseToolJson } from '../ssh/rabbitmqctl.js';
 import { type CheckName, type HealthFinding, type Outcome, outcome } from './finding.js';
@@ -28,7 +29,7 @@ export interface ToolAnswer {
  * of `Node.tool`.
  */
 export async function askNodeTool({ node }: NamedNode, tool: string, ...words: readonly string[]): Promise<ToolAnswer> {
-  const { code, stdout, stderr } = await node.tool(tool, [...words, '--formatter', 'json'], {
+  const { code, stdout, stderr } = await node.tool(tool, withToolOptions(words, '--formatter', 'json'), {
     quiet: true,
     deadline: 120_000,
   });

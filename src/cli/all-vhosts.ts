@@ -21,7 +21,7 @@ import type { ScriptInvocation } from './script-options.js';
  */
 export async function listAllVhosts(instance: BaseCommand, invocation: ScriptInvocation): Promise<Rows> {
   const { command, input, settings, terminal } = invocation;
-  if (input.forward.includes('--vhost'))
+  if (input.forward.some((word) => /^--vhost(=|$)/.test(word)))
     throw new UsageError('--all-vhosts and --vhost cannot be used together', { hint: 'Omit one of them.' });
   try {
     return await overHttp(instance, invocation);

@@ -1,4 +1,5 @@
 import { Errors, type Interfaces, Parser } from '@oclif/core';
+import { toolOption } from '../cluster/tool-words.js';
 import { CliError, UsageError } from '../errors.js';
 import type { CommandClass } from './base-command.js';
 import { type BridgedLine, forOclif, unescapeValue, valueOptionsOf } from './bridge.js';
@@ -116,7 +117,7 @@ function buildForwardedArgs(
   const publicArgs = words.filter((_, index) => !args[index]?.secret);
   const options = raw.flatMap((token) => {
     if (token.type === 'arg' || token.flag === 'formatter' || specs[token.flag]?.rabbitctlOnly) return [];
-    return specs[token.flag]?.type === 'option' ? [`--${token.flag}`, unescapeValue(token.input)] : [token.input];
+    return specs[token.flag]?.type === 'option' ? toolOption(token.flag, unescapeValue(token.input)) : [token.input];
   });
   const formatter = requestedFormatter({ ...flags, json: specs.json?.rabbitctlOnly === true && flags.json });
   const dashes = publicArgs.some((word) => word.startsWith('-')) ? ['--'] : [];

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Configured, planConfiguration } from '../../src/operations/install/configuration.js';
 import { environmentFile, type FileEntry } from '../../src/operations/install/files.js';
+import { loginFindings } from '../../src/operations/install/first-node.js';
 import { planHostNames } from '../../src/operations/install/host-names.js';
 import type { InstallTarget } from '../../src/operations/install/machine.js';
 import { adaptText, referencesIn, withNodeName } from '../../src/operations/install/settings-text.js';
@@ -180,4 +181,13 @@ describe('host names', () => {
 it('--install adds replicas, and --install-version needs it', () => {
   expect(nodeOptionsOf('add-node', ['mq4'], { install: true })).toMatchObject({ install: true, withReplicas: true });
   expect(() => nodeOptionsOf('create-cluster', ['a', 'b'], { 'install-version': '4.0.5' })).toThrow('needs --install');
+});
+
+it('refuses an administrator whose name the node tool would read as an option', async () => {
+  const login = { username: '-ops', password: async () => 'secret' };
+  const node = { login, api: { url: 'http://mq1:15672' } };
+  const member = { name: 'rabbit@mq1', node } as unknown as Parameters<typeof loginFindings>[0];
+  expect(await loginFindings(member, new Map())).toContainEqual(
+    expect.objectContaining({ level: 'blocker', message: expect.stringContaining('-ops as an option') }),
+  );
 });

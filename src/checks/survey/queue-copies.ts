@@ -1,6 +1,7 @@
 import { listQueues, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
+import { toolOption } from '../../cluster/tool-words.js';
 import { CliError } from '../../errors.js';
 import { parseToolJson } from '../../ssh/rabbitmqctl.js';
 import { runsAtLeast } from '../node-queries.js';
@@ -47,7 +48,16 @@ type Placement = Pick<QueueCopies, 'members' | 'online'>;
  */
 async function readPlacements(vhost: string, { node }: QueryableMember): Promise<ReadonlyMap<string, Placement>> {
   const placements = new Map<string, Placement>();
-  const args = ['list_queues', 'name', 'members', 'online', '--online', '--vhost', vhost, '--formatter', 'json'];
+  const args = [
+    'list_queues',
+    'name',
+    'members',
+    'online',
+    '--online',
+    ...toolOption('vhost', vhost),
+    '--formatter',
+    'json',
+  ];
   try {
     const rows = parseToolJson((await node.tool('rabbitmqctl', args, { quiet: true, deadline: 30_000 })).stdout);
     for (const { name, members, online } of Array.isArray(rows) ? rows.map(asRecord) : []) {

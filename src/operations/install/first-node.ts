@@ -45,6 +45,8 @@ export async function loginFindings({ name, node }: QueryableMember, files: File
   const problems: string[] = [];
   if (login === undefined || login.username === 'guest') {
     problems.push(noLogin);
+  } else if (login.username.startsWith('-')) {
+    problems.push(`the node tool would read the user name ${login.username} as an option: choose another one`);
   } else if (!/^\S(.*\S)?$/.test(await login.password())) {
     problems.push(
       `the password of ${login.username} is empty, has several lines, or begins or ends with a space: choose another one`,

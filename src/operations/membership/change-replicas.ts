@@ -1,5 +1,6 @@
 import type { QueueCopies } from '../../checks/survey/queue-copies.js';
 import type { Member } from '../../cluster/runs/member.js';
+import { toolWords } from '../../cluster/tool-words.js';
 import { CliError } from '../../errors.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { runStepTool } from '../steps/node-tool.js';
@@ -39,7 +40,7 @@ export async function changeReplicas(
     const { name, vhost, type } = queue;
     const [tool, noun] = type === 'stream' ? ['rabbitmq-streams', 'replica'] : ['rabbitmq-queues', 'member'];
     const message = await tryOnPeer((peer) =>
-      runStepTool(context, peer, tool, `${change}_${noun}`, name, member.name, '--vhost', vhost),
+      runStepTool(context, peer, tool, ...toolWords(`${change}_${noun}`, [name, member.name], { vhost })),
     );
     if (message !== '') failures.push({ queue, message });
   }

@@ -15,6 +15,7 @@ import {
 import { viewFrom } from '../../checks/views.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { replacedNode } from '../../cluster/runs/run-options.js';
+import { toolWords } from '../../cluster/tool-words.js';
 import { CheckFailed } from '../../errors.js';
 import { parseToolJson } from '../../ssh/rabbitmqctl.js';
 import type { Engine } from '../engine/engine.js';
@@ -140,7 +141,7 @@ class ReplicaLag {
 async function fetchReplicaStatus({ name, vhost, type }: QueueCopies, { name: peer, node }: QueryableMember) {
   const [tool, command] =
     type === 'stream' ? ['rabbitmq-streams', 'stream_status'] : ['rabbitmq-queues', 'quorum_status'];
-  const args = [command, name, '--vhost', vhost, '--formatter', 'json'];
+  const args = toolWords(command, [name], { vhost, formatter: 'json' });
   const { code, stdout, stderr } = await node.tool(tool, args, { quiet: true, deadline: 120_000 });
   const rows = parseToolJson(stdout);
   if (code === 0 && Array.isArray(rows)) return rows.map(asRecord);

@@ -6,6 +6,7 @@ import { drainedNodes, viewFrom } from '../../checks/views.js';
 import { type Clock, systemClock } from '../../clock.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import { toolWords } from '../../cluster/tool-words.js';
 import { CheckFailed, TimedOut, UsageError } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import type { Result } from '../../format/result.js';
@@ -171,8 +172,8 @@ async function startRebalance(cluster: Cluster, options: RebalanceOptions): Prom
   const { type, 'vhost-pattern': vhosts, 'queue-pattern': queues } = options;
   if (type === 'all' && vhosts === undefined && queues === undefined) return rebalanceLeaders(cluster.api);
   const node = await cluster.answering();
-  const patterns = ['--vhost-pattern', vhosts ?? '.*', '--queue-pattern', queues ?? '.*'];
-  await askNodeToolOrThrow({ name: node.name, node }, 'rabbitmq-queues', 'rebalance', type, ...patterns);
+  const words = toolWords('rebalance', [type], { 'vhost-pattern': vhosts ?? '.*', 'queue-pattern': queues ?? '.*' });
+  await askNodeToolOrThrow({ name: node.name, node }, 'rabbitmq-queues', ...words);
 }
 
 async function fetchLeaders(cluster: Cluster, options: RebalanceOptions): Promise<readonly QueueWithLeader[]> {

@@ -6,6 +6,7 @@ import { askNodeTool, runningVersion, runsAtLeast } from '../../checks/node-quer
 import { drainedNodes, isDrained } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Member } from '../../cluster/runs/member.js';
+import { toolWords } from '../../cluster/tool-words.js';
 import { TimedOut, Unavailable } from '../../errors.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
@@ -167,9 +168,9 @@ export const moveLeaders: Step = {
 async function moveStreamLeader(context: NodeContext, { name = '', vhost = '/', members = [] }: Queue): Promise<void> {
   const target = members.find((other) => other !== context.member.name);
   if (target === undefined) return;
-  const words = [name, '--vhost', vhost, '--preferred-leader-node', target];
+  const words = toolWords('restart_stream', [name], { vhost, 'preferred-leader-node': target });
   const { code, stderr } = await context.engine.stopwatch.waiting(() =>
-    askNodeTool(context.member, 'rabbitmq-streams', 'restart_stream', ...words),
+    askNodeTool(context.member, 'rabbitmq-streams', ...words),
   );
   if (code !== 0) context.warn(`the leader of stream ${name} could not be moved: ${stderr.split('\n').at(-1)}`);
 }
