@@ -34,8 +34,6 @@ export interface RowsOptions {
   readonly batched?: true;
   /** Versions other than 4.0.5 run only in the sweep. */
   readonly slow?: true;
-  /** Each start of the node tool takes many seconds. Of the rows that it answers on both sides, CI runs one per command. */
-  readonly slowTool?: true;
   /** Prepares the hosts of one suite and returns a cleanup function. */
   readonly prepare?: (lab: Lab, hosts: { readonly isOwn: boolean }) => Promise<() => Promise<void>>;
 }
@@ -109,7 +107,6 @@ class SuiteRun {
     const known = recorded(suite.name).rows;
     const facts = {
       suite: suite.name,
-      isToolSlow: options.slowTool === true,
       differs: (row: Row) => !alike(this.#keys.get(row) ?? '') && hostsFor(row) <= suite.shared,
       fallsBack: (row: Row) => known[this.#keys.get(row) ?? '']?.outcome === "the node's own tool",
     };

@@ -41,7 +41,6 @@ describeRows(
   },
   {
     batched: true,
-    slowTool: true,
     prepare: async (lab) => {
       await fillTrustStore(lab);
       await changePlugins(lab, 'set', ['rabbitmq_management', ...pluginsOf(lab)]);

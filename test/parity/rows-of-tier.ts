@@ -12,17 +12,15 @@ export interface RowFacts {
   readonly differs: (row: Row) => boolean;
   /** rabbitctl falls back to the node's own tool, which costs a second or more of CPU time. */
   readonly fallsBack: (row: Row) => boolean;
-  /** See `RowsOptions.slowTool`. */
-  readonly isToolSlow: boolean;
 }
 
 /** The rows of one suite that the tier of this run compares, in their order. */
 export function rowsOfTier(rows: readonly Row[], facts: RowFacts): readonly Row[] {
-  const { suite, areReads, differs, fallsBack, isToolSlow } = facts;
+  const { suite, areReads, differs, fallsBack } = facts;
   const tier = currentTier();
   if (tier === 'quick') return firstOfEach(rows, areReads ? commandAndFormatter : commandOf);
-  if (tier === 'all' || (suite === 'trixie' && !isToolSlow)) return rows;
-  const different = suite === 'trixie' ? rows : rows.filter(differs);
+  if (tier === 'all' || suite === 'trixie') return rows;
+  const different = rows.filter(differs);
   // Where both sides print the tool's own output, one row shows that the command reaches the tool on this version.
   const usesTool = (row: Row) => fallsBack(row) || alwaysUsesTool(commandOf(row));
   const examples = firstOfEach(different.filter(usesTool), commandOf);
