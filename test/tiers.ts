@@ -26,6 +26,7 @@ export const quickFiles = [
 /** Host test files that only the sweeps run. */
 export const sweepFiles = [
   'hosts/abort-advice.test.ts',
+  'hosts/advice/',
   'hosts/awkward-names.test.ts',
   'hosts/doctor-faults.test.ts',
   'hosts/ended-elsewhere.test.ts',

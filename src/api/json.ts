@@ -13,7 +13,7 @@ export type Json =
 
 /**
  * A float that a plain number would print as an integer (`1.0`, `1e3`) or could not represent (`1e400`). Extends Number
- * so that format/term.ts can detect it without importing this folder.
+ * so that format/erlang/term.ts can detect it without importing this folder.
  */
 export class JsonFloat extends Number {
   /** `text` is printed verbatim. */

@@ -12,7 +12,7 @@ export function checkMachine(node: string, machine: InspectedMachine): Branch {
     title: 'its machine, over SSH',
     items: [
       ...machine.items,
-      ...(facts === undefined ? [] : [installed(node, machine), cookie(machine), disk(machine)]),
+      ...(facts === undefined ? [] : [installed(node, machine), cookie(node, machine), disk(machine)]),
       ...(probe === undefined ? [] : [service(node, machine), ...registration(node, machine)]),
       ...checkMachineClock(machine.clock),
       ...log(node, machine),
@@ -36,7 +36,7 @@ function installed(node: string, { facts }: InspectedMachine): Diagnosis {
   );
 }
 
-function cookie({ facts }: InspectedMachine): Diagnosis {
+function cookie(node: string, { facts }: InspectedMachine): Diagnosis {
   const owner = facts?.cookieOwner;
   if (owner === undefined) {
     return failure(
@@ -46,7 +46,11 @@ function cookie({ facts }: InspectedMachine): Diagnosis {
     );
   }
   const [user, mode = ''] = owner.split(' ');
-  const advice = 'chown rabbitmq:rabbitmq and chmod 400 /var/lib/rabbitmq/.erlang.cookie';
+  const file = '/var/lib/rabbitmq/.erlang.cookie';
+  const advice = [
+    `Set its owner, ${commandOnMachine(node, ['chown', 'rabbitmq:rabbitmq', file])}`,
+    `Set its mode, ${commandOnMachine(node, ['chmod', '400', file])}`,
+  ].join('\n');
   if (user !== 'rabbitmq')
     return failure('cookie', `.erlang.cookie belongs to ${user}: the node cannot read it`, advice);
   // Erlang refuses a cookie file that other users can read.

@@ -38,7 +38,7 @@ export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<st
       return {
         ...{ check: 'members', level: 'critical', node, names: found.counts },
         message: `counts ${found.counts.join(', ')} as members, unlike the others`,
-        advice: `To make it a member again: ${commandToType('add-node', [node])}\nTo remove it from the cluster: ${commandToType('remove-node', [node])}`,
+        advice: memberListAdvice(found),
       };
     case 'down':
       if (hanging.has(node)) {
@@ -59,6 +59,28 @@ export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<st
   }
 }
 
+/** Commands that change the members go through a node of the majority, because this node knows other members. */
+function memberListAdvice({ node, counts, isListed, majority: [via] }: MemberListDisagreement): string {
+  const status = commandToType('cluster_status', [], { node });
+  if (counts.length > 1)
+    return `A node may be joining or leaving. If its list stays different, see its status: ${status}`;
+  if (!isListed) {
+    return `To make it a member: ${commandToType('add-node', [node], { node: via })}\nOr remove it from the config file.`;
+  }
+  if (via === undefined) {
+    return `Either it was reset, or it removed the others. Find out which side has your data before you stop a node: ${status}`;
+  }
+  // The members refuse to forget a node that runs, and refuse a join while they list it.
+  return [
+    'It was probably reset, and the others still list it. If no client uses it, remove it first:',
+    `  ${commandToType('stop-node', [node])}`,
+    `  ${commandToType('remove-node', [node], { node: via })}`,
+    'Then add it again:',
+    `  ${commandToType('start-node', [node])}`,
+    `  ${commandToType('add-node', [node], { node: via, 'with-replicas': true })}`,
+  ].join('\n');
+}
+
 /** Finds nodes of the config file that are not members and do not answer. The comparison of views covers those that answer. */
 const configuredNonMembers = ({ nodes }: Snapshot, members: readonly string[]): readonly HealthFinding[] =>
   nodes
@@ -66,7 +88,7 @@ const configuredNonMembers = ({ nodes }: Snapshot, members: readonly string[]): 
     .map(({ name, problem }) => ({
       ...{ check: 'members', level: 'warning', node: name },
       message: `is named in the config file, but is not a member and does not answer: ${problem?.message ?? ''}`,
-      advice: `Start it and make it a member: ${commandToType('add-node', [name])}\nOr remove it from the config file.`,
+      advice: `Start it: ${commandToType('start-node', [name])}\nThen make it a member: ${commandToType('add-node', [name], { node: majorityOf(nodes, members)[0] })}\nOr remove it from the config file.`,
     }));
 
 /** Finds drained nodes. One node's view is enough: all nodes share the maintenance status. */
@@ -87,10 +109,20 @@ interface Observer {
   readonly overview?: Overview | undefined;
 }
 
+/** A node's member list differs from the actual members. */
+interface MemberListDisagreement {
+  readonly kind: 'members';
+  readonly node: string;
+  readonly counts: readonly string[];
+  /** The node is one of the actual members. */
+  readonly isListed: boolean;
+  /** The members that report the actual members. Empty unless they are more than half. */
+  readonly majority: readonly string[];
+}
+
 /** A problem found by comparing the views of all nodes. Reported once, even if several nodes see it. */
 export type Disagreement =
-  /** The node's member list differs from the actual members. */
-  | { readonly kind: 'members'; readonly node: string; readonly counts: readonly string[] }
+  | MemberListDisagreement
   | { readonly kind: 'down'; readonly node: string }
   /** Both run, and this one does not see the other. */
   | { readonly kind: 'apart'; readonly node: string; readonly from: string };
@@ -99,21 +131,40 @@ export type Disagreement =
 export function compareViews(nodes: readonly Observer[], members: readonly string[]): readonly Disagreement[] {
   const wanted = members.toSorted();
   const answering = new Set(nodes.filter(({ view, overview }) => view ?? overview).map(({ name }) => name));
+  const majority = majorityOf(nodes, members);
   const found = nodes.flatMap(({ name, view }) =>
-    view === undefined ? [] : compareOneView(name, viewsOf(view), wanted, answering),
+    view === undefined ? [] : compareOneView(name, viewsOf(view), { wanted, answering, majority }),
   );
   return [...new Map(found.map((disagreement) => [JSON.stringify(disagreement), disagreement])).values()];
+}
+
+/** Returns the nodes that list exactly these members, if they are more than half of the members. */
+export function majorityOf(nodes: readonly Observer[], members: readonly string[]): readonly string[] {
+  const wanted = members.toSorted().join();
+  const agreeing = nodes.filter(
+    ({ view }) =>
+      view
+        ?.map(({ name }) => name)
+        .toSorted()
+        .join() === wanted,
+  );
+  return agreeing.length > members.length / 2 ? agreeing.map(({ name }) => name) : [];
 }
 
 function compareOneView(
   name: string,
   views: readonly NodeView[],
-  wanted: readonly string[],
-  answering: ReadonlySet<string>,
+  {
+    wanted,
+    answering,
+    majority,
+  }: { wanted: readonly string[]; answering: ReadonlySet<string>; majority: readonly string[] },
 ): readonly Disagreement[] {
   const counts = views.map((peer) => peer.name).toSorted();
   return [
-    ...(counts.join() === wanted.join() ? [] : [{ kind: 'members', node: name, counts } as const]),
+    ...(counts.join() === wanted.join()
+      ? []
+      : [{ kind: 'members', node: name, counts, isListed: wanted.includes(name), majority } as const]),
     ...views.flatMap((peer): readonly Disagreement[] => [
       ...(peer.running ? [] : [notSeen(name, peer.name, answering)]),
       ...peer.partitions.map((other) => ({ kind: 'apart', node: peer.name, from: other }) as const),

@@ -2,16 +2,34 @@ import { commandToType } from '../advice.js';
 import { listQueues, type Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { migrationAdvice } from '../cluster/mirroring.js';
-import { type HealthFinding, joinNames } from './finding.js';
+import { type HealthFinding, joinNames, queueName } from './finding.js';
 import { type NamedNode, runsAtLeast } from './node-queries.js';
 import { type CriticalQueue, criticalQueues } from './quorum.js';
+import { maxAdvisedCommands } from './replica-commands.js';
+
+export type MirroredQueue = Pick<CriticalQueue, 'name' | 'vhost'>;
 
 /** Describes queues with unsynchronised mirrors. */
-export const staleMirrorsFinding = (names: readonly string[]): HealthFinding => ({
-  ...{ check: 'mirrors', level: 'warning', names },
-  message: `mirrored queues have mirrors that are not synchronised: ${joinNames(names)}`,
-  advice: `Wait until consumers have emptied them, or synchronise each queue, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'])}\n${migrationAdvice()}`,
-});
+export function staleMirrorsFinding(queues: readonly MirroredQueue[]): HealthFinding {
+  const names = queues.map(({ vhost, name }) => queueName(vhost, name));
+  return {
+    ...{ check: 'mirrors', level: 'warning', names },
+    message: `mirrored queues have mirrors that are not synchronised: ${joinNames(names)}`,
+    advice: [
+      'Wait until consumers have emptied them, or synchronise each queue, which blocks it meanwhile:',
+      ...syncCommands(queues),
+      migrationAdvice(),
+    ].join('\n'),
+  };
+}
+
+/** Returns indented lines with the commands that synchronise the first few queues. */
+export const syncCommands = (queues: readonly MirroredQueue[]): readonly string[] => [
+  ...queues
+    .slice(0, maxAdvisedCommands)
+    .map(({ name, vhost }) => `  ${commandToType('sync_queue', [name], { vhost })}`),
+  ...(queues.length > maxAdvisedCommands ? ['  and likewise for the others'] : []),
+];
 
 /** Classic queues whose mirrors are not synchronised; none from 4.0 on, which has no mirrors. */
 export async function mirrorCritical(member: NamedNode): Promise<readonly CriticalQueue[]> {

@@ -12,7 +12,7 @@ import {
   queueName,
   queueNames,
 } from './finding.js';
-import { hasStaleMirror, staleMirrorsFinding } from './mirrors.js';
+import { hasStaleMirror, type MirroredQueue, staleMirrorsFinding } from './mirrors.js';
 import { askEach, firstNode, type NamedNode } from './node-queries.js';
 import { type CriticalQueue, queuesInAnswer } from './quorum.js';
 import { answering, type Snapshot } from './snapshot.js';
@@ -46,7 +46,7 @@ const columns = [
 
 interface QueueProblems {
   readonly leaderless: string[];
-  readonly mirrors: string[];
+  readonly mirrors: MirroredQueue[];
   readonly long: Amount[];
   readonly unacknowledged: Amount[];
 }
@@ -64,7 +64,7 @@ async function scanQueues(items: AsyncIterable<readonly Queue[]>, limits: Thresh
       const { messages: count = 0, messages_unacknowledged: pending = 0 } = queue;
       const name = queueName(queue.vhost, queue.name);
       if (isLeaderless(queue)) problems.leaderless.push(name);
-      if (hasStaleMirror(queue)) problems.mirrors.push(name);
+      if (hasStaleMirror(queue)) problems.mirrors.push({ name: queue.name ?? '', vhost: queue.vhost ?? '/' });
       if (levelOf('queue-length', count, limits) !== 'ok') problems.long.push({ name, count });
       if (levelOf('unacknowledged', pending, limits) !== 'ok') problems.unacknowledged.push({ name, count: pending });
     }
@@ -100,7 +100,7 @@ function thresholdFindings(
 
 const advice = {
   'queue-length': () =>
-    `They need more or faster consumers, or a limit by policy if old messages may be lost. List the consumers: ${commandToType('list_consumers')}`,
+    `They need more or faster consumers, or a limit by policy if old messages may be lost. List the consumers: ${commandToType('list_consumers', [], { 'all-vhosts': true })}`,
   unacknowledged: () =>
     `Consumers take messages and do not acknowledge them: ${commandToType('list_channels', ['name', 'prefetch_count', 'messages_unacknowledged'])}`,
 } as const;
@@ -117,7 +117,7 @@ function mergeLeaderless({ found, notChecked }: Outcome): Outcome {
 export const leaderlessFinding = (names: readonly string[]): HealthFinding => ({
   ...{ check: 'leaders', level: 'critical', names },
   message: `queues without a leader, or down: ${joinNames(names)}`,
-  advice: `Start the nodes that have their replicas. List those nodes: ${commandToType('list_queues', ['name', 'type', 'state', 'members'])}`,
+  advice: `Start the nodes that have their replicas. List those nodes: ${commandToType('list_queues', ['name', 'type', 'state', 'members'], { 'all-vhosts': true })}`,
 });
 
 /** Returns the queues and streams that have no leader or are not running, as `VHOST NAME`. Throws API errors. */

@@ -45,7 +45,7 @@ it('health names migrate-queues if the broker reports mirroring', async () => {
 });
 
 it('health names migrate-queues for mirrors that are not synchronised', () => {
-  expect(healthText('3.10.8', { findings: [staleMirrorsFinding(['orders'])] })).toContain(advice);
+  expect(healthText('3.10.8', { findings: [staleMirrorsFinding([{ name: 'orders', vhost: '/' }])] })).toContain(advice);
 });
 
 it('health names migrate-queues if the broker cannot tell whether queues are mirrored', () => {

@@ -7,6 +7,7 @@ import { withLab } from '../lab/with-lab.js';
 import { clusterOfTwo } from './cluster-of-two.js';
 import { healthRunner, summarize } from './health-asked.js';
 import { clientsOf } from './health-clients.js';
+import { listenWithCertificate, stopVhost } from './health-faults.js';
 import type { Operator } from './operator.js';
 import { outputOf, toolSays } from './states.js';
 
@@ -64,7 +65,12 @@ withLab('trixie', 'health', (lab: () => Lab) => {
   test('reports each problem with its node and level', async () => {
     clients = await clientsOf(lab(), first);
     await Promise.all([clients.longQueue(), clients.replicatedQueue(), clients.transientQueue()]);
-    await Promise.all([memoryAlarm(first), littleDisk(second), skewClock(second), expiringCertificate(first)]);
+    await Promise.all([
+      memoryAlarm(first),
+      littleDisk(second),
+      skewClock(second),
+      listenWithCertificate(first, ['-days', '4']),
+    ]);
     await toolSays(second, 'eval', 'rabbit_networking:stop_tcp_listener(5672).');
     const options = ['--queue-length', '2', '--unacknowledged', '1', '--certificates', '5', '--disk', '40000'];
     const churning = clients.churn();
@@ -97,7 +103,7 @@ withLab('trixie', 'health', (lab: () => Lab) => {
     expect(message('certificates')).toContain('in 3 days');
     // The broker periodically restarts virtual hosts that are down.
     await until('the virtual host to stay down', async () => {
-      await vhostDown(second);
+      await stopVhost(second, 'lame');
       return summarize((await health(...options)).findings).includes(`critical vhosts ${second.node}`);
     });
   });
@@ -150,25 +156,4 @@ const skewClock = async (host: LabHost) => {
   const script = '#!/bin/sh\nexec /usr/bin/date -d "+60 seconds" "$@"\n';
   const write = 'cat > /usr/local/bin/date && chmod 755 /usr/local/bin/date';
   outputOf(write, await host.run(['sh', '-c', write], { input: script }));
-};
-
-/** Starts an extra TLS listener whose certificate expires in just under four days. */
-const expiringCertificate = async (host: LabHost) => {
-  const directory = '/var/lib/rabbitmq';
-  const files = ['-keyout', `${directory}/soon.key`, '-out', `${directory}/soon.pem`];
-  const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
-  outputOf('openssl', await host.run(['openssl', 'req', '-x509', ...key, '-days', '4', '-subj', '/CN=soon', ...files]));
-  await host.run(['chown', 'rabbitmq', `${directory}/soon.key`]);
-  const options = ['certfile', 'keyfile', 'cacertfile']
-    .map((name) => `{${name},"${directory}/soon.${name === 'keyfile' ? 'key' : 'pem'}"}`)
-    .join();
-  await toolSays(host, 'eval', `rabbit_networking:start_ssl_listener(5671, [${options}], 1).`);
-};
-
-/** Kills the supervisor of a virtual host until it is absent five times in a row. */
-const vhostDown = async (host: LabHost) => {
-  await toolSays(host, 'add_vhost', 'lame');
-  const kill =
-    'F = fun F(_, 5) -> gone; F(0, _) -> no; F(N, G) -> Is = rabbit_vhost_sup_sup:get_vhost_sup(<<"lame">>), case Is of {ok, S} -> exit(S, kill); _ -> no end, timer:sleep(50), F(N - 1, case Is of {ok, _} -> 0; _ -> G + 1 end) end, F(50, 0).';
-  expect((await toolSays(host, 'eval', kill)).trim()).toBe('gone');
 };

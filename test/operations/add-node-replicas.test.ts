@@ -4,6 +4,7 @@ import { Unavailable } from '../../src/errors.js';
 import { addNode } from '../../src/operations/add-node/procedure.js';
 import type { Plan } from '../../src/operations/records/plan.js';
 import { open, three } from './add-node-scene.js';
+import { crash } from './simulation/machine.js';
 import { endedOf, type Scene } from './simulation/scene.js';
 import type { SimulatedQueue } from './simulation/world.js';
 
@@ -16,6 +17,28 @@ vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
   ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
+
+it('names the member that is down, not the running member that should get replicas', async () => {
+  const scene = open({ withReplicas: true });
+  scene.world.nonMembers.clear();
+  crash(scene.world, scene.world.node('rabbit@mq2'), false);
+  await scene.sleep(120);
+  const { code, printed } = await scene.use('run');
+  expect(code).toBe(69);
+  expect(printed).toContain('rabbit@mq2: is down');
+  expect(printed).not.toContain('rabbit@mq4: is down');
+});
+
+it('advises to start a member that is down, and blames no other member', async () => {
+  const scene = open();
+  scene.world.nonMembers.clear();
+  crash(scene.world, scene.world.node('rabbit@mq4'), false);
+  await scene.sleep(120);
+  const { code, printed } = await scene.use('run');
+  expect(code).toBe(69);
+  expect(printed).toContain('rabbit@mq4: is down');
+  expect(printed).not.toContain('unlike the others');
+});
 
 describe('replicas', () => {
   const queues = (scene: Scene) =>

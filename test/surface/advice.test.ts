@@ -1,3 +1,4 @@
+import { readdirSync, readFileSync } from 'node:fs';
 import ts from 'typescript';
 import { describe, expect, it } from 'vitest';
 import { type AdviceOptions, commandToType } from '../../src/advice.js';
@@ -35,6 +36,19 @@ describe('every command line that a message suggests is valid', () => {
     // If the command name is dynamic, not every operation accepts the same arguments.
     if (failed.length === command.length || command.length <= 2) expect(failed).toEqual([]);
   });
+});
+
+it('a host test types each command that a finding advises', () => {
+  const folder = 'test/hosts/advice';
+  const tests = readdirSync(folder).map((file) => readFileSync(`${folder}/${file}`, 'utf8'));
+  const firstArguments = [...tests.join('').matchAll(/\bfollow\((\[.*?\]|'.*?'|`.*?`)/g)].map(([, text]) => text);
+  const isTyped = (name: string) => firstArguments.some((text) => new RegExp(`['\`]${name}['\` ]`).test(text ?? ''));
+  const makesFindings = (file: string) =>
+    /^src\/(checks|health|doctor)\//.test(file) || /\b(RunFinding|Verdict)\b/.test(parsed(file).text);
+  const ofFindings = advised.filter(({ place }) => makesFindings(place.replace(/:\d+$/, '')));
+  expect(ofFindings.length).toBeGreaterThan(50);
+  const untyped = ofFindings.filter(({ command }) => !command.some(isTyped));
+  expect(untyped.map(({ place, command }) => `${place}: ${command}`)).toEqual([]);
 });
 
 /** Parses the line as the command does. */

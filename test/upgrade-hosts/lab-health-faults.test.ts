@@ -2,6 +2,7 @@ import { connect } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { clusterOfTwo } from '../hosts/cluster-of-two.js';
 import { type Found, healthRunner, summarize } from '../hosts/health-asked.js';
+import { addLateFlag, listenWithCertificate, reportVersion, signalBroker } from '../hosts/health-faults.js';
 import { managementPlugin } from '../hosts/management-port.js';
 import type { Operator } from '../hosts/operator.js';
 import { onSmallDisk } from '../hosts/small-disk.js';
@@ -68,11 +69,9 @@ withLab('trixie', 'health with faults in nodes and machines', (lab: () => Lab) =
 
   test('reports an expired certificate, a disabled feature flag, low memory and mixed versions', async () => {
     await until('the frozen broker to recover', async () => (await health(...quiet)).findings.length === 0);
-    await expiredCertificate(second);
-    const flag =
-      'rabbit_feature_flags:inject_test_feature_flags(#{late_flag => #{stability => stable, provided_by => rabbit}}).';
-    for (const host of [first, second]) await toolSays(host, 'eval', flag);
-    await otherVersion(second, '4.0.9');
+    await listenWithCertificate(second, ['-not_before', '20240101000000Z', '-not_after', '20240102000000Z'], false);
+    await addLateFlag([first, second]);
+    await reportVersion(second, '4.0.9');
     const { findings } = await health(...quiet, '--memory', '0.1');
     expect(summarize(findings)).toEqual([
       `critical certificates ${second.node}`,
@@ -83,7 +82,7 @@ withLab('trixie', 'health with faults in nodes and machines', (lab: () => Lab) =
     const says = (check: string) => findings.find((one) => one.check === check)?.message;
     expect(says('certificates')).toContain('expired on 2024-01-02');
     expect(says('versions')).toContain(`4.0.9 on ${second.node}`);
-    await otherVersion(second, lab().version);
+    await reportVersion(second, lab().version);
     // health skips the feature flags while versions differ.
     const off = (await health(...quiet)).findings.find(({ check }) => check === 'feature-flags');
     expect(off).toMatchObject({ level: 'warning', message: expect.stringContaining('late_flag') });
@@ -138,35 +137,3 @@ withLab('trixie', 'health with faults in nodes and machines', (lab: () => Lab) =
     expect(summarize(findings)).toEqual([`critical members ${second.node}`]);
   });
 });
-
-async function signalBroker(host: LabHost, signal: 'STOP' | 'CONT'): Promise<void> {
-  outputOf(signal, await host.run(['pkill', `-${signal}`, '-x', '-u', 'rabbitmq', 'beam.smp']));
-}
-
-/** Starts an extra TLS listener with an expired certificate. */
-async function expiredCertificate(host: LabHost): Promise<void> {
-  const directory = '/var/lib/rabbitmq';
-  const key = [
-    '-newkey',
-    'ec',
-    '-pkeyopt',
-    'ec_paramgen_curve:prime256v1',
-    '-nodes',
-    '-keyout',
-    `${directory}/old.key`,
-  ];
-  const dates = ['-not_before', '20240101000000Z', '-not_after', '20240102000000Z'];
-  const argv = ['openssl', 'req', '-x509', ...key, ...dates, '-subj', '/CN=old', '-out', `${directory}/old.pem`];
-  outputOf('openssl', await host.run(argv));
-  await host.run(['chown', 'rabbitmq', `${directory}/old.key`]);
-  const files = `[{certfile,"${directory}/old.pem"},{keyfile,"${directory}/old.key"}]`;
-  await toolSays(host, 'eval', `rabbit_networking:start_ssl_listener(5671, ${files}, 1).`);
-}
-
-/** Makes the node report another version. */
-async function otherVersion(host: LabHost, version: string): Promise<void> {
-  // Element 6 of the `#appl{}` record is its vsn. Only the application controller may write to the table.
-  const insert = `[{Key, App}] = ets:lookup(ac_tab, {loaded, rabbit}), ets:insert(ac_tab, {Key, setelement(6, App, "${version}")})`;
-  const change = `sys:replace_state(application_controller, fun(State) -> ${insert}, State end), ok.`;
-  await toolSays(host, 'eval', change);
-}

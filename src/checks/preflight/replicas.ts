@@ -1,10 +1,9 @@
-import { commandToType } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { joinNames, queueName, queueNames } from '../finding.js';
-import { mirrorCritical, syncsAutomatically } from '../mirrors.js';
+import { mirrorCritical, syncCommands, syncsAutomatically } from '../mirrors.js';
 import { type CriticalQueue, checkQuorum } from '../quorum.js';
-import { maxAdvisedCommands, replicaAdvice } from '../replica-commands.js';
+import { replicaAdvice } from '../replica-commands.js';
 import { type MembershipChange, queuesWithoutSpare } from '../survey/fault-tolerance.js';
 import { copiesIn, queueTitle } from '../survey/queue-copies.js';
 import { pendingMembers, type Survey } from '../survey/survey.js';
@@ -49,10 +48,7 @@ function mirrorAdvice(queues: readonly CriticalQueue[], survey: Survey): readonl
   const mirrored = queues.filter((queue) => survey.queues === undefined || hasMirrors(queue, survey));
   return [
     ...(mirrored.length === 0 ? [] : ['To synchronise their mirrors:']),
-    ...mirrored
-      .slice(0, maxAdvisedCommands)
-      .map(({ name, vhost }) => `  ${commandToType('sync_queue', [name], { vhost })}`),
-    ...(mirrored.length > maxAdvisedCommands ? ['  and likewise for the others'] : []),
+    ...syncCommands(mirrored),
     ...(mirrored.length === queues.length ? [] : ['To give a queue a mirror, set a policy with ha-mode.']),
   ];
 }

@@ -70,7 +70,12 @@ export const ramNodes: Check = (survey, options) => {
       ...{
         level,
         node,
-        message: `is a RAM node. To make it a disc node, stop its application and run: ${commandToType('change_cluster_node_type', ['disc'], { node })}`,
+        message: [
+          'is a RAM node. To make it a disc node (one node at a time; this disconnects its clients):',
+          commandToType('stop_app', [], { node }),
+          commandToType('change_cluster_node_type', ['disc'], { node }),
+          commandToType('start_app', [], { node }),
+        ].join('\n  '),
       },
       ...(gone && { override: 'ram-nodes' as const }),
     }),

@@ -1,7 +1,8 @@
+import { type Disagreement, disagreementFinding, majorityOf } from '../../checks/membership.js';
 import { membership, metadataStore, vhosts } from '../../checks/preflight/cluster-health.js';
 import { joiningNodeChecks, ramSupport } from '../../checks/preflight/joining-node.js';
 import { reach } from '../../checks/preflight/reach.js';
-import { type Check, missingDataBlockers, toVerdicts } from '../../checks/preflight/verdict.js';
+import { asBlocker, type Check, missingDataBlockers, toVerdicts } from '../../checks/preflight/verdict.js';
 import { versions } from '../../checks/preflight/versions.js';
 import { takeBaseline } from '../../checks/survey/baseline.js';
 import { predictFaultTolerance, replicasMissingOn } from '../../checks/survey/fault-tolerance.js';
@@ -108,12 +109,30 @@ const checksOf = (
   { install, ram }: RunOptions,
 ): Readonly<Record<string, Check>> => ({
   reach,
-  // A node that has already joined does not count as a disagreement.
-  membership: (survey, options) => membership(withoutNodes(survey, joined), options),
+  membership: async (survey, options) => {
+    const listed = joiningNodes.flatMap((joining) => stillListed(joining, survey));
+    // Nodes that have joined, or that get their own finding, do not count as a disagreement.
+    const rest = await membership(withoutNodes(survey, [...joined, ...listed.map(({ node }) => node)]), options);
+    if (listed.length === 0) return rest;
+    const findings = listed.map((found) => asBlocker(disagreementFinding(found)));
+    return [...toVerdicts('membership', findings, ''), ...rest.filter(({ level }) => level !== 'ok')];
+  },
   ...{ versions, vhosts, 'metadata-store': metadataStore },
   ...(!install && joiningNodeChecks(joiningNodes)),
   ...(ram && { ram: ramSupport }),
 });
+
+/** Finds a joining node that the members already list, but that is down or was reset. */
+function stillListed(
+  { member: { name: node }, runs, view }: JoiningNode,
+  { members }: Survey,
+): readonly Disagreement[] {
+  if (!members.some((member) => member.view?.some(({ name }) => name === node))) return [];
+  if (runs === false) return [{ kind: 'down', node }];
+  if (view?.members.length !== 1) return [];
+  const majority = majorityOf(members, [...members.map(({ name }) => name), node]);
+  return [{ kind: 'members', node, counts: [node], isListed: true, majority }];
+}
 
 /** Returns a joining node's progress: done when all members see it running. */
 export function joinProgress(name: string, { members }: Survey): NodeProgress {

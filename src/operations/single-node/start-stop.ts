@@ -36,7 +36,9 @@ export interface BrokerCommandInput {
 /** Starts the broker of one node, a member or not. Throws CheckFailed with the end of its log when it does not come up. */
 export async function startNode(input: BrokerCommandInput): Promise<Result> {
   const { member, probe } = await findBroker(input, 'start');
-  if (!isDown(probe)) {
+  // systemd may be starting the broker itself, as after a crash. Its start command then waits for that boot.
+  const isStarting = probe.service === 'activating' && input.flags['start-command'] === undefined;
+  if (!isDown(probe) && !isStarting) {
     if (await isApplicationRunning(member)) return brokerResult(input, member, probe, 'runs', 'already running');
     throw new CheckFailed(
       `the runtime of ${member.name} is running, but the RabbitMQ application is stopped or starting`,

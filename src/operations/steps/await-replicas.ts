@@ -86,7 +86,7 @@ export function mirrorSynchroniser(context: NodeContext): (behind: readonly Crit
     const syncing = behind.filter(isSyncing);
     return syncing.length > 0
       ? `mirrors of ${namesOf(syncing)} are synchronising: clients cannot use ${syncing.length === 1 ? 'it' : 'them'} meanwhile`
-      : `no mirror of ${namesOf(behind)} is synchronised. Wait until consumers have taken the existing messages, or synchronise each queue, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'])}`;
+      : `no mirror of ${namesOf(behind)} is synchronised. Wait until consumers have taken the existing messages, or synchronise each queue, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'], { vhost: 'VHOST' })}`;
   };
 }
 

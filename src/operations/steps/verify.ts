@@ -127,7 +127,7 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
 /** A steep drop is only a warning: consumers keep taking messages, and statistics lag after a restart. */
 function messageDropWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
   if (after.messages >= before.messages / 2) return [];
-  const message = `the statistics count ${after.messages} messages, down from ${before.messages}. They lag behind after a restart, and consumers take messages: check again in a minute (${commandToType('list_queues', ['name', 'messages'])})`;
+  const message = `the statistics count ${after.messages} messages, down from ${before.messages}. They lag behind after a restart, and consumers take messages: check again in a minute (${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })})`;
   return [{ check: 'verify', level: 'warning', message }];
 }
 
@@ -135,7 +135,7 @@ function messageDropWarnings(before: Baseline, after: Baseline): readonly Verdic
 function mirrorWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
   const names = missingFrom(after.unsynchronised ?? [], before.unsynchronised ?? []).map(nameOf);
   if (names.length === 0) return [];
-  const message = `some mirrors of ${joinNames(names)} are no longer synchronised. When the queue can be blocked for a while: ${commandToType('sync_queue', ['NAME'])}`;
+  const message = `some mirrors of ${joinNames(names)} are no longer synchronised. When the queue can be blocked for a while: ${commandToType('sync_queue', ['NAME'], { vhost: 'VHOST' })}`;
   return [{ check: 'verify', level: 'warning', message }];
 }
 

@@ -46,8 +46,26 @@ test('blocks on a partition that any node reports', async () => {
 test('blocks on a node with a different member list', async () => {
   expect(await found({}, {}, { view: all.slice(1) })).toEqual([
     expect.stringMatching(
-      /^blocker rabbit@mq3: counts rabbit@mq2, rabbit@mq3 as members, unlike the others\n.*rabbitctl add-node rabbit@mq3\n/,
+      /^blocker rabbit@mq3: counts rabbit@mq2, rabbit@mq3 as members, unlike the others\n.*rabbitctl -n rabbit@mq3 cluster_status$/,
     ),
+  ]);
+});
+
+test('advises to stop and remove a node that was reset, before it is added again', async () => {
+  const [finding = ''] = await found({}, {}, { view: all.slice(2) });
+  expect(finding.match(/rabbitctl .*/g)).toEqual([
+    'rabbitctl stop-node rabbit@mq3',
+    'rabbitctl -n rabbit@mq1 remove-node rabbit@mq3',
+    'rabbitctl start-node rabbit@mq3',
+    'rabbitctl -n rabbit@mq1 add-node --with-replicas rabbit@mq3',
+  ]);
+});
+
+test('advises no stop of a node that is alone, unless a majority lists it', async () => {
+  const findings = await found({}, { view: all.slice(1, 2) }, { view: all.slice(2) });
+  expect(findings.join('\n').match(/rabbitctl .*/g)).toEqual([
+    'rabbitctl -n rabbit@mq2 cluster_status',
+    'rabbitctl -n rabbit@mq3 cluster_status',
   ]);
 });
 

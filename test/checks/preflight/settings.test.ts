@@ -50,7 +50,9 @@ test('a RAM node blocks only 4.3', async () => {
   ];
   const judge = async (target: string) =>
     verdictLines(await ramNodes(three({ version: '4.2.9', view }), upgradeTo(target)))[0];
-  expect(await judge('4.3.5')).toMatch(/^blocker rabbit@mq2: .*change_cluster_node_type disc \[ram-nodes\]$/);
+  expect(await judge('4.3.5')).toMatch(
+    /^blocker rabbit@mq2: .*stop_app\n.*change_cluster_node_type disc\n.*start_app \[ram-nodes\]$/s,
+  );
   expect(await judge('4.2.10')).toMatch(/^warning rabbit@mq2/);
   expect(verdictLines(await ramNodes(three(), restart()))).toEqual(['ok: no RAM nodes']);
 });

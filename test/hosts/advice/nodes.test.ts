@@ -1,0 +1,120 @@
+import { expect, test } from 'vitest';
+import type { LabHost } from '../../lab/lab-host.js';
+import { until } from '../../lab/until.js';
+import { withLab } from '../../lab/with-lab.js';
+import { clientsOf } from '../health-clients.js';
+import { addLateFlag, listenWithCertificate, stopVhost, writeCertificate } from '../health-faults.js';
+import { managementPlugin } from '../management-port.js';
+import { toolSays } from '../states.js';
+import { adviceFollower, health } from './follow.js';
+
+withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
+  const { run, addVhost, follow, expectGone } = adviceFollower(lab, { members: 2 });
+  const host = (index: number) => lab().hosts[index] as LabHost;
+
+  test('a memory alarm, and memory near the limit', async () => {
+    await toolSays(host(1), 'set_vm_memory_high_watermark', 'absolute', '1MB');
+    expect(await follow('memory_breakdown', health())).toContain(host(1).node);
+    await follow('set_vm_memory_high_watermark', health(), { fill: { FRACTION: '0.4' } });
+    await expectGone('memory alarm', health());
+    expect(await follow('memory_breakdown', health('--memory', '0.1'))).toContain('other_proc');
+  });
+
+  test('a disk alarm', async () => {
+    await toolSays(host(1), 'set_disk_free_limit', '900000GB');
+    await follow('set_disk_free_limit', health(), { fill: { BYTES: '50000000' } });
+    await expectGone('disk alarm', health());
+  });
+
+  test('a certificate that expires soon', async () => {
+    await listenWithCertificate(host(1), ['-days', '4']);
+    expect(await follow('eval', health())).toBe('ok\n');
+    await writeCertificate(host(1), ['-days', '400']);
+    await expectGone('the certificate in', health());
+  });
+
+  test('a feature flag that is off', async () => {
+    await addLateFlag([host(0), host(1)]);
+    await follow('enable_feature_flag', health());
+    await expectGone('late_flag', health());
+  });
+
+  test('a virtual host that is down', async () => {
+    const vhost = "it's $HOME";
+    // The broker periodically restarts virtual hosts that are down.
+    const printed = await until('the virtual host to stay down', async () => {
+      await stopVhost(host(1), vhost);
+      return follow(['log_tail', 'restart_vhost'], health(), { seconds: 1 });
+    });
+    expect(printed).toMatch(/killed.*Trying to restart vhost 'it's \$HOME'/s);
+    await expectGone('virtual hosts are down', health());
+  });
+
+  test('queues that are missing or lack consumers', async () => {
+    await addVhost('shop');
+    await run('declare_queue', '-p', 'shop', 'orders');
+    const orders = (...options: string[]) => health('--queues', 'orders', ...options);
+    expect(await follow('list_queues', orders())).toMatch(/shop\s+orders/);
+    expect(await follow('list_vhosts', orders('-p', 'shpo'))).toContain('shop');
+    expect(await follow('list_consumers', orders('-p', 'shop', '--min-consumers', '1'))).toContain('shop');
+  });
+
+  test('a monitoring user without access to the virtual host', async () => {
+    await run('add_user', 'monitor', lab().password);
+    await run('set_user_tags', 'monitor', 'monitoring');
+    const report = health(
+      '--queues',
+      'orders',
+      '-p',
+      'shop',
+      '--username',
+      'monitor',
+      '--password-file',
+      lab().passwordFile,
+    );
+    await follow('set_permissions', report, { fill: { USER: 'monitor', ADMIN: lab().username } });
+    expect(await run('list_permissions', '-p', 'shop')).toContain('monitor');
+    await expectGone('access', report);
+  });
+
+  test('long queues, unacknowledged messages and churn', async ({ onTestFinished }) => {
+    const clients = await clientsOf(lab(), host(0));
+    onTestFinished(() => clients.close());
+    await clients.longQueue();
+    expect(await follow('list_consumers', health('--queue-length', '2'))).toMatch(/^\/\tlong\t/m);
+    expect(await follow('list_channels', health('--unacknowledged', '1'))).toMatch(/\t2\t2$/m);
+    const churning = clients.churn();
+    expect(await follow('list_connections', health('--connection-churn', '0.1'))).toContain(lab().username);
+    expect(await follow('list_channels', health('--channel-churn', '0.1'))).toContain(lab().username);
+    await churning.stop();
+  });
+
+  test('suspended listeners', async () => {
+    await toolSays(host(1), 'suspend_listeners');
+    await follow('resume_listeners', health());
+    await expectGone('does not answer', health());
+  });
+
+  test('a drained node', async () => {
+    await run('drain', '-n', host(1).node);
+    await follow('revive', health());
+    await expectGone('maintenance:', health());
+  });
+
+  test('a closed port', async () => {
+    await toolSays(host(1), 'eval', 'rabbit_networking:stop_tcp_listener(5672).');
+    expect(await follow('log_tail', health())).toContain('stopped TCP listener');
+  });
+
+  test('a node without the management plugin', async () => {
+    await managementPlugin(host(1), 'disable');
+    await follow('plugins enable', health());
+    await expectGone('management plugin', health());
+  });
+
+  test('no node answers', async () => {
+    await host(1).stopBroker();
+    await host(0).stopBroker();
+    expect(await follow('doctor', health(), { code: 69 })).toContain('rabbitmq-server is inactive');
+  });
+});

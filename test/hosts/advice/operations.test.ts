@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest';
+import type { LabHost } from '../../lab/lab-host.js';
+import { withLab } from '../../lab/with-lab.js';
+import { adviceFollower } from './follow.js';
+
+withLab('trixie', 'the advice of checks that belong to one operation', (lab) => {
+  const { run, addVhost, follow, expectGone } = adviceFollower(lab, { members: 2, configured: 3 });
+  const host = (index: number) => lab().hosts[index] as LabHost;
+  const inShop = ['-p', 'my shop'];
+  const confirm = true;
+  const migration = ['migrate-queues', 'plan', ...inShop];
+  const sharding = (shards: number) => ['declare-sharded-queue', 'plan', 'orders', ...inShop, `--shards=${shards}`];
+
+  test('a sharded queue without its plugin', async () => {
+    await addVhost('my shop');
+    await follow('plugins enable', sharding(2));
+    await run('declare-sharded-queue', 'orders', ...inShop, '--shards=2', '--yes');
+  });
+
+  test('a sharded queue that other exchanges route to, and that has too many shards', async () => {
+    const bind = (...options: string[]) => run('declare_binding', ...inShop, '--source', 'amq.topic', ...options);
+    await bind('--destination', 'orders', '--destination-type', 'exchange', '--routing-key', 'new #');
+    await bind('--destination', 'orders.shard-1', '--arguments', '{"a":"it\'s"}');
+    const deletion = ['delete-sharded-queue', 'plan', 'orders', ...inShop];
+    await follow(['delete_binding orders', 'delete_binding orders.shard-1'], deletion);
+    await follow('delete-sharded-queue', sharding(1), { confirm });
+    await run(...sharding(1));
+  });
+
+  test('a migration that lacks a plugin, permissions, and room for its queues', async () => {
+    await run('declare_queue', ...inShop, 'classic', '--queue-type', 'classic');
+    await run('set_vhost_limits', ...inShop, '{"max-queues":1}');
+    await run('set_permissions', ...inShop, lab().username, '^$', '^$', '^$');
+    const fill = { DEFINITION: `'{"max-queues":10}'` };
+    await follow(['plugins enable', 'set_permissions', 'set_vhost_limits'], migration, { fill });
+    await run(...migration);
+  });
+
+  test('a migration beside the remains of others, and during an alarm', async () => {
+    await run('add_vhost', 'rabbitctl-measure-1');
+    await follow('delete_vhost', migration, { confirm });
+    await expectGone('rabbitctl-measure-1', migration);
+    await run('declare_queue', ...inShop, 'rabbitctl-migrate.left', '--queue-type', 'classic');
+    expect(await follow('migrate-queues status', migration)).toMatch(/no .*migration/i);
+    await run('set_vm_memory_high_watermark', '-n', host(1).node, 'absolute', '1MB');
+    expect(await follow('health', migration, { code: 2 })).toContain('memory alarm');
+    await run('set_vm_memory_high_watermark', '-n', host(1).node, '0.4');
+    await run('delete_vhost', 'my shop', '--yes');
+  });
+
+  test('--install on a machine that has a broker', async () => {
+    expect(await follow('add-node plan', ['add-node', 'plan', host(2).node, '--install'])).toContain('Members: 2 → 3');
+  });
+
+  test('a node that leads no queue after its restart', async () => {
+    for (const name of ['a', 'b', 'c']) await run('-n', host(1).node, 'declare_queue', name, '--no-durable');
+    await follow('rebalance-leaders', ['restart-node', host(1).node, '--yes', '--allow-unavailable-queues'], {
+      confirm,
+    });
+  });
+});

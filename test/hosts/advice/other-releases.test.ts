@@ -1,0 +1,47 @@
+import { expect, test } from 'vitest';
+import type { LabHost } from '../../lab/lab-host.js';
+import { withLab } from '../../lab/with-lab.js';
+import { asAdministrator } from '../as-administrator.js';
+import { toolSays } from '../states.js';
+import { adviceFollower, health } from './follow.js';
+
+withLab('bookworm', 'the advice about mirrored queues', (lab) => {
+  const { run, addVhost, follow, expectGone } = adviceFollower(lab, { members: 2 });
+  const host = (index: number) => lab().hosts[index] as LabHost;
+
+  /** Declares a queue whose mirror lacks its message. */
+  const staleQueue = async (name: string) => {
+    const ask = asAdministrator(lab(), host(0));
+    await addVhost('my shop');
+    await ask('PUT', `queues/my%20shop/${name}`, { durable: true });
+    const message = { payload: 'x', payload_encoding: 'string', properties: {}, routing_key: name };
+    await ask('POST', 'exchanges/my%20shop/amq.default/publish', message);
+    await run('set_policy', '-p', 'my shop', name, `^${name}$`, '{"ha-mode":"all","ha-sync-mode":"manual"}');
+  };
+
+  test('of health', async () => {
+    await staleQueue('orders');
+    await run('plugins', 'enable', '--all-nodes', 'rabbitmq_shovel');
+    expect(await follow('migrate-queues plan', health())).toContain('orders');
+    await follow('sync_queue', health());
+    await expectGone('not synchronised', health());
+  });
+
+  test('of the preflight', async () => {
+    await staleQueue('invoices');
+    const restart = ['restart-node', 'plan', host(0).node];
+    await follow('sync_queue', restart);
+    await expectGone('sync_queue', restart);
+  });
+});
+
+withLab('forky', 'the advice about Khepri', (lab) => {
+  const { follow } = adviceFollower(lab);
+
+  test('a metadata store that is not initialised', async () => {
+    const [host] = lab().hosts as [LabHost];
+    // Simulates a booting node that waits for its metadata store.
+    await toolSays(host, 'eval', 'persistent_term:put({rabbit_db, node(), initialisation_finished}, false).');
+    expect(await follow('metadata_store_status', health())).toContain('leader');
+  });
+});
