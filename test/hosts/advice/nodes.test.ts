@@ -46,7 +46,7 @@ withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
       await stopVhost(host(1), vhost);
       return follow(['log_tail', 'restart_vhost'], health(), { seconds: 1 });
     });
-    expect(printed).toMatch(/killed.*Trying to restart vhost 'it's \$HOME'/s);
+    expect(printed).toMatch(/\[error\].*Trying to restart vhost 'it's \$HOME'/s);
     await expectGone('virtual hosts are down', health());
   });
 

@@ -41,7 +41,7 @@ withLab('trixie', 'the advice of checks that belong to one operation', (lab) => 
     await follow('delete_vhost', migration, { confirm });
     await expectGone('rabbitctl-measure-1', migration);
     await run('declare_queue', ...inShop, 'rabbitctl-migrate.left', '--queue-type', 'classic');
-    expect(await follow('migrate-queues status', migration)).toMatch(/no .*migration/i);
+    expect(await follow('migrate-queues status', migration)).toContain('No migrate-queues of lab is in progress');
     await run('set_vm_memory_high_watermark', '-n', host(1).node, 'absolute', '1MB');
     expect(await follow('health', migration, { code: 2 })).toContain('memory alarm');
     await run('set_vm_memory_high_watermark', '-n', host(1).node, '0.4');

@@ -88,6 +88,6 @@ withLab('trixie', 'the advice about versions, runs and machines', (lab) => {
     expect(await followOnMachine('journalctl', doctor())).toContain('rabbitmq-server');
     expect(await followOnMachine('tail', doctor())).toContain('out of carrots');
     await follow('start-node', doctor());
-    await expectGone('rabbitmq-server is failed', doctor());
+    await expectGone('✗ service', doctor());
   });
 });
