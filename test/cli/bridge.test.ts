@@ -100,10 +100,12 @@ it('any value and any argument reach the command and the node tool unchanged', a
   for (let round = 0; round < 1000; round++) {
     const [vhost, name] = [word(), word()];
     const option = `${['--vhost', '-p'][below(2)]}=${vhost}`;
+    // The tool reads a separate word that starts with a dash as an option, unless it is a number.
+    const forwarded = /^-(?!\d+$)/.test(vhost) ? [`--vhost=${vhost}`] : ['--vhost', vhost];
     expect(await parse(['clear_policy', `--vhost=${word()}`, option, '--', name])).toMatchObject({
       flags: { vhost },
       args: { name },
-      forward: ['--vhost', vhost, ...(name.startsWith('-') ? ['--'] : []), name],
+      forward: [...forwarded, ...(name.startsWith('-') ? ['--'] : []), name],
     });
   }
 });
