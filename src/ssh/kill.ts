@@ -1,11 +1,12 @@
 import type { ProcessIds } from './marks.js';
+import { relayName } from './sudo-relay.js';
 
 /**
  * Sends signal $2 to the process group led by $1. If $1 leads none, as with some prefixes, signals $1 and its command
  * $3.
  * Processes started by sudo belong to other users, so they are signalled through sudo, once per owner. They are listed
  * by pid, because `kill` of procps 4.0.7 (Debian 14) does not accept `-- -GROUP`.
- * A command below `script` (sudo-output.ts) has its own process groups. TERM goes only to these: `script` would exit at once and
+ * A command below the relay (sudo-relay.ts) has its own process groups. TERM goes only to these: the relay would exit at once and
  * leave the command out of reach.
  * A starting Erlang VM ignores TERM, so TERM is repeated. Processes that outlive their leader are killed.
  */
@@ -18,13 +19,13 @@ hit_other_users() {
     sudo -n -u "#$owner" kill -s "$1" $(ps -A -o pgid= -o uid= -o pid= | awk -v group="$2" -v owner="$owner" '$1 == group && $2 == owner { print $3 }') 2>/dev/null
   done
 }
-groups_below_script() {
+groups_below_relay() {
   ps -A -o pid= -o ppid= -o pgid= -o comm= 2>/dev/null | awk -v leader="$pid" '
-    { parent[$1] = $2; group[$1] = $3; if ($3 == leader && $4 == "script") script[$1] = 1 }
-    END { for (one in group) for (up = parent[one]; up > 1; up = parent[up]) if (up in script) print group[one] }' | sort -u
+    { parent[$1] = $2; group[$1] = $3; if ($3 == leader && $4 == "${relayName}") relay[$1] = 1 }
+    END { for (one in group) for (up = parent[one]; up > 1; up = parent[up]) if (up in relay) print group[one] }' | sort -u
 }
 hit() {
-  now=$(groups_below_script)
+  now=$(groups_below_relay)
   inner=$(printf '%s\\n' $inner $now | sort -u)
   for group in $inner; do kill -s "$1" -- "-$group" 2>/dev/null; hit_other_users "$1" "$group"; done
   [ -n "$now" ] && [ "$1" = TERM ] && return

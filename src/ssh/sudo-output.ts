@@ -1,47 +1,75 @@
 import type { ExecOptions, Host, Output } from './host.js';
 import { MarkedOutput } from './marks.js';
 import { SampledOutput, samplePrefix } from './pam-sample.js';
+import { sudoRelay } from './sudo-relay.js';
 
 /** Starts the first line of stdout if that line names a mark or holds a sample. */
 const firstLinePrefix = 'rabbitctl-sudo-';
 const sudoMarkPrefix = `${firstLinePrefix}mark-`;
 
+/** PAM modules that print nothing for sudo, which asks modules to be silent. Any other module may print. */
+const quietModules =
+  'access|cap|cracklib|deny|ecryptfs|elogind|env|faildelay|faillock|fprintd|gnome_keyring|group|keyinit|krb5|ldap|limits|listfile|localuser|loginuid|mkhomedir|namespace|nologin|oddjob_mkhomedir|permit|pwhistory|pwquality|rootok|selinux|sepermit|sss|sss_gss|succeed_if|systemd|systemd_home|tally2|time|tmpdir|tty_audit|umask|unix|usertype|wheel|winbind|wtmpdb';
+
+/** An awk program that prints the other modules of sudo's PAM service, including those of included files. */
+const listPrintingModules = `
+function scan(name, depth,  places, at, file, line, words, count, found) {
+  split("/etc/pam.d/ /usr/lib/pam.d/ /usr/etc/pam.d/", places)
+  for (at = 1; at <= 3 && !found && depth < 6; at++) {
+    file = substr(name, 1, 1) == "/" ? name : places[at] name
+    while ((getline line < file) > 0) {
+      found = 1; sub(/#.*/, "", line); count = split(line, words)
+      if (!match(line, "[A-Za-z0-9_-]+[.]so")) { if (line ~ /include|substack/) scan(words[count], depth + 1); continue }
+      module = substr(line, RSTART, RLENGTH - 3)
+      if (module !~ /^pam_(${quietModules})$/ && (module != "pam_exec" || line ~ /stdout/)) print module
+    }
+    close(file)
+  }
+}
+BEGIN { scan("sudo", 0) }`;
+
 /**
- * Shell functions for a sudo whose PAM modules print to stdout, which is inside the marks of the login (marks.ts).
+ * Shell functions for a sudo whose PAM modules print to stdout, which is inside the marks of the login (marks.ts). A script
+ * calls them in this order:
  * - `sudo_prints OPTIONS…` succeeds if PAM has such a module and sudo allows a shell. Other machines keep their plain sudo log.
  * - `sudo_marked USER PROGRAM…` names a mark in the first line of stdout, and puts that mark around the program's output.
- * - `exec_sudo ARGUMENTS…` needs no shell. sudo writes PAM's messages to its controlling terminal if it has one, so
- * `script` provides one and its text is discarded. The program keeps stdin, stdout and stderr. The arguments pass
- * through variables, which need no quoting. kill.ts follows the program into that terminal's session.
- * - `sudo_sample USER [PROGRAM]` precedes `exec_sudo`. If `script` is missing or the module writes to stdout itself, it
- * runs a harmless command and puts its output in the first line of stdout, as a sample of PAM's text (pam-sample.ts).
+ * - `prepare_sudo USER [PROGRAM]` looks for the relay (sudo-relay.ts). If there is no relay, or the module has the same user or
+ * process as the command's output, it runs a harmless command. That output goes into the first line of stdout, as a sample of
+ * PAM's text (pam-sample.ts).
+ * - `exec_sudo ARGUMENTS…` needs no permission for a shell.
+ *
  * A script sets `unfiltered` if its output does not pass through `runPastSudo`.
  */
-export const sudoMarks = `
-unfiltered=
-pam_has() { grep -qsE "^[^#]*pam_($1)" /etc/pam.d/sudo /etc/pam.d/common-* /etc/pam.d/system-auth 2>/dev/null; }
-pam_prints() { [ -z "$unfiltered" ] && pam_has 'echo|exec.*stdout|lastlog|mail|motd|python|script'; }
-has_script() { SHELL=/bin/sh script -qec true /dev/null </dev/null >/dev/null 2>&1; }
-sudo_prints() { pam_prints && { sudo -n -l "$@" -- sh && sudo -n "$@" -- sh -c :; } </dev/null >/dev/null 2>&1; }
+export const sudoMarks = `${sudoRelay}
+unfiltered= modules= relay= logs=
+sudo_prints() {
+  [ -n "$unfiltered" ] || modules=$(awk '${listPrintingModules}' 2>/dev/null)
+  [ -n "$modules" ] && { sudo -n -l "$@" -- sh && sudo -n "$@" -- sh -c :; } </dev/null >/dev/null 2>&1
+}
+may_log_output() {
+  rules=$(sudo -n -l) || return 0
+  printf %s "$rules" | grep -qiE 'log_(input|output|std|tty)' || grep -i '^ *Plugin' /etc/sudo.conf | grep -qv 'sudoers[.]so'
+} </dev/null 2>/dev/null
 sample_with() (
   user=$1; shift
   sudo -n -l -u "$user" -- "$@" || exit
   sample=$( (exec_sudo -u "$user" -- "$@") && echo .) || exit
   echo "${samplePrefix}$(printf %s "\${sample%.}" | base64 | tr -d '\\n')" >&6
 ) 6>&1 </dev/null >/dev/null 2>&1
-sudo_sample() {
-  pam_prints && { pam_has 'python|script' || ! has_script; } || return 0
+prepare_sudo() {
+  [ -n "$modules" ] || return 0
+  if owner=$(id -u "$1" 2>/dev/null) && find_relay; then
+    ! may_log_output || logs=1
+    if [ "$owner" = 0 ]; then unclear='python|script'; elif [ -n "$logs" ]; then unclear=python; else return 0; fi
+  else
+    unclear='echo|exec|lastlog|mail|motd|python|script'
+  fi
+  echo "$modules" | grep -qE "^pam_($unclear)" || return 0
   sample_with "$1" kill -l 9 || { [ -n "$2" ] && sample_with "$1" "$2" --version; } || echo ${samplePrefix}
 }
 exec_sudo() {
-  pam_prints && has_script || exec sudo -n "$@"
-  count=0 words= names=
-  for word; do
-    count=$((count + 1)); export "word$count=$word"
-    words="$words \\"\\$word$count\\"" names="$names word$count"
-  done
-  SHELL=/bin/sh; export SHELL
-  exec script -qec "set --$words; unset$names"'; exec sudo -n "$@" <&3 >&4 2>&5 3<&- 4>&- 5>&-' /dev/null 3<&0 4>&1 5>&2 </dev/null >/dev/null 2>&1
+  [ -n "$relay" ] || exec sudo -n "$@"
+  exec_relay "$owner" "$logs" sudo -n "$@"
 }
 sudo_marked() {
   user=$1 mark=${sudoMarkPrefix}$$-$(date +%s%N); shift
@@ -51,7 +79,7 @@ sudo_marked() {
 `;
 
 /**
- * `host.run` for a script that may call `sudo_marked` or `sudo_sample`: stdout has only the program's own output. If PAM's
+ * `host.run` for a script that may call `sudo_marked` or `prepare_sudo`: stdout has only the program's own output. If PAM's
  * text cannot be told from that output, stderr gets a warning.
  */
 export async function runPastSudo(host: Host, argv: readonly string[], options: ExecOptions): Promise<Output> {

@@ -39,7 +39,7 @@ PATH=$PATH:/usr/sbin:/sbin; export PATH
 command -v sudo >/dev/null 2>&1 || cannot sudo-missing
 said=$(sudo -n -l -- "$1" 2>&1 >/dev/null) || cannot "\${said:-sudo does not allow $1}"
 sudo_prints && sudo_marked root "$@"
-sudo_sample root
+prepare_sudo root
 exec_sudo -- "$@"
 `;
 

@@ -84,7 +84,7 @@ if [ -n "$check" ]; then
   exec sudo -n -u rabbitmq -- "$path" --version
 fi
 sudo_prints -u rabbitmq && sudo_marked rabbitmq env -u SUDO_COMMAND \${long:+RABBITMQ_USE_LONGNAME=true} \${node:+"RABBITMQ_NODENAME=$node"} "$path" "$@"
-sudo_sample rabbitmq "$path"
+prepare_sudo rabbitmq "$path"
 [ -z "$long$node" ] || exec_sudo -u rabbitmq \${long:+RABBITMQ_USE_LONGNAME=true} \${node:+"RABBITMQ_NODENAME=$node"} "$path" "$@"
 if printf %s "$*" | LC_ALL=C grep -q "$(printf '[\\304-\\364]')" && readlink -f "$path" | grep -q 'rabbitmq_server-3\\.'; then
   { sudo -n -l -u rabbitmq -- "$path" "$@" && sudo -n -l -u rabbitmq -- env && sudo -n -u rabbitmq -- env true; } </dev/null >/dev/null 2>&1 &&

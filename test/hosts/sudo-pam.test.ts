@@ -22,26 +22,44 @@ const rootTools = 'deploy ALL=(root) NOPASSWD: /bin/cat, /usr/bin/printf, /bin/k
 const nodeTools = 'deploy ALL=(rabbitmq) NOPASSWD: /usr/lib/rabbitmq/bin/*';
 const usualRules = `${rootTools}\n${nodeTools}, /bin/kill`;
 
-/** pam_script's programs write to the stdout of sudo, where pam_exec sends its text through PAM. */
+/**
+ * pam_script's programs write to the stdout of sudo, where pam_exec sends its text through PAM. The module stands in
+ * an included file. Its copy `audit.so` plays a module that rabbitctl does not know.
+ */
 const addPamScript = `
-mkdir /opt/pam; base64 -d > /opt/pam/pam_script.so
+mkdir /opt/pam; base64 -d > /opt/pam/pam_script.so; cp /opt/pam/pam_script.so /opt/pam/audit.so
 printf '#!/bin/sh\\necho "This session is recorded as $$"\\n' > /opt/pam/pam_script_ses_open
 printf '#!/bin/sh\\necho "Session $$ closed at $(date +%%T)"\\n' > /opt/pam/pam_script_ses_close
 chmod 755 /opt/pam/pam_script_*
-echo 'session optional /opt/pam/pam_script.so dir=/opt/pam' >> /etc/pam.d/sudo`;
+echo 'session optional /opt/pam/pam_script.so dir=/opt/pam' > /etc/pam.d/pam_script
+echo '@include pam_script' >> /etc/pam.d/sudo`;
 
-// Each release has another sudo and another script. Debian 11 does not set use_pty, and Debian 14 has no script.
+/** Prints other words in each run, without a line end. */
+const fortune = 'mktemp -u XXXXXXXXXX | tr 0-9 a-j | tr -d "\\n"';
+const addFortunes = `
+cp /etc/pam.d/sudo /etc/pam.d/pam_script /opt/pam/pam_script_ses_* /opt/pam/saved/
+printf '#!/bin/sh\\n%s\\n' '${fortune}' | tee /opt/pam/pam_script_ses_open > /opt/pam/pam_script_ses_close
+sed -i 's/pam_script.so/audit.so/' /etc/pam.d/pam_script
+sed -i /pam_exec/d /etc/pam.d/sudo
+[ -z "$1" ] || echo 'session optional pam_exec.so stdout /opt/pam/pam_script_ses_open' >> /etc/pam.d/sudo`;
+const removeFortunes = 'cd /opt/pam/saved; mv pam_script_ses_* ..; mv sudo pam_script /etc/pam.d/';
+
+// Each release has another sudo. Debian 11 does not set use_pty.
 withLab('bullseye', 'a PAM module that prints, and a sudo that allows no shell', printingModules);
 withLab('bookworm', 'a PAM module that prints, and a sudo that allows no shell', printingModules);
 withLab('trixie', 'a PAM module that prints, and a sudo that allows no shell', printingModules);
 withLab('forky', 'a PAM module that prints, and a sudo that allows no shell', printingModules);
 
 function printingModules(lab: () => Lab): void {
-  describe('pam_exec', () => printingPam(lab, false));
-  describe('pam_exec and pam_script', () => printingPam(lab, true));
+  describe('with Python', () => printingPam(lab, ['perl']));
+  describe('with Perl', () => printingPam(lab, ['python3']));
+  describe('with neither', () => printingPam(lab, ['perl', 'python3']));
 }
 
-function printingPam(lab: () => Lab, hasPamScript: boolean): void {
+/** @param hidden programs that the login user cannot run */
+function printingPam(lab: () => Lab, hidden: readonly string[]): void {
+  const hasRelay = hidden.length < 2;
+  const setMode = (mode: string) => onHost(`chmod ${mode} ${hidden.map((name) => `/usr/bin/${name}`).join(' ')}`);
   let host: LabHost;
   let operator: Operator;
   let direct: ReturnType<typeof openHost>;
@@ -57,33 +75,34 @@ function printingPam(lab: () => Lab, hasPamScript: boolean): void {
     await onHost(addUser);
     await allow(usualRules);
     await printInLoginShells([host]);
-    if (hasPamScript) {
-      const [module = ''] = (await run(['find', await unpackedPackage('libpam-script'), '-name', '*.so'])).split('\n');
-      await onHost(addPamScript, readFileSync(module, 'base64'));
-    }
+    const [module = ''] = (await run(['find', await unpackedPackage('libpam-script'), '-name', '*.so'])).split('\n');
+    await onHost(addPamScript, readFileSync(module, 'base64'));
+    await setMode('700');
     operator = new Operator(lab(), { hosts: [host], ssh: { user: 'deploy' } });
     direct = openHost({ host: host.address, user: 'deploy', configFile: lab().sshConfigFile });
     const { stdout } = await direct.run(['sudo', '-n', 'cat', '/dev/null']);
-    expect(stdout).toMatch(hasPamScript ? /recorded as \d+\n.*closed at/s : /This session is recorded/);
+    expect(stdout).toMatch(/recorded as \d+\n.*closed at.*recorded\n/s);
   });
   afterEach(() => allow(usualRules));
   afterAll(async () => {
     operator?.leave();
     await direct?.close();
+    await setMode('755');
     await quietLoginShells([host]);
-    await onHost('sed -i /pam_script/d /etc/pam.d/sudo; rm -rf /opt/pam /etc/sudoers.d/deploy');
+    await onHost('sed -i /pam_script/d /etc/pam.d/sudo; rm -rf /opt/pam /etc/pam.d/pam_script /etc/sudoers.d/deploy');
     await host.run(['userdel', '-rf', 'deploy']);
   });
 
   test.each([
     ['allows no kill', nodeTools],
+    ['logs all output', `Defaults log_output\n${nodeTools}`],
     ['allows a shell only with a password', `deploy ALL=(ALL) ALL\n${nodeTools}`],
   ])('stdout is exact if sudo %s', async (_, rules) => {
     await allow(rules);
     expect(await nodeName()).toEqual({ code: 0, stdout: `${host.node}\n`, stderr: '' });
   });
 
-  test.runIf(hasPamScript).for([
+  test.for([
     ['everything', ['eval', 'node().']],
     ['plugins', ['plugins', 'is_enabled', 'rabbitmq_management']],
     ['looking', ['tls_versions']],
@@ -97,19 +116,29 @@ function printingPam(lab: () => Lab, hasPamScript: boolean): void {
     expect(await operator.run('-n', host.node, ...argv)).toEqual(marked);
   });
 
-  test.runIf(hasPamScript)('a warning follows if sudo allows nothing that shows the text', async () => {
-    await allow('deploy ALL=(rabbitmq) NOPASSWD: /usr/lib/rabbitmq/bin/rabbitmqctl *eval*');
-    expect(await nodeName()).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining(host.node),
-      stderr: expect.stringMatching(/^warning: stdout may contain text from a PAM module/),
-    });
+  const onlyEval = 'deploy ALL=(rabbitmq) NOPASSWD: /usr/lib/rabbitmq/bin/rabbitmqctl *eval*';
+
+  test.runIf(hasRelay).each([
+    ['an unknown module', onlyEval, ''],
+    ['that module and pam_exec', onlyEval, 'pam_exec'],
+    ['both, and sudo logs output', `Defaults log_output\n${onlyEval}`, 'pam_exec'],
+    ['both, and the rule logs output', onlyEval.replace('NOPASSWD:', 'NOPASSWD:LOG_OUTPUT:'), 'pam_exec'],
+    ['both, and sudo logs input', `Defaults log_input\n${onlyEval}`, 'pam_exec'],
+  ])('stdout is exact if the words change with each run: %s', async (_, rules, second) => {
+    await allow(rules);
+    await onHost(`mkdir -p /opt/pam/saved; set -- "${second}"${addFortunes}`);
+    onTestFinished(async () => void (await onHost(removeFortunes)));
+    expect(await nodeName()).toEqual({ code: 0, stdout: `${host.node}\n`, stderr: '' });
+    const long = await operator.run('-n', host.node, 'eval', 'binary:copy(<<"ab">>, 200000).');
+    expect({
+      ...long,
+      stdout: long.stdout.replaceAll(/ab|\s/g, ''),
+      pairs: long.stdout.split('ab').length - 1,
+    }).toEqual({ code: 0, stdout: '<<"">>', stderr: '', pairs: 200_000 });
   });
 
-  test.runIf(hasPamScript)('a warning follows if the words of the text change with each run', async () => {
-    const program = '/opt/pam/pam_script_ses_open';
-    await onHost(`cp ${program} /opt/pam/saved; echo 'mktemp -u XXXXXXXXXX | tr 0-9 a-j' >> ${program}`);
-    onTestFinished(async () => void (await onHost(`mv /opt/pam/saved ${program}`)));
+  test.skipIf(hasRelay)('a warning follows if sudo allows nothing that shows the text', async () => {
+    await allow(onlyEval);
     expect(await nodeName()).toMatchObject({
       code: 0,
       stdout: expect.stringContaining(host.node),

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DataError, Interrupted, TimedOut, Unavailable } from '../../src/errors.js';
 import type { Host } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
+import { sudoRelay } from '../../src/ssh/sudo-relay.js';
 import { awkwardArguments } from './awkward.js';
 import { eventually, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.js';
 
@@ -108,9 +109,11 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
     expect(await eventually(() => processesWith('4711.2').length === 0)).toBe(true);
   });
 
-  it('ends a command below script, and a child of it that ignores TERM and HUP', async () => {
+  it('ends a command below the relay, and a child of it that ignores TERM and HUP', async () => {
     const command = "(trap '' TERM HUP; exec sleep 4711.8) & wait";
-    const running = host.run(['script', '-qec', command, '/dev/null'], { deadline: 1000 });
+    const running = host.run(['sh', '-c', `${sudoRelay}find_relay && exec_relay 0 '' sh -c "$0"`, command], {
+      deadline: 2000,
+    });
     await expect(running).rejects.toThrow(TimedOut);
     expect(await eventually(() => processesWith('4711.8').length === 0)).toBe(true);
   });
