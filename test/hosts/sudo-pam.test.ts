@@ -44,11 +44,11 @@ sed -i /pam_exec/d /etc/pam.d/sudo
 [ -z "$1" ] || echo 'session optional pam_exec.so stdout /opt/pam/pam_script_ses_open' >> /etc/pam.d/sudo`;
 const removeFortunes = 'cd /opt/pam/saved; mv pam_script_ses_* ..; mv sudo pam_script /etc/pam.d/';
 
-// Each release has another sudo. Debian 11 does not set use_pty.
+// Each release has another sudo. Debian 11 does not set use_pty, and a broker on Debian 14 has no Python.
 withLab('bullseye', 'a PAM module that prints, and a sudo that allows no shell', printingModules);
 withLab('bookworm', 'a PAM module that prints, and a sudo that allows no shell', printingModules);
 withLab('trixie', 'a PAM module that prints, and a sudo that allows no shell', printingModules);
-withLab('forky', 'a PAM module that prints, and a sudo that allows no shell', printingModules);
+withLab('forky', 'a PAM module that prints, and a sudo that allows no shell', withoutPython);
 
 function printingModules(lab: () => Lab): void {
   describe('with Python', () => printingPam(lab, ['perl']));
@@ -56,10 +56,15 @@ function printingModules(lab: () => Lab): void {
   describe('with neither', () => printingPam(lab, ['perl', 'python3']));
 }
 
+function withoutPython(lab: () => Lab): void {
+  describe('with Perl', () => printingPam(lab, ['python3']));
+}
+
 /** @param hidden programs that the login user cannot run */
 function printingPam(lab: () => Lab, hidden: readonly string[]): void {
   const hasRelay = hidden.length < 2;
-  const setMode = (mode: string) => onHost(`chmod ${mode} ${hidden.map((name) => `/usr/bin/${name}`).join(' ')}`);
+  const setMode = (mode: string) =>
+    onHost(`for name in ${hidden.join(' ')}; do [ ! -e /usr/bin/$name ] || chmod ${mode} /usr/bin/$name; done`);
   let host: LabHost;
   let operator: Operator;
   let direct: ReturnType<typeof openHost>;
