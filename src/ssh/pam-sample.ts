@@ -1,4 +1,4 @@
-/** Starts the first line of stdout if `prepare_sudo` (sudo-output.ts) ran. A sample follows in base64, if it took one. */
+/** Starts the first line of stdout if `prepare_sudo` (sudo-scripts.ts) ran. A sample follows in base64, if it took one. */
 export const samplePrefix = 'rabbitctl-sudo-sample-';
 
 /** The output of the two commands that take a sample: `kill -l 9` and `TOOL --version`. */

@@ -31,7 +31,9 @@ while True:
     sources.remove(ours)
     continue
   pid, uid = struct.unpack_from("iI", notes[0][2])
-  while data and (uid == owner or logs and pid == child): data = data[os.write(1, data):]
+  while data and (uid == owner or logs and pid == child):
+    try: data = data[os.write(1, data):]
+    except BlockingIOError: select.select([], [1], [])
 `;
 
 /** Debian's essential Perl has no recvmsg and no openpty, so this uses the system call and the ioctls of 64-bit Linux. */
@@ -68,7 +70,12 @@ while (1) {
   vec($sources, fileno $ours, 1) = 0 if $size == 0;
   my ($pid, $uid) = unpack "x16 i I", $notes;
   next unless $uid == $owner || $logs && $pid == $child;
-  for (my $at = 0; $at < $size;) { $at += POSIX::write(1, substr($buffer, $at, $size - $at), $size - $at) // die "write: $!" }
+  for (my $at = 0; $at < $size;) {
+    $at += POSIX::write(1, substr($buffer, $at, $size - $at), $size - $at) // do {
+      die "write: $!" if $! != EAGAIN;
+      select(undef, my $stdout = "\2", undef, undef); 0
+    };
+  }
 }
 `;
 
@@ -80,18 +87,21 @@ while (1) {
  * - sudo gets a controlling terminal, to which it sends the messages of PAM. The relay discards that text.
  * - The command keeps stdin and stderr, and the relay exits with its exit code.
  *
- * A shell cannot do this. Each Linux distribution with RabbitMQ packages has Python 3 or Perl, but not always both.
- * `find_relay` sets `relay`, or fails. `exec_relay UID LOGS COMMAND…` takes a non-empty LOGS if sudo may log output.
+ * A shell cannot do this. A minimal Debian has only Perl, and a minimal Red Hat only Python. The command cannot open
+ * /dev/stdout, as it cannot if stdout is a pipe of the login user.
+ * `find_relay` sets `relay` to the Python or to Perl's system call number, or fails.
+ * `exec_relay UID LOGS COMMAND…` takes a non-empty LOGS if sudo may log output.
  */
 export const sudoRelay = `
 find_relay() {
-  relay=python
-  python3 -I -S -c 'import os, select, signal, struct; from socket import SO_PASSCRED; os.openpty()' && return
+  for relay in python3 /usr/libexec/platform-python; do
+    $relay -I -S -c 'import os, select, signal, struct; from socket import SO_PASSCRED; os.openpty()' && return
+  done
   case $(uname -sm) in 'Linux x86_64') relay=47 ;; 'Linux aarch64') relay=212 ;; *) relay=; return 1 ;; esac
   perl -MPOSIX -MSocket=SO_PASSCRED -e 'exit(length pack("P", undef) != 8 || !-w "/dev/ptmx")' || { relay=; return 1; }
 } </dev/null >/dev/null 2>&1
 exec_relay() {
-  [ "$relay" = python ] && exec python3 -I -S -c '${inPython}' "$@"
+  case $relay in *python*) exec $relay -I -S -c '${inPython}' "$@" ;; esac
   exec env PERL_BADLANG=0 perl -e '${inPerl}' "$relay" "$@"
 }
 `;

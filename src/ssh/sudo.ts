@@ -1,7 +1,8 @@
 import { type CliError, NotPermitted, Unavailable } from '../errors.js';
 import type { ExecOptions, Host, Output } from './host.js';
 import { quoteWord } from './quote.js';
-import { runPastSudo, sudoMarks } from './sudo-output.js';
+import { runPastSudo } from './sudo-output.js';
+import { plainSudo } from './sudo-scripts.js';
 
 /**
  * Runs a program as root: directly for a root login, otherwise through `sudo -n`. A non-zero exit code does not throw.
@@ -29,7 +30,7 @@ const sudoFailureCode = 69;
  * Sets LANG because sudo's messages are parsed. Runs `sudo -l` first to distinguish a refusal from the program's own
  * errors.
  */
-export const asRootScript = `${sudoMarks}
+export const asRootScript = `${plainSudo}
 cannot() { echo "${sudoFailurePrefix} $*" >&2; exit ${sudoFailureCode}; }
 cd / || exit
 unset LC_ALL LC_MESSAGES LANGUAGE

@@ -1,5 +1,5 @@
 import { becomeRabbitmq } from './sudo.js';
-import { sudoMarks } from './sudo-output.js';
+import { plainSudo } from './sudo-scripts.js';
 
 /** Prefix of the script's stderr message if the tool cannot start. The exit code is then `startFailureCode`. */
 export const startFailurePrefix = 'rabbitctl-cannot:';
@@ -24,7 +24,7 @@ export const startFailureCode = 69;
  * - Links to rabbitctl with a tool's name are skipped to avoid endless recursion. If a wrapper starts rabbitctl anyway,
  * it sees RABBITCTL_ASKS and refuses to run (start.ts).
  */
-export const toolScript = `${becomeRabbitmq}${sudoMarks}
+export const toolScript = `${becomeRabbitmq}${plainSudo}
 mode=$1 tool=$2; shift 2
 check=; [ "$mode" = "\${mode#check }" ] || check=1; mode=\${mode#check }
 [ "$mode" = "\${mode#terminal }" ] || unfiltered=1; mode=\${mode#terminal }

@@ -39,9 +39,9 @@ const fortune = 'mktemp -u XXXXXXXXXX | tr 0-9 a-j | tr -d "\\n"';
 const addFortunes = `
 cp /etc/pam.d/sudo /etc/pam.d/pam_script /opt/pam/pam_script_ses_* /opt/pam/saved/
 printf '#!/bin/sh\\n%s\\n' '${fortune}' | tee /opt/pam/pam_script_ses_open > /opt/pam/pam_script_ses_close
-sed -i 's/pam_script.so/audit.so/' /etc/pam.d/pam_script
+sed -i "s/pam_script.so/$1.so/" /etc/pam.d/pam_script
 sed -i /pam_exec/d /etc/pam.d/sudo
-[ -z "$1" ] || echo 'session optional pam_exec.so stdout /opt/pam/pam_script_ses_open' >> /etc/pam.d/sudo`;
+[ -z "$2" ] || echo 'session optional pam_exec.so stdout /opt/pam/pam_script_ses_open' >> /etc/pam.d/sudo`;
 const removeFortunes = 'cd /opt/pam/saved; mv pam_script_ses_* ..; mv sudo pam_script /etc/pam.d/';
 
 // Each release has another sudo. Debian 11 does not set use_pty, and a broker on Debian 14 has no Python.
@@ -124,14 +124,18 @@ function printingPam(lab: () => Lab, hidden: readonly string[]): void {
   const onlyEval = 'deploy ALL=(rabbitmq) NOPASSWD: /usr/lib/rabbitmq/bin/rabbitmqctl *eval*';
 
   test.runIf(hasRelay).each([
-    ['an unknown module', onlyEval, ''],
-    ['that module and pam_exec', onlyEval, 'pam_exec'],
-    ['both, and sudo logs output', `Defaults log_output\n${onlyEval}`, 'pam_exec'],
-    ['both, and the rule logs output', onlyEval.replace('NOPASSWD:', 'NOPASSWD:LOG_OUTPUT:'), 'pam_exec'],
-    ['both, and sudo logs input', `Defaults log_input\n${onlyEval}`, 'pam_exec'],
-  ])('stdout is exact if the words change with each run: %s', async (_, rules, second) => {
+    ['an unknown module', onlyEval, 'audit'],
+    ['that module and pam_exec', onlyEval, 'audit pam_exec'],
+    ['two modules, and sudo logs output', `Defaults log_output\n${onlyEval}`, 'pam_script pam_exec'],
+    [
+      'two modules, and the rule logs output',
+      onlyEval.replace('NOPASSWD:', 'NOPASSWD:LOG_OUTPUT:'),
+      'pam_script pam_exec',
+    ],
+    ['two modules, and sudo logs input', `Defaults log_input\n${onlyEval}`, 'pam_script pam_exec'],
+  ])('stdout is exact if the words change with each run: %s', async (_, rules, modules) => {
     await allow(rules);
-    await onHost(`mkdir -p /opt/pam/saved; set -- "${second}"${addFortunes}`);
+    await onHost(`mkdir -p /opt/pam/saved; set -- ${modules}${addFortunes}`);
     onTestFinished(async () => void (await onHost(removeFortunes)));
     expect(await nodeName()).toEqual({ code: 0, stdout: `${host.node}\n`, stderr: '' });
     const long = await operator.run('-n', host.node, 'eval', 'binary:copy(<<"ab">>, 200000).');
@@ -140,6 +144,16 @@ function printingPam(lab: () => Lab, hidden: readonly string[]): void {
       stdout: long.stdout.replaceAll(/ab|\s/g, ''),
       pairs: long.stdout.split('ab').length - 1,
     }).toEqual({ code: 0, stdout: '<<"">>', stderr: '', pairs: 200_000 });
+  });
+
+  test('no output is lost if sudo logs it and has a wrapper', async () => {
+    await allow(`Defaults log_output\n${nodeTools}`);
+    await onHost(
+      'cat > /usr/local/bin/sudo; chmod 755 /usr/local/bin/sudo',
+      '#!/bin/sh\n/usr/bin/sudo "$@"\nexit $?\n',
+    );
+    onTestFinished(async () => void (await onHost('rm /usr/local/bin/sudo')));
+    expect(await nodeName()).toEqual({ code: 0, stdout: `${host.node}\n`, stderr: '' });
   });
 
   test.skipIf(hasRelay)('a warning follows if sudo allows nothing that shows the text', async () => {

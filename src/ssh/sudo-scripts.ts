@@ -1,0 +1,98 @@
+import { samplePrefix } from './pam-sample.js';
+import { quoteWord } from './quote.js';
+import { sudoRelay } from './sudo-relay.js';
+
+/** Starts the first line of stdout if that line names a mark. */
+export const sudoMarkPrefix = 'rabbitctl-sudo-mark-';
+/** A script that needs `filteringSudo` prints only this prefix and the names of the modules, and exits with the code. */
+export const modulesPrefix = 'rabbitctl-sudo-modules-';
+export const modulesCode = 111;
+
+/** PAM modules that print nothing for sudo, which asks modules to be silent. Any other module may print. */
+const quietModules =
+  'access|cap|cracklib|deny|ecryptfs|elogind|env|faildelay|faillock|fprintd|gnome_keyring|group|keyinit|krb5|ldap|limits|listfile|localuser|loginuid|mkhomedir|namespace|nologin|oddjob_mkhomedir|permit|pwhistory|pwquality|rootok|selinux|sepermit|sss|sss_gss|succeed_if|systemd|systemd_home|tally2|time|tmpdir|tty_audit|umask|unix|usertype|wheel|winbind|wtmpdb';
+
+/**
+ * An awk program that prints the other modules of sudo's PAM service, including those of included files. Without a
+ * password, sudo skips the `password` lines and only sets credentials with the `auth` lines.
+ */
+const listPrintingModules = String.raw`
+function scan(name, places, at, file, found, line, more, words, count) {
+ if (seen[name]++) return
+ split("/etc/pam.d/ /usr/lib/pam.d/ /usr/etc/pam.d/", places)
+ for (at = 1; at < 4 && !found; at++) {
+  file = index(name, "/") == 1 ? name : places[at] name
+  while ((getline line < file) > 0) {
+   found = 1; sub(/#.*/, "", line)
+   while (sub(/\\$/, " ", line) && (getline more < file) > 0) line = line more
+   count = split(line, words)
+   if (!match(line, /[A-Za-z0-9_-]+[.]so/)) { if (line ~ /include|substack/) scan(words[count]); continue }
+   module = substr(line, RSTART, RLENGTH - 3)
+   if (words[1] ~ /password/ || words[1] ~ /auth/ && module !~ /echo|exec|mail|python|script/) continue
+   if (module !~ /^pam_(${quietModules})$/ && (module != "pam_exec" || line ~ /stdout/)) printf "%s,", module
+  }
+ }
+}
+BEGIN { scan("sudo") }`;
+
+/**
+ * The functions of `filteringSudo` for a machine whose PAM modules are silent. On other machines the script ends before
+ * it runs anything, and `runPastSudo` repeats it with `filteringSudo`. This keeps the usual command line short: Dropbear
+ * accepts 9000 bytes. A script sets `unfiltered` if its output does not pass through `runPastSudo`.
+ */
+export const plainSudo = `
+unfiltered=
+sudo_prints() {
+  [ -z "$unfiltered" ] && modules=$(awk '${listPrintingModules}' 2>/dev/null) && [ -n "$modules" ] || return
+  printf %s "${modulesPrefix}$modules"; exit ${modulesCode}
+}
+prepare_sudo() { :; }
+exec_sudo() { exec sudo -n "$@"; }
+`;
+
+/**
+ * Shell functions for a sudo whose PAM modules print to stdout, which is inside the marks of the login (marks.ts). A script
+ * calls them in this order:
+ * - `sudo_prints OPTIONS…` succeeds if sudo allows a shell.
+ * - `sudo_marked USER PROGRAM…` names a mark in the first line of stdout, and puts that mark around the program's output.
+ * - `prepare_sudo USER [PROGRAM]` looks for the relay (sudo-relay.ts). If there is none, or it cannot tell a module's writes
+ * from the command's, this runs a harmless command. That output goes into the first line of stdout, as a sample of PAM's
+ * text (pam-sample.ts). A wrapper in place of sudo hides sudo's pid, so it gets no relay.
+ * - `exec_sudo ARGUMENTS…` needs no permission for a shell.
+ *
+ * In doubt, `may_log_output` succeeds: the relay would otherwise discard the output that sudo copies.
+ * @param modules the names of the modules, each followed by a comma
+ */
+export const filteringSudo = (modules: string): string => `${sudoRelay}
+modules=${quoteWord(modules)} relay= logs=
+sudo_prints() { { sudo -n -l "$@" -- sh && sudo -n "$@" -- sh -c :; } </dev/null >/dev/null 2>&1; }
+may_log_output() {
+  rules=$(sudo -n -l) && { [ -r /etc/sudo.conf ] || [ ! -e /etc/sudo.conf ]; } || return 0
+  printf %s "$rules" | grep -qiE '(^|[^!])log_(input|output|std|tty)' || grep -i '^[^#]*Plugin' /etc/sudo.conf | grep -qv 'sudoers[.]so'
+} </dev/null 2>/dev/null
+sample_with() (
+  user=$1; shift
+  sudo -n -l -u "$user" -- "$@" || exit
+  sample=$( (exec_sudo -u "$user" -- "$@") && echo .) || exit
+  echo "${samplePrefix}$(printf %s "\${sample%.}" | base64 | tr -d '\\n')" >&6
+) 6>&1 </dev/null >/dev/null 2>&1
+prepare_sudo() {
+  filtered=none
+  if [ -u "$(command -v sudo)" ] && owner=$(id -u "$1" 2>/dev/null) && find_relay; then
+    ! may_log_output || logs=1
+    filtered='echo|exec|lastlog2?|mail|motd'
+    [ "$owner" = 0 ] || { [ -n "$logs" ] || return 0; filtered="$filtered|script"; }
+  fi
+  printf %s "$modules" | tr , '\\n' | grep -qvxE "pam_($filtered)" || return 0
+  sample_with "$1" kill -l 9 || { [ -n "$2" ] && sample_with "$1" "$2" --version; } || echo ${samplePrefix}
+}
+exec_sudo() {
+  [ -n "$relay" ] || exec sudo -n "$@"
+  exec_relay "$owner" "$logs" sudo -n "$@"
+}
+sudo_marked() {
+  user=$1 mark=${sudoMarkPrefix}$$-$(date +%s%N); shift
+  echo "$mark"
+  exec sudo -n -u "$user" -- sh -c 'trap : HUP INT TERM; echo "$1 $PPID $$"; (shift; exec "$@"); code=$?; printf %s. "$1"; exit $code' sh "$mark" "$@"
+}
+`;

@@ -1,0 +1,66 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import type { ExecOptions, Host } from '../../src/ssh/host.js';
+import { commandLine } from '../../src/ssh/quote.js';
+import { toolArgv } from '../../src/ssh/rabbitmqctl.js';
+import { asRootArgv } from '../../src/ssh/sudo.js';
+import { runPastSudo } from '../../src/ssh/sudo-output.js';
+import { modulesCode, modulesPrefix, plainSudo } from '../../src/ssh/sudo-scripts.js';
+
+it.each([
+  ['silent modules', { sudo: 'session required pam_unix.so\n# session optional pam_echo.so' }, ''],
+  ['pam_exec without stdout', { sudo: 'session optional pam_exec.so /bin/true' }, ''],
+  ['a continued line', { sudo: 'session optional pam_exec.so \\\n  stdout /bin/date' }, 'pam_exec,'],
+  ['modules for passwords', { sudo: 'auth required pam_duo.so\npassword requisite pam_passwdqc.so' }, ''],
+  ['an included file', { sudo: '@include a', a: 'session substack b', b: '-session optional /x/corp.so' }, 'corp,'],
+  ['a circle of includes', { sudo: 'auth include a\nauth optional pam_echo.so', a: 'auth include sudo' }, 'pam_echo,'],
+])('reports the PAM modules that may print: %s', (_, files, modules) => {
+  const directory = mkdtempSync(join(tmpdir(), 'pam-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), `${text}\n`);
+  const script = `${plainSudo.replace('/etc/pam.d/', `${directory}/`)}sudo_prints; echo plain`;
+  const { stdout, status } = spawnSync('sh', ['-c', script], { encoding: 'utf8', timeout: 30_000 });
+  expect([stdout, status]).toEqual(modules === '' ? ['plain\n', 0] : [modulesPrefix + modules, modulesCode]);
+});
+
+it("the usual command line leaves a third of Dropbear's 9000 bytes for arguments", () => {
+  expect(commandLine(toolArgv('rabbitmqctl', ['status'])).length).toBeLessThan(6000);
+});
+
+/** A host that gives these answers in turn, and records whether each script had the relay. */
+function answering(...answers: (readonly [string, number])[]) {
+  const hadRelay: boolean[] = [];
+  const run = async (argv: readonly string[], { onOutput }: ExecOptions) => {
+    const [stdout = '', code] = answers[hadRelay.length] ?? [];
+    hadRelay.push(argv.join().includes('find_relay'));
+    for (const letter of stdout) await onOutput?.('stdout', Buffer.from(letter));
+    return { stdout: onOutput ? '' : stdout, stderr: '', code, seconds: 0 };
+  };
+  return { host: { run } as unknown as Host, hadRelay };
+}
+
+async function stdoutOf(host: Host, isStreamed: boolean): Promise<string> {
+  const chunks: Uint8Array[] = [];
+  const options: ExecOptions = isStreamed ? { onOutput: (_, chunk) => void chunks.push(chunk) } : {};
+  const { stdout } = await runPastSudo(host, asRootArgv(['id']), options);
+  return stdout + Buffer.concat(chunks).toString();
+}
+
+it.each([false, true])('repeats a script once for a host that reports modules (streamed: %s)', async (isStreamed) => {
+  const { host, hadRelay } = answering([`${modulesPrefix}pam_echo,`, modulesCode], ['one', 0], ['two', 0]);
+  expect([await stdoutOf(host, isStreamed), await stdoutOf(host, isStreamed)]).toEqual(['one', 'two']);
+  expect(hadRelay).toEqual([false, true, true]);
+});
+
+it.each([false, true])('never repeats a command whose output resembles a report (streamed: %s)', async (isStreamed) => {
+  for (const answer of [
+    [`${modulesPrefix}a,`, 0],
+    [`${modulesPrefix}a,\nmore`, modulesCode],
+  ] as const) {
+    const { host, hadRelay } = answering(answer);
+    expect([await stdoutOf(host, isStreamed), hadRelay]).toEqual([answer[0], [false]]);
+  }
+});
