@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { ConfigError } from '../errors.js';
 
 /** Connection settings for a node or a token server. */
 export interface HttpConnectionSettings {
@@ -40,3 +41,62 @@ export interface ApiSettings extends HttpConnectionSettings {
   /** Receives one redacted line per request, for --debug. */
   readonly debug?: (line: string) => void;
 }
+
+/** The address of an HTTP server. */
+export interface Endpoint {
+  readonly secure: boolean;
+  /** Without the brackets of an IPv6 address. */
+  readonly host: string;
+  readonly port: number;
+  /** `https://mq1:15671`. */
+  readonly origin: string;
+  /** `/prefix` or empty. */
+  readonly prefix: string;
+}
+
+/** Parses `https://mq1:15671/prefix`. Throws ConfigError, whose message never includes a password from the URL. */
+export function parseEndpoint(text: string): Endpoint {
+  let url: URL;
+  try {
+    url = new URL(text);
+  } catch {
+    throw invalidUrlError(text);
+  }
+  if (url.username !== '' || url.password !== '') {
+    throw new ConfigError(`the URL of ${url.host} must not contain a user name or password`, {
+      hint: 'set them with username and password_file, password_env or password_command',
+    });
+  }
+  if (url.protocol !== 'http:' && url.protocol !== 'https:') throw invalidUrlError(text);
+  // URLs pasted from a browser or script may end in `/` or `/api`.
+  return { ...endpointFromUrl(url), prefix: url.pathname.replace(/\/+$/, '').replace(/\/api$/, '') };
+}
+
+/** The server that the URL names, without its path. */
+export function endpointFromUrl(url: URL): Endpoint {
+  const secure = url.protocol === 'https:';
+  return {
+    secure,
+    host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
+    port: url.port === '' ? (secure ? 443 : 80) : Number(url.port),
+    origin: url.origin,
+    prefix: '',
+  };
+}
+
+/** `mq1:15671`, with brackets around an IPv6 address. */
+export function hostAndPort(endpoint: Endpoint): string {
+  return `${endpoint.host.includes(':') ? `[${endpoint.host}]` : endpoint.host}:${endpoint.port}`;
+}
+
+function invalidUrlError(text: string): ConfigError {
+  return new ConfigError(`"${redactUrlCredentials(text)}" is not the URL of a Management HTTP API`, {
+    hint: 'use a URL such as https://mq1:15671 or http://mq1:15672',
+  });
+}
+
+/**
+ * Redacts user and password from a URL. The input may be malformed, with `/` or `@` in the password, so this cuts at
+ * the last `@`.
+ */
+export const redactUrlCredentials = (url: string): string => url.replace(/^([a-z][a-z0-9+.-]*:\/\/)?.*@/is, '$1…@');

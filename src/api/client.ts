@@ -1,8 +1,7 @@
+import { stopwatch } from '../clock.js';
 import { CliError, ConfigError, Interrupted } from '../errors.js';
-import { stopwatch } from '../stopwatch.js';
-import type { ApiSettings } from './api-settings.js';
+import { type ApiSettings, type Endpoint, hostAndPort, parseEndpoint } from './api-settings.js';
 import { Authorization, basicAuthHeader } from './authorization.js';
-import { type Endpoint, hostAndPort, parseEndpoint } from './endpoint.js';
 import { ApiUnavailable, LoginRefused } from './errors.js';
 import {
   checkPath,

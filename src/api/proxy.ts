@@ -1,6 +1,6 @@
 import { ConfigError } from '../errors.js';
+import { type Endpoint, endpointFromUrl, hostAndPort, redactUrlCredentials } from './api-settings.js';
 import { basicAuthHeader } from './authorization.js';
-import { type Endpoint, endpointFromUrl, hostAndPort, redactUrlCredentials } from './endpoint.js';
 import { ApiUnavailable } from './errors.js';
 
 /** An HTTP forward proxy. */

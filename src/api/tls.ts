@@ -11,9 +11,8 @@ import {
 } from 'node:tls';
 import { ConfigError } from '../errors.js';
 import { decodeAsciiFormat } from '../text-lines.js';
-import type { HttpConnectionSettings } from './api-settings.js';
+import type { Endpoint, HttpConnectionSettings } from './api-settings.js';
 import { waitUntilConnected } from './connector.js';
-import type { Endpoint } from './endpoint.js';
 
 /** On failure, closes the connection and rejects with the node:tls error, with the server's certificate as `certificate`. */
 export type TlsUpgrade = (connection: Duplex, signal: AbortSignal) => Promise<Duplex>;

@@ -1,4 +1,5 @@
-import type { Items } from '../items.js';
+import { collectItems, type Items } from '../items.js';
+import { printJson } from './json.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
 import {
   checkDeletableName,
@@ -119,4 +120,99 @@ export interface Exchange {
 /** Streams the exchanges of a virtual host, without statistics. Throws NotFound if the virtual host does not exist. */
 export function exchangeItems(api: ManagementApi, vhost: string, columns?: readonly string[]): Items<Exchange> {
   return streamItems(api, path`exchanges/${vhost}`, { columns: columnList(columns), disable_stats: true });
+}
+
+export type DestinationType = 'queue' | 'exchange';
+
+/** A binding, possibly the implicit one from the default exchange (empty `source`) to a queue. */
+export interface Binding {
+  readonly source?: string;
+  readonly vhost?: string;
+  readonly destination?: string;
+  readonly destination_type?: string;
+  readonly routing_key?: string;
+  readonly arguments?: Readonly<Record<string, unknown>>;
+  /** The name of the binding in paths. */
+  readonly properties_key?: string;
+  readonly [column: string]: unknown;
+}
+
+/** Source and destination of a binding. */
+export interface BindingEnds {
+  readonly vhost: string;
+  readonly source: string;
+  readonly destination: string;
+  readonly destination_type: DestinationType;
+}
+
+/** Creates a binding unless it exists. Throws NotFound with the server's reason, or AccessRefused. */
+export async function bind(
+  api: ManagementApi,
+  ends: BindingEnds,
+  body: { readonly routing_key: string; readonly arguments: Readonly<Record<string, unknown>> },
+): Promise<void> {
+  const { vhost, source, destination, destination_type } = ends;
+  const post = withPermissionHint(api.request('POST', betweenPath(ends), { body }), vhost, requiredPermissions(ends));
+  await explainUnencodableError(post, [vhost, source, destination], async () => {
+    if (!(await isFound(api.request('GET', path`exchanges/${vhost}/${source}`))))
+      return missingMessage('exchange', source);
+    const end = destination_type === 'queue' ? 'queues' : 'exchanges';
+    if (await isFound(api.request('GET', path`${end}/${vhost}/${destination}`))) return undefined;
+    return missingMessage(destination_type, destination);
+  });
+}
+
+const missingMessage = (kind: string, name: string): string => `There is no ${kind} "${name}"`;
+
+/** Throws NotFound if the binding no longer exists, or AccessRefused. */
+export async function unbind(api: ManagementApi, ends: BindingEnds, propertiesKey: string): Promise<void> {
+  const { vhost, source, destination, destination_type } = ends;
+  checkDeletableName('binding from exchange', source);
+  checkDeletableName(`binding to ${destination_type}`, destination);
+  const target = path`bindings/${vhost}/e/${source}/${destinationLetter(ends)}/${destination}/${propertiesKey}`;
+  await withPermissionHint(api.request('DELETE', target), vhost, requiredPermissions(ends));
+}
+
+/**
+ * Lists the bindings between a source and a destination. If the exchange, queue or virtual host is missing, returns an
+ * empty list or throws NotFound, depending on the version.
+ */
+export async function bindingsBetween(api: ManagementApi, ends: BindingEnds): Promise<readonly Binding[]> {
+  return expectList(api, await api.request('GET', betweenPath(ends)));
+}
+
+/**
+ * Lists all bindings of a virtual host, including the default exchange's. Throws NotFound if the virtual host does not
+ * exist.
+ */
+export const listBindings = (...args: Parameters<typeof bindingItems>): Promise<readonly Binding[]> =>
+  collectItems(bindingItems(...args));
+
+/** Streaming version of `listBindings`. */
+export function bindingItems(api: ManagementApi, vhost: string, columns?: readonly string[]): Items<Binding> {
+  return streamItems(api, path`bindings/${vhost}`, { columns: columnList(columns) });
+}
+
+/** Compares two argument tables, ignoring key order. */
+export const sameArguments = (one: unknown, other: unknown): boolean => sortedJson(one) === sortedJson(other);
+
+const betweenPath = (ends: BindingEnds) =>
+  path`bindings/${ends.vhost}/e/${ends.source}/${destinationLetter(ends)}/${ends.destination}`;
+
+const destinationLetter = ({ destination_type }: BindingEnds): string => (destination_type === 'queue' ? 'q' : 'e');
+
+const requiredPermissions = ({ source, destination, destination_type }: BindingEnds): readonly RequiredPermission[] => [
+  { right: 'write', kind: destination_type, name: destination },
+  { right: 'read', kind: 'exchange', name: source },
+];
+
+function sortedJson(value: unknown): string {
+  return printJson(withSortedKeys(value));
+}
+
+function withSortedKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withSortedKeys);
+  if (value === null || typeof value !== 'object' || Object.getPrototypeOf(value) !== Object.prototype) return value;
+  const entries = Object.entries(value).toSorted(([one], [other]) => (one < other ? -1 : 1));
+  return Object.fromEntries(entries.map(([key, item]) => [key, withSortedKeys(item)]));
 }

@@ -1,7 +1,6 @@
 import { commandOnMachine } from '../advice.js';
 import { CliError } from '../errors.js';
-import type { HttpConnectionSettings } from './api-settings.js';
-import { type Endpoint, hostAndPort } from './endpoint.js';
+import { type Endpoint, type HttpConnectionSettings, hostAndPort } from './api-settings.js';
 import { ApiUnavailable, type UnavailableReason } from './errors.js';
 
 /** Explains a request that connected but got no response. It may still have taken effect. */

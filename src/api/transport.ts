@@ -3,9 +3,8 @@ import { type Duplex, Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { type buildConnector, type Dispatcher, Pool } from 'undici';
 import { onAbort } from '../on-abort.js';
-import type { HttpConnectionSettings } from './api-settings.js';
+import type { Endpoint, HttpConnectionSettings } from './api-settings.js';
 import { createConnector } from './connector.js';
-import type { Endpoint } from './endpoint.js';
 import type { HttpRequest, HttpResponse } from './http-message.js';
 import { type HttpProxy, parseProxy } from './proxy.js';
 

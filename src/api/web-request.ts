@@ -1,7 +1,6 @@
+import { stopwatch } from '../clock.js';
 import { Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
-import { stopwatch } from '../stopwatch.js';
-import type { HttpConnectionSettings } from './api-settings.js';
-import { endpointFromUrl } from './endpoint.js';
+import { endpointFromUrl, type HttpConnectionSettings } from './api-settings.js';
 import { NoTokenNow } from './errors.js';
 import { decompressBody, readText, startDeadline } from './http-message.js';
 import { parseJson } from './json.js';

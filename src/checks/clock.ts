@@ -1,10 +1,19 @@
 import { CheckFailed } from '../errors.js';
 import type { Host } from '../ssh/host.js';
-import { type Diagnosis, ok, warning } from './diagnosis.js';
-import { type HealthFinding, type NotChecked, type Outcome, outcome } from './finding.js';
+import {
+  type Diagnosis,
+  formatNumber,
+  type HealthFinding,
+  levelOf,
+  type NotChecked,
+  type Outcome,
+  ok,
+  outcome,
+  thresholdText,
+  warning,
+} from './finding.js';
 import { askEach } from './node-queries.js';
 import type { Snapshot } from './snapshot.js';
-import { formatNumber, levelOf, thresholdText } from './thresholds.js';
 
 /** Checks clock skew over SSH, because the HTTP API does not report the time. */
 export async function checkClocks({ nodes, limits, apiOnly }: Snapshot): Promise<Outcome> {

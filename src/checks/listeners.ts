@@ -6,11 +6,10 @@ import { getEffectiveConfiguration } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
 import type { Node } from '../cluster/cluster.js';
 import { CheckFailed, NotFound } from '../errors.js';
-import { type HealthFinding, type Outcome, outcome } from './finding.js';
+import { type HealthFinding, levelOf, type Outcome, outcome, type Thresholds } from './finding.js';
 import { askNodeTool, eachNode } from './node-queries.js';
 import type { AnsweringNode, Snapshot } from './snapshot.js';
 import { settingsOfTerms } from './tables/config-settings.js';
-import { levelOf, type Thresholds } from './thresholds.js';
 
 /** Finds configured ports on which a node does not listen. */
 export const checkListeners = (snapshot: Snapshot): Promise<Outcome> =>

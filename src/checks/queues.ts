@@ -4,19 +4,22 @@ import { type ManagementApi, path } from '../api/management-api.js';
 import { listQueues, type Queue, queueItems } from '../api/queues.js';
 import { type CliError, NotFound, NotPermitted } from '../errors.js';
 import {
+  formatNumber,
   type HealthFinding,
   joinNames,
+  levelOf,
   mergeOutcomes,
   type Outcome,
   outcome,
   queueName,
   queueNames,
+  type Thresholds,
+  thresholdText,
 } from './finding.js';
 import { hasStaleMirror, type MirroredQueue, staleMirrorsFinding } from './mirrors.js';
 import { askEach, firstNode, type NamedNode } from './node-queries.js';
 import { type CriticalQueue, queuesInAnswer } from './quorum.js';
 import { answering, type Snapshot } from './snapshot.js';
-import { formatNumber, levelOf, type Thresholds, thresholdText } from './thresholds.js';
 
 /**
  * Finds queues and streams that are down, leaderless or long, or have unsynchronised mirrors or many unacknowledged

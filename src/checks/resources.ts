@@ -4,10 +4,19 @@ import { asRecord } from '../api/shapes.js';
 import type { Alarm } from '../cluster/status/cluster-status.js';
 import { getAlarms } from '../cluster/status/node-check.js';
 import type { ThresholdName } from '../config/health-thresholds.js';
-import { type CheckName, type HealthFinding, mergeOutcomes, type Outcome, outcome } from './finding.js';
+import {
+  type CheckName,
+  formatNumber,
+  type HealthFinding,
+  levelOf,
+  mergeOutcomes,
+  type Outcome,
+  outcome,
+  type Thresholds,
+  thresholdText,
+} from './finding.js';
 import { eachNode, type NamedNode } from './node-queries.js';
 import { membersOf, rowOf, type Snapshot } from './snapshot.js';
-import { formatNumber, levelOf, type Thresholds, thresholdText } from './thresholds.js';
 
 /** Deduplicates the alarms, because each node reports those of the whole cluster. */
 async function checkClusterAlarms(snapshot: Snapshot): Promise<Outcome> {

@@ -6,8 +6,7 @@ import { whoAmI } from '../api/users.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { isAddressOf, nodesBehind } from '../cluster/load-balancer.js';
 import { CliError, Interrupted, Unavailable } from '../errors.js';
-import type { CheckName, NotChecked } from './finding.js';
-import type { Thresholds } from './thresholds.js';
+import type { CheckName, NotChecked, Thresholds } from './finding.js';
 
 /** One node's own responses, or the error that prevented them. */
 export interface NodeAnswers {

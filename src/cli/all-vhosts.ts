@@ -12,8 +12,7 @@ import type { NodeToolOptions } from './context.js';
 import { answerOverHttpAlone, instanceWith } from './http-alone.js';
 import { combineFailures, fallbackReason, type NodeToolFailure } from './node-tool.js';
 import { throwIfNodeDown } from './node-tool-failover.js';
-import { neverStarted } from './retry.js';
-import type { ScriptInvocation } from './script-options.js';
+import { neverStarted, type ScriptInvocation } from './script-options.js';
 
 /**
  * --all-vhosts: runs a list command for each virtual host and joins the rows. If HTTP cannot answer for one of them,

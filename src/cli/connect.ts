@@ -13,7 +13,7 @@ import type { GlobalFlags } from './flags/global.js';
 import { namedNodes, onManyNodes } from './many-nodes.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
-import { createRetry } from './retry.js';
+import { createRetry } from './script-options.js';
 import type { Terminal } from './terminal.js';
 
 /** Resolves the settings and creates their cluster without connecting. Throws ConfigError, UsageError or DataError. */

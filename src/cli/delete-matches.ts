@@ -1,4 +1,4 @@
-import { withPartialProgress } from '../cluster/partial-progress.js';
+import { withPartialProgress } from '../cluster/explain-errors.js';
 import { NotFound } from '../errors.js';
 import type { Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';

@@ -1,5 +1,5 @@
+import { targetHint } from '../config/node-settings.js';
 import type { Settings } from '../config/settings.js';
-import { targetHint } from '../config/target-hint.js';
 import { CheckFailed, CliError, DataError, NoSuchUser, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { unhandledFileError } from '../file-error.js';
 import { wantsColour } from '../format/colours.js';

@@ -3,8 +3,7 @@ import { NotOverHttp, Unavailable } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import type { BaseCommand } from './base-command.js';
 import type { Context } from './context.js';
-import { neverStarted } from './retry.js';
-import type { ScriptInvocation } from './script-options.js';
+import { neverStarted, type ScriptInvocation } from './script-options.js';
 
 /** Why HTTP did not answer, and the error of `combineFailures`. */
 interface FailedFallback {

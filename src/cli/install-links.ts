@@ -1,7 +1,7 @@
 import { lstat, readFile, readlink, realpath, rename, rm, stat, symlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { ConfigError, DataError } from '../errors.js';
-import { tools } from './program.js';
+import { tools } from './process.js';
 
 /**
  * Creates a link for each tool name, keeping correct ones, and returns a line per link. Throws DataError and creates

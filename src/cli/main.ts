@@ -2,8 +2,7 @@ import type { Config } from '@oclif/core';
 import { isTopic, splitCommandLine } from './bridge.js';
 import { type CommandTable, commandsOfTool, createCommandTable, findCommand, toolNamed } from './command-table.js';
 import { reportFailure } from './failure.js';
-import { type CliProcess, overrideProcess } from './process.js';
-import { invokedTool } from './program.js';
+import { type CliProcess, invokedTool, overrideProcess } from './process.js';
 
 /** Runs a command line and resolves to its exit code. Loads only the command that the line names. */
 export async function main(words: readonly string[], config: Config, proc: CliProcess): Promise<number> {

@@ -3,8 +3,7 @@ import type { Config } from '@oclif/core';
 import { fileError } from '../file-error.js';
 import { foldFor } from '../format/prose.js';
 import { main } from './main.js';
-import type { CliProcess } from './process.js';
-import { invokedTool, programPath } from './program.js';
+import { type CliProcess, invokedTool, programPath } from './process.js';
 
 /** Runs `main` in this process: handles signals, closed pipes and the exit code. process.exit would cut piped output. */
 export async function start(config: Config): Promise<void> {

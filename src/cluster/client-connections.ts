@@ -15,7 +15,7 @@ import { getCurrentUser } from '../api/users.js';
 import { Interrupted, NotOverHttp, NotPermitted } from '../errors.js';
 import { hasFeature } from './capabilities.js';
 import type { Cluster } from './cluster.js';
-import { withPartialProgress } from './partial-progress.js';
+import { withPartialProgress } from './explain-errors.js';
 import { canSeeAllObjects, warnIfFiltered } from './visibility.js';
 
 interface PluginListContext {

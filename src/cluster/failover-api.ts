@@ -1,6 +1,6 @@
 import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
+import { stopwatch } from '../clock.js';
 import { CheckFailed, DataError, NotPermitted, Unavailable } from '../errors.js';
-import { stopwatch } from '../stopwatch.js';
 
 export interface FailoverCandidate {
   readonly name: string;

@@ -1,10 +1,10 @@
 import { commandToType } from '../advice.js';
-import { sameArguments } from '../api/bindings.js';
 import { type JsonCommandArgument, parseJson } from '../api/json.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { getParameter, putParameter } from '../api/parameters.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { asRecord } from '../api/shapes.js';
+import { sameArguments } from '../api/topology.js';
 import { CheckFailed, CliError, DataError } from '../errors.js';
 import type { PassThroughResult } from '../format/result.js';
 

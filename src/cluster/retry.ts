@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NoConnectionInTime, NoTokenNow } from '../api/errors.js';
 import type { ManagementApi, Method } from '../api/management-api.js';
+import { stopwatch } from '../clock.js';
 import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
-import { stopwatch } from '../stopwatch.js';
 
 export interface RetryOptions {
   /** The last attempt starts this many ms after the first. */

@@ -1,10 +1,8 @@
-import type { Binding } from '../api/bindings.js';
-import { sameArguments } from '../api/bindings.js';
 import type { Consumer } from '../api/connections.js';
 import type { ManagementApi } from '../api/management-api.js';
 import type { Queue } from '../api/queues.js';
 import { prefetchOrEmpty } from '../api/refusals.js';
-import { exchangeItems } from '../api/topology.js';
+import { type Binding, exchangeItems, sameArguments } from '../api/topology.js';
 import { collectItems, type Items } from '../items.js';
 
 // A sharded queue is a consistent-hash exchange NAME and the queues NAME.shard-1, NAME.shard-2 … The names are the only

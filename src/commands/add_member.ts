@@ -1,11 +1,11 @@
 import { listNodes } from '../api/nodes.js';
-import { addMember } from '../api/quorum-queues.js';
+import { addMember } from '../api/queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { checkMembership, membership } from '../cli/flags/queues.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { explainQuorumRefusal } from '../cluster/queue-errors.js';
+import { explainQuorumRefusal } from '../cluster/explain-errors.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -10,7 +10,7 @@ import { option, text } from '../cli/flags/input.js';
 import { checkQueueType, defaultQueueType } from '../cli/flags/queues.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { withPartialProgress } from '../cluster/partial-progress.js';
+import { withPartialProgress } from '../cluster/explain-errors.js';
 import { DataError, Interrupted, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

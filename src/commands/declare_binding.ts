@@ -1,6 +1,6 @@
-import { bind } from '../api/bindings.js';
 import { parseObjectArgument } from '../api/json.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
+import { bind } from '../api/topology.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { bindingFlags, requireSourceAndDestination } from '../cli/flags/topology.js';

@@ -1,16 +1,16 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { okValue } from '../cli/context.js';
 import {
   bannerVersion,
   checkEncryptionFlags,
+  decryptTerm,
   encryptionFlags,
   extractCiphertext,
   passphrase,
   resolveEncryption,
-} from '../cli/flags/encryption.js';
+} from '../cli/encryption.js';
 import { text } from '../cli/flags/input.js';
-import { okValue } from '../cli/ok-value.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { decryptTerm } from '../cluster/encrypted-value.js';
 import { printErlang } from '../format/erlang/print.js';
 import type { Result } from '../format/result.js';
 

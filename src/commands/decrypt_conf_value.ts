@@ -1,15 +1,15 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { okValue } from '../cli/context.js';
 import {
   checkEncryptionFlags,
+  decryptTerm,
   encryptionFlags,
   extractCiphertext,
   formatPlaintext,
   passphrase,
   resolveEncryption,
-} from '../cli/flags/encryption.js';
+} from '../cli/encryption.js';
 import { text } from '../cli/flags/input.js';
-import { okValue } from '../cli/ok-value.js';
-import { decryptTerm } from '../cluster/encrypted-value.js';
 import type { Result } from '../format/result.js';
 
 export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValue> {

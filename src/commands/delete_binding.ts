@@ -1,3 +1,5 @@
+import { parseObjectArgument, printJson } from '../api/json.js';
+import { emptyIfNotFound, isFound, mapNotFound, noSuchVhost } from '../api/refusals.js';
 import {
   type Binding,
   type BindingEnds,
@@ -5,9 +7,7 @@ import {
   listBindings,
   sameArguments,
   unbind,
-} from '../api/bindings.js';
-import { parseObjectArgument, printJson } from '../api/json.js';
-import { emptyIfNotFound, isFound, mapNotFound, noSuchVhost } from '../api/refusals.js';
+} from '../api/topology.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { type DeletionTarget, deleteMatches } from '../cli/delete-matches.js';
 import { rabbitctlOnly, withDefault } from '../cli/flags/input.js';

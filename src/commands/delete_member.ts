@@ -1,9 +1,9 @@
-import { deleteMember } from '../api/quorum-queues.js';
+import { deleteMember } from '../api/queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { explainQuorumRefusal } from '../cluster/queue-errors.js';
+import { explainQuorumRefusal } from '../cluster/explain-errors.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -4,8 +4,8 @@ import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { hasFeature } from '../cluster/capabilities.js';
+import { requireQueueGone } from '../cluster/explain-errors.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { requireQueueGone } from '../cluster/queue-errors.js';
 import { DataError, NotFound, NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

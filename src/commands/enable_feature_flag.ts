@@ -2,7 +2,7 @@ import { enableFeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text } from '../cli/flags/input.js';
-import { withPartialProgress } from '../cluster/partial-progress.js';
+import { withPartialProgress } from '../cluster/explain-errors.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -1,4 +1,4 @@
-import { growOnNode, noSuchMember } from '../api/quorum-queues.js';
+import { growOnNode, noSuchMember } from '../api/queues.js';
 import { mapNotFound } from '../api/refusals.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { flag, option, text } from '../cli/flags/input.js';

@@ -29,7 +29,7 @@ export default class InstallLinks extends BaseCommand<typeof InstallLinks> {
     const { args, flags, note } = this.context;
     const [{ installLinks, removeLinks }, { programPath }] = await Promise.all([
       import('../cli/install-links.js'),
-      import('../cli/program.js'),
+      import('../cli/process.js'),
     ]);
     const program = programPath();
     if (flags.remove) return value(await removeLinks(args.dir, program, note));

@@ -1,5 +1,5 @@
-import { bindingItems } from '../api/bindings.js';
 import { prefetchOrEmpty } from '../api/refusals.js';
+import { bindingItems } from '../api/topology.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';

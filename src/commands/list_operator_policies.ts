@@ -3,7 +3,7 @@ import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { policyRows } from '../cluster/policy-rows.js';
+import { policyRows } from '../cluster/policies.js';
 import type { Result } from '../format/result.js';
 
 export default class ListOperatorPolicies extends ListCommand<typeof ListOperatorPolicies> {

@@ -1,6 +1,6 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { listMirroringPolicies } from '../cluster/mirroring.js';
-import { policyRows } from '../cluster/policy-rows.js';
+import { policyRows } from '../cluster/policies.js';
 import type { Result } from '../format/result.js';
 
 export default class ListOperatorPoliciesWithClassicQueueMirroring extends ListCommand<

@@ -3,10 +3,9 @@ import { listPolicies, type Policy } from '../api/policies.js';
 import { getQueue, type Queue } from '../api/queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { option, text, vhost } from '../cli/flags/input.js';
+import { noSuchQueue } from '../cluster/explain-errors.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { policiesThatMatch } from '../cluster/policy-matching.js';
-import { policyJson, policyTermRows } from '../cluster/policy-rows.js';
-import { noSuchQueue } from '../cluster/queue-errors.js';
+import { policiesThatMatch, policyJson, policyTermRows } from '../cluster/policies.js';
 import { NotFound, UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

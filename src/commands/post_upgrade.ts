@@ -1,4 +1,4 @@
-import { rebalanceLeaders } from '../api/quorum-queues.js';
+import { rebalanceLeaders } from '../api/queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { runWithUnknownOutcome } from '../cli/http-alone.js';
 import type { Result } from '../format/result.js';

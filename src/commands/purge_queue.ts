@@ -3,8 +3,8 @@ import { isFound, withRefusalExitCode } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
+import { noSuchQueue, requireQueueGone } from '../cluster/explain-errors.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { noSuchQueue, requireQueueGone } from '../cluster/queue-errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {

@@ -1,8 +1,8 @@
-import { quorumStatus } from '../api/quorum-queues.js';
+import { quorumStatus } from '../api/queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { explainQuorumRefusal } from '../cluster/queue-errors.js';
+import { explainQuorumRefusal } from '../cluster/explain-errors.js';
 import { NotOverHttp } from '../errors.js';
 import { Atom, type Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';

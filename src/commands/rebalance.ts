@@ -1,4 +1,4 @@
-import { rebalanceLeaders } from '../api/quorum-queues.js';
+import { rebalanceLeaders } from '../api/queues.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { option, text } from '../cli/flags/input.js';
 import { runWithUnknownOutcome } from '../cli/http-alone.js';

@@ -1,6 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { optional, text } from '../cli/flags/input.js';
-import { isAmount, parseFraction, requireArgument, throwBadArgument } from '../cli/flags/resource-limits.js';
+import { isAmount, optional, parseFraction, requireArgument, text, throwBadArgument } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 
 export default class SetDiskFreeLimit extends NodeToolCommand<typeof SetDiskFreeLimit> {

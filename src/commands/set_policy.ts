@@ -1,7 +1,7 @@
 import { parsePolicy, putPolicy } from '../api/policies.js';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { policyArguments, policyBanner, policyOptions } from '../cli/flags/policy.js';
+import { policyArguments, policyBanner, policyOptions } from '../cli/flags/topology.js';
 import { withQuorumQueueHint } from '../cluster/mirroring.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -4,7 +4,7 @@ import { mapNotFound, noSuchUser, withRefusalExitCode } from '../api/refusals.js
 import { getUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text } from '../cli/flags/input.js';
-import { explainUnsupportedUserLimits } from '../cluster/user-limits.js';
+import { explainUnsupportedUserLimits } from '../cluster/explain-errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetUserLimits extends BaseCommand<typeof SetUserLimits> {

@@ -1,4 +1,4 @@
-import { noSuchMember, shrinkOnNode } from '../api/quorum-queues.js';
+import { noSuchMember, shrinkOnNode } from '../api/queues.js';
 import { mapNotFound } from '../api/refusals.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { flag, text } from '../cli/flags/input.js';

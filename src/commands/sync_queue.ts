@@ -3,8 +3,8 @@ import { mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
+import { noSuchQueue } from '../cluster/explain-errors.js';
 import { declareQuorumCommand } from '../cluster/mirroring.js';
-import { noSuchQueue } from '../cluster/queue-errors.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

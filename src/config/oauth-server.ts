@@ -2,7 +2,7 @@ import { basicAuthHeader } from '../api/authorization.js';
 import { NoTokenNow } from '../api/errors.js';
 import { sendWebRequest, type WebResponse } from '../api/web-request.js';
 import { type ErrorFacts, NotPermitted } from '../errors.js';
-import { environmentProxy } from './environment-proxy.js';
+import { environmentProxy } from './flags-and-env.js';
 import type { OAuthClient } from './layer.js';
 import { isToken, readSecretFromSource } from './secrets.js';
 import type { ProcessContext } from './settings.js';

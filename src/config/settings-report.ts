@@ -1,4 +1,4 @@
-import { redactUrlCredentials } from '../api/endpoint.js';
+import { redactUrlCredentials } from '../api/api-settings.js';
 import type { PasswordSource, Setting, TokenSource } from './layer.js';
 import type { NodeSettings } from './node-settings.js';
 import type { Settings } from './settings.js';

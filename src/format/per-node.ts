@@ -1,10 +1,10 @@
 import { painter } from './colours.js';
-import { displayWidth } from './display-width.js';
 import { errorText, exitCodeOf } from './error-text.js';
 import { isJson } from './formatter.js';
 import { jsonText } from './json-value.js';
 import type { Outlet, Outlets } from './outlet.js';
 import type { PrintOptions } from './print.js';
+import { displayWidth } from './prose.js';
 import type { PerNode, Result } from './result.js';
 import { visibleJson, visibleLines } from './visible.js';
 

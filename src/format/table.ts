@@ -1,7 +1,7 @@
-import { graphemeCount } from './display-width.js';
 import { inspectTerm } from './elixir-text.js';
 import type { Term } from './erlang/term.js';
 import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
+import { graphemeCount } from './prose.js';
 import { keysAndValues, tableCell } from './table-cell.js';
 
 /** Prints a map or proplist as a one-row table, a list with one item per line, and other values directly. */

@@ -1,7 +1,7 @@
 import Table from 'cli-table3';
-import { displayWidth, isNarrow, shorten } from './display-width.js';
 import { Float, type Term } from './erlang/term.js';
 import { type FormatOptions, type Formatter, type Heading, isJson, type RowFormatter } from './formatter.js';
+import { displayWidth, isNarrow, shorten } from './prose.js';
 import type { Row } from './result.js';
 import * as table from './table.js';
 import { isNumber, keysAndValues, tableCell } from './table-cell.js';

@@ -1,8 +1,7 @@
 import type { Cluster } from '../cluster/cluster.js';
 import { DataError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
-import { clusterServices } from './cluster-services.js';
-import { describeDownNodes, fileResult, formatEndpoint } from './file-text.js';
+import { clusterServices, describeDownNodes, fileResult, formatEndpoint } from './cluster-services.js';
 
 interface ClientUrisContext {
   readonly cluster: Cluster;

@@ -1,6 +1,6 @@
 import { DataError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { fileResult } from './file-text.js';
+import { fileResult } from './cluster-services.js';
 import {
   bootDefinitions,
   definitionsText,

@@ -2,8 +2,15 @@ import { commandToType } from '../advice.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { DataError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { type ClusterServices, clusterServices, type Service } from './cluster-services.js';
-import { describeDownNodes, fileResult, formatEndpoint, headerComment } from './file-text.js';
+import {
+  type ClusterServices,
+  clusterServices,
+  describeDownNodes,
+  fileResult,
+  formatEndpoint,
+  headerComment,
+  type Service,
+} from './cluster-services.js';
 
 export interface PrometheusContext {
   readonly cluster: Cluster;

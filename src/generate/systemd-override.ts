@@ -2,7 +2,7 @@ import { type ClusterNode, listNodes } from '../api/nodes.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
-import { fileResult } from './file-text.js';
+import { fileResult } from './cluster-services.js';
 
 export interface SystemdOverrideContext {
   readonly cluster: Cluster;

@@ -1,11 +1,16 @@
-import { type Grouped, groupByMessage, type HealthFinding, type NotChecked, worstOf } from '../checks/finding.js';
-import type { Thresholds } from '../checks/thresholds.js';
+import {
+  type Grouped,
+  groupByMessage,
+  type HealthFinding,
+  type NotChecked,
+  type Thresholds,
+  worstOf,
+} from '../checks/finding.js';
 import { migrationAdvice } from '../cluster/mirroring.js';
 import { type Paint, painter } from '../format/colours.js';
 import { counted, paragraph } from '../format/prose.js';
 import { visible, visibleLines } from '../format/visible.js';
-import { runText } from './current-run.js';
-import { type HealthReport, undetectableFeatures } from './report.js';
+import { type HealthReport, runText, undetectableFeatures } from './report.js';
 
 /** Formats the text report: a summary line, the findings with advice (worst first), and the count of passed checks. */
 export function reportText(report: HealthReport, colour: boolean): string {

@@ -1,5 +1,4 @@
-import { checkNames, type Level } from '../checks/finding.js';
-import type { Thresholds } from '../checks/thresholds.js';
+import { checkNames, type Level, type Thresholds } from '../checks/finding.js';
 import { systemClock } from '../clock.js';
 import type { Cluster } from '../cluster/cluster.js';
 import {
@@ -8,8 +7,8 @@ import {
   type ThresholdValues,
   thresholdNames,
 } from '../config/health-thresholds.js';
+import { targetHint } from '../config/node-settings.js';
 import type { Settings } from '../config/settings.js';
-import { targetHint } from '../config/target-hint.js';
 import { ConfigError, UsageError } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
 import { folded } from '../format/prose.js';

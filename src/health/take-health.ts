@@ -1,8 +1,7 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { checkClocks } from '../checks/clock.js';
-import { checkDeprecatedFeatures } from '../checks/deprecated-features.js';
-import { checkFeatureFlags } from '../checks/feature-flags.js';
-import { type CheckName, mergeOutcomes, type Outcome } from '../checks/finding.js';
+import { checkDeprecatedFeatures, checkFeatureFlags } from '../checks/features.js';
+import { type CheckName, mergeOutcomes, type Outcome, type Thresholds } from '../checks/finding.js';
 import { checkCertificates, checkListeners } from '../checks/listeners.js';
 import { checkMembership } from '../checks/membership.js';
 import { eachNode } from '../checks/node-queries.js';
@@ -19,15 +18,13 @@ import {
   rowOf,
   type Snapshot,
 } from '../checks/snapshot.js';
-import type { Thresholds } from '../checks/thresholds.js';
 import { checkVersions } from '../checks/versions.js';
 import { checkVhostsOfCluster } from '../checks/vhosts.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { isAddressOf } from '../cluster/load-balancer.js';
 import { isLoopback } from '../config/node-name.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
-import { findCurrentRun, withRunAdvice } from './current-run.js';
-import { type HealthReport, healthReport, type NodeHealth } from './report.js';
+import { findCurrentRun, type HealthReport, healthReport, type NodeHealth, withRunAdvice } from './report.js';
 
 /** The checks of each function. A function is not called if all its checks are skipped. */
 const groups: readonly (readonly [readonly CheckName[], (snapshot: Snapshot) => Promise<Outcome>])[] = [

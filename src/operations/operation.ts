@@ -5,7 +5,7 @@ import { commandOf, type RunKind } from '../cluster/runs/run-kind.js';
 import type { RunOptions } from '../cluster/runs/run-options.js';
 import { CheckFailed } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
-import { shorten } from '../format/display-width.js';
+import { shorten } from '../format/prose.js';
 import type { Result, Sink } from '../format/result.js';
 import { visible, visibleLines } from '../format/visible.js';
 import { currentUpgradeKind } from './all-at-once/procedure.js';

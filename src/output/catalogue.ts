@@ -4,8 +4,19 @@ import { nodeAnswers } from './answers/nodes.js';
 import { operationAnswers, runReport } from './answers/operations.js';
 import { queueAnswers } from './answers/queues.js';
 import { reportAnswers } from './answers/reports.js';
-import { type Answer, type Answers, type CommandInput, done, type Variants } from './shapes/answer.js';
-import { each, integer, nullable, object, table, text } from './shapes/shape.js';
+import {
+  type Answer,
+  type Answers,
+  type CommandInput,
+  done,
+  each,
+  integer,
+  nullable,
+  object,
+  table,
+  text,
+  type Variants,
+} from './shapes/shape.js';
 import type { DataObject } from './shapes/terms.js';
 
 /** Changes and checks: they succeed or fail, and have no data. */

@@ -3,8 +3,7 @@ import { Defect } from '../errors.js';
 import type { Properties, Term } from '../format/erlang/term.js';
 import type { PassThroughResult, Result, Row, Rows } from '../format/result.js';
 import { runReport } from './answers/operations.js';
-import { type Answer, without } from './shapes/answer.js';
-import { convert, type Reading } from './shapes/shape.js';
+import { type Answer, convert, type Reading, without } from './shapes/shape.js';
 import { type Data, entriesOf, fieldsOf, isList } from './shapes/terms.js';
 import { collectToolOutput, parseOutput, pidNamer, toolFailure, tryParse, unreadable } from './tool-output.js';
 

@@ -4,7 +4,7 @@ import { parseErlang } from '../format/erlang/parse.js';
 import type { Term } from '../format/erlang/term.js';
 import { pipeFilter } from '../format/outlet.js';
 import type { PassThroughResult } from '../format/result.js';
-import type { Answer } from './shapes/answer.js';
+import type { Answer } from './shapes/shape.js';
 import { fieldsOf, toData } from './shapes/terms.js';
 
 /** A node tool ran, but gave no usable answer. Asking another node would repeat the command. */

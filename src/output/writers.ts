@@ -1,5 +1,5 @@
 import { printJson } from '../api/json.js';
-import { displayWidth } from '../format/display-width.js';
+import { displayWidth } from '../format/prose.js';
 import { visible, visibleJson } from '../format/visible.js';
 import { type Data, isList, isObject } from './shapes/terms.js';
 

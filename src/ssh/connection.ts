@@ -14,9 +14,9 @@ import {
 import type { SshSettings } from './host.js';
 import { hostKeyCheck } from './host-key.js';
 import type { Identity } from './identities.js';
+import { PausableDeadline, untilAborted } from './limits.js';
 import { type InteractiveRunner, Login, toAuthMethod } from './login.js';
 import { SingleKeyAgent } from './one-key.js';
-import { PausableDeadline, untilAborted } from './pausable-deadline.js';
 import { JoinedStream, type Route, withProxyFailure } from './route.js';
 import { channelExit, type Session } from './session.js';
 import type { ResolvedHost } from './ssh-config.js';

@@ -2,7 +2,7 @@ import { ChannelRefused, connectTimedOut, explainConnectError, loginAborted } fr
 import { type Connection, logIn } from './connection.js';
 import type { SshSettings } from './host.js';
 import { jumpHostOf } from './jump-settings.js';
-import { PausableDeadline, untilAborted } from './pausable-deadline.js';
+import { PausableDeadline, untilAborted } from './limits.js';
 import { openProxyCommand, openTcp, type Route } from './route.js';
 import type { ResolvedHost } from './ssh-config.js';
 

@@ -1,4 +1,4 @@
-import { untilAborted } from './pausable-deadline.js';
+import { untilAborted } from './limits.js';
 
 /** A semaphore for the commands on one connection: sshd limits concurrent sessions (MaxSessions, 10 by default). */
 export class Semaphore {

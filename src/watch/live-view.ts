@@ -1,7 +1,7 @@
 import type { ManagementApi } from '../api/management-api.js';
 import type { Clock } from '../clock.js';
-import { Frame } from './frame.js';
 import { Inspector } from './inspector.js';
+import { Frame } from './layout.js';
 import { mainList } from './main-list.js';
 import { type EventRecord, type QueueSort, queueSorts, type WatchRecord } from './record.js';
 import { keyContext, type Size, screenLines } from './screen-lines.js';

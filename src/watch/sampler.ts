@@ -4,9 +4,8 @@ import type { Clock } from '../clock.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
 import { onAbort } from '../on-abort.js';
-import { BackgroundRequest } from './background-request.js';
+import { BackgroundRequest, describeProbeError, NodeProbe, nodesToWatch } from './background-requests.js';
 import { eventsBetween, mergeLastKnown, type WatchSample } from './events.js';
-import { describeProbeError, NodeProbe, nodesToWatch } from './node-probe.js';
 import { type NodeRecord, type QueueSort, type QueuesRecord, rateNames, type WatchRecord } from './record.js';
 import {
   alarmsOf,

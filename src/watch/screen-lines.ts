@@ -1,6 +1,6 @@
 import wrapAnsi from 'wrap-ansi';
 import { queueName } from '../checks/finding.js';
-import { displayWidth } from '../format/display-width.js';
+import { displayWidth } from '../format/prose.js';
 import { clockTime } from '../format/time-text.js';
 import { visible } from '../format/visible.js';
 import { type Detail, recordedDetails } from './inspector.js';

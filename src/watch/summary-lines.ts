@@ -1,4 +1,4 @@
-import { shorten } from '../format/display-width.js';
+import { shorten } from '../format/prose.js';
 import { clockTime } from '../format/time-text.js';
 import { alarmLabel } from './events.js';
 import { formatAge, formatAmount, formatBytes, formatPercent, formatRate, percentUsed } from './format-numbers.js';

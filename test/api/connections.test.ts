@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { closeClientConnection } from '../../src/api/connections.js';
 import { ApiRefused } from '../../src/api/errors.js';
-import { addMember } from '../../src/api/quorum-queues.js';
+import { addMember } from '../../src/api/queues.js';
 import { api, failure, json, serve } from './servers.js';
 
 describe('over HTTP', () => {

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ApiRefused } from '../../src/api/errors.js';
-import type { HealthFinding } from '../../src/checks/finding.js';
-import type { Thresholds } from '../../src/checks/thresholds.js';
+import type { HealthFinding, Thresholds } from '../../src/checks/finding.js';
 import type { Cluster, Node } from '../../src/cluster/cluster.js';
 import { resolveThreshold, thresholdNames } from '../../src/config/health-thresholds.js';
 import { CheckFailed, type CliError, NotFound } from '../../src/errors.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { patternMatches } from '../../src/cluster/policy-matching.js';
+import { patternMatches } from '../../src/cluster/policies.js';
 
 it.each([
   ['', 'anything', true],

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { reportedFeatures } from '../../src/checks/deprecated-features.js';
+import { reportedFeatures } from '../../src/checks/features.js';
 import { staleMirrorsFinding } from '../../src/checks/mirrors.js';
 import { jsonText } from '../../src/cli/flags/input.js';
 import importDefinitions from '../../src/commands/import_definitions.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { displayWidth } from '../../src/format/display-width.js';
+import { displayWidth } from '../../src/format/prose.js';
 import { value } from '../../src/format/result.js';
 import { awkward, list, textOf } from './printing.js';
 

@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest';
 import { outputPlan } from '../../src/cli/output-plan.js';
 import { parseInput } from '../../src/cli/parse.js';
 import ListVhosts from '../../src/commands/list_vhosts.js';
-import { displayWidth } from '../../src/format/display-width.js';
 import { Float } from '../../src/format/erlang/term.js';
 import { formatterNames } from '../../src/format/formatter.js';
 import { print } from '../../src/format/print.js';
+import { displayWidth } from '../../src/format/prose.js';
 import { type Result, value } from '../../src/format/result.js';
 import { awkward, capture, list, options, textOf } from './printing.js';
 

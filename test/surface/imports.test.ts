@@ -8,9 +8,7 @@ const sources = importsOfSources();
 const belowChecks = ['cluster/', 'config/', 'api/', 'ssh/', 'errors.ts'];
 
 /** The pure files of `format` that folders use to write text for people. */
-const text = ['result', 'visible', 'colours', 'display-width', 'prose', 'grouped', 'time-text'].map(
-  (name) => `format/${name}.ts`,
-);
+const text = ['result', 'visible', 'colours', 'prose', 'grouped', 'time-text'].map((name) => `format/${name}.ts`);
 
 /** The imports that each folder may have (ARCHITECTURE.md). Types and `import()` count too. */
 const allowed: Readonly<Record<string, readonly string[]>> = {
@@ -45,12 +43,12 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   config: ['api/', 'ssh/host.ts', 'ssh/terminal.ts', 'errors.ts', 'make-folder.ts', 'nearest.ts'],
   cluster: [
     ...['config/', 'api/', 'ssh/', 'format/', 'errors.ts', 'file-error.ts', 'items.ts', 'make-folder.ts', 'nearest.ts'],
-    'stopwatch.ts',
+    'clock.ts',
   ],
   checks: belowChecks,
   health: ['checks/', 'watch/', 'clock.ts', ...belowChecks, ...text, 'nearest.ts'],
   doctor: ['checks/', ...belowChecks, ...text],
-  watch: ['checks/', 'cluster/', 'config/', 'api/', ...text, 'clock.ts', 'errors.ts', 'file-error.ts', 'stopwatch.ts'],
+  watch: ['checks/', 'cluster/', 'config/', 'api/', ...text, 'clock.ts', 'errors.ts', 'file-error.ts'],
   generate: [
     'cluster/',
     'config/',
@@ -72,7 +70,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'make-folder.ts',
     'nearest.ts',
   ],
-  api: ['errors.ts', 'items.ts', 'nearest.ts', 'stopwatch.ts'],
+  api: ['errors.ts', 'items.ts', 'nearest.ts', 'clock.ts'],
   output: ['format/', 'api/json.ts', 'errors.ts'],
   ssh: [
     'format/result.ts',

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import { Frame } from '../../src/watch/frame.js';
-import { type Line, segment } from '../../src/watch/layout.js';
+import { Frame, type Line, segment } from '../../src/watch/layout.js';
 import { type Size, screenLines } from '../../src/watch/screen-lines.js';
 import { queueRecord, record, stateOf } from './records.js';
 import { Grid } from './screen.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it, test } from 'vitest';
-import { displayWidth } from '../../src/format/display-width.js';
+import { displayWidth } from '../../src/format/prose.js';
 import { type Size, screenLines } from '../../src/watch/screen-lines.js';
 import { initialView, type ScreenState } from '../../src/watch/screen-state.js';
 import { nodeRecord, queueRecord, record, stateOf } from './records.js';

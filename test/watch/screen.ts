@@ -1,4 +1,4 @@
-import { displayWidth } from '../../src/format/display-width.js';
+import { displayWidth } from '../../src/format/prose.js';
 
 /** A minimal terminal emulator: cursor positions, text, colours (dropped), erasing. Anything else is an error. */
 export class Grid {

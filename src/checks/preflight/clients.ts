@@ -3,7 +3,7 @@ import { asRecord } from '../../api/shapes.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { findNewRefusals } from '../../cluster/definitions/refusals.js';
 import type { CliError } from '../../errors.js';
-import { refusedDefinitions } from '../deprecated-features.js';
+import { refusedDefinitions } from '../features.js';
 import { errorWithHint, joinNames } from '../finding.js';
 import { askEach } from '../node-queries.js';
 import { type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.js';

@@ -1,10 +1,22 @@
+import type { Queue } from '../../api/queues.js';
+import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { getAlarms } from '../../cluster/status/node-check.js';
-import { type HealthFinding, queueNames } from '../finding.js';
+import { type HealthFinding, joinNames, queueName, queueNames } from '../finding.js';
 import { checkMaintenance, compareViews, disagreementFinding } from '../membership.js';
+import { mirrorCritical, syncCommands, syncsAutomatically } from '../mirrors.js';
 import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../queues.js';
-import { checkMetadataStore, initialSyncPending, metadataGroupProblem, metadataStoreFinding } from '../quorum.js';
+import {
+  type CriticalQueue,
+  checkMetadataStore,
+  checkQuorum,
+  initialSyncPending,
+  metadataGroupProblem,
+  metadataStoreFinding,
+} from '../quorum.js';
+import { replicaAdvice } from '../replica-commands.js';
 import { alarmFinding } from '../resources.js';
-import type { MemberSurvey, Survey } from '../survey/survey.js';
+import { copiesIn, type MembershipChange, queuesWithoutSpare, queueTitle } from '../survey/queue-copies.js';
+import { type MemberSurvey, pendingMembers, type Survey } from '../survey/survey.js';
 import { checkVhosts } from '../vhosts.js';
 import {
   answeringMembers,
@@ -12,6 +24,7 @@ import {
   type Check,
   eachMember,
   type MemberFindings,
+  membersBefore,
   membersSince,
   missingDataBlockers,
   type RunFinding,
@@ -122,3 +135,101 @@ async function checkKhepriGroup({ members, flags = [] }: Survey): Promise<Member
 }
 
 const transientBlocker = (finding: HealthFinding): RunFinding => asBlocker({ ...finding, lasting: 'transient' });
+
+/** Checks that no node's turn breaks a majority. Separates structural problems from those that waiting resolves. */
+export const quorum: Check = async (survey, options) => {
+  const { queues = [] } = survey;
+  const nodes = survey.members.map(({ name }) => name);
+  const { found, all } = await eachMember(pendingMembers(survey, options), async ({ member }) =>
+    (await checkQuorum(member, nodes, queues)).map(
+      (finding): RunFinding => ({
+        ...asBlocker(finding),
+        ...(finding.lasting === 'structural' && { override: 'unavailable-queues' }),
+      }),
+    ),
+  );
+  return toVerdicts('quorum', found, 'no queue, stream or Raft component depends on a single node', all);
+};
+
+/** Every mirrored queue has a synchronised mirror (up to 3.13). */
+export const mirrors: Check = async (survey, options) => {
+  const members = membersBefore('4.0.0', pendingMembers(survey, options));
+  if (members.length === 0) return [];
+  const { found, all } = await eachMember(members, async ({ member, name }) => {
+    const queues = await mirrorCritical(member);
+    if (queues.length === 0) return [];
+    const found = `mirrored queues have no synchronised mirror elsewhere: ${joinNames(queueNames(queues))}`;
+    if (options.syncMirrors === true && queues.every((queue) => hasMirrors(queue, survey))) {
+      return [
+        { level: 'warning', node: name, message: `${found}. The run synchronises them before it stops the node` },
+      ];
+    }
+    const message = [found, ...mirrorAdvice(queues, survey)].join('\n');
+    return [{ level: 'blocker', node: name, message, lasting: 'transient' }];
+  });
+  return toVerdicts('mirrors', found, 'every mirrored queue has a synchronised mirror', all);
+};
+
+/** Only a queue that has a mirror can be synchronised. */
+function mirrorAdvice(queues: readonly CriticalQueue[], survey: Survey): readonly string[] {
+  const mirrored = queues.filter((queue) => survey.queues === undefined || hasMirrors(queue, survey));
+  return [
+    ...(mirrored.length === 0 ? [] : ['To synchronise their mirrors:']),
+    ...syncCommands(mirrored),
+    ...(mirrored.length === queues.length ? [] : ['To give a queue a mirror, set a policy with ha-mode.']),
+  ];
+}
+
+const hasMirrors = ({ name, vhost }: CriticalQueue, { queues = [] }: Survey): boolean =>
+  queues.some(
+    (queue) =>
+      queue.name === name && queue.vhost === vhost && Array.isArray(queue.slave_nodes) && queue.slave_nodes.length > 0,
+  );
+
+/**
+ * Up to 3.13, a mirror is empty after its node restarts and by default is not synchronised. Warns in advance that
+ * either the run waits or synchronisation blocks the queues.
+ */
+export const mirrorSync: Check = (survey, options) => {
+  const turns = new Set(membersBefore('4.0.0', pendingMembers(survey, options)).map(({ name }) => name));
+  if (turns.size === 0) return [];
+  const { queues = [] } = survey;
+  const emptied = queues
+    .filter((queue) => losesMirrors(queue, turns) && !syncsAutomatically(queue) && (queue.messages ?? 0) > 0)
+    .toSorted((one, other) => (other.messages ?? 0) - (one.messages ?? 0));
+  const names = joinNames(
+    emptied.map(({ vhost, name, messages }) => `${queueName(vhost, name)} (${messages} messages)`),
+  );
+  const limit = options.timeouts['await-catchup'] ?? defaultTimeouts['await-catchup'];
+  const message =
+    options.syncMirrors === true
+      ? `the run synchronises the mirrors of these queues, and each queue is blocked meanwhile, a large one for minutes or hours: ${names}`
+      : `mirrors are empty after a restart, and these queues do not synchronise them automatically (ha-sync-mode is manual): ${names}. The run waits until consumers have taken these messages, and pauses after ${limit} s. With --sync-mirrors the run synchronises them; each queue is blocked meanwhile, a large one for minutes or hours`;
+  const found: readonly RunFinding[] = emptied.length === 0 ? [] : [{ level: 'warning', message }];
+  return toVerdicts('mirror-sync', found, 'no mirrors have to be synchronised by hand', survey.queues !== undefined);
+};
+
+/** True if the run restarts all replicas, or all except one: at some point only the leader has the messages. */
+function losesMirrors({ node, slave_nodes: mirrors }: Queue, turns: ReadonlySet<string>): boolean {
+  if (!Array.isArray(mirrors) || mirrors.length === 0) return false;
+  return [node, ...mirrors].filter((name) => !turns.has(String(name))).length <= 1;
+}
+
+/**
+ * Warns about quorum queues and streams that cannot lose another replica after a member leaves, and advises a fix.
+ * Never a blocker.
+ */
+export const redundancy =
+  (node: string, change: MembershipChange): Check =>
+  ({ queues }) => {
+    const without = queuesWithoutSpare(copiesIn(queues ?? []), change);
+    const fine = 'every quorum queue and stream can lose a replica afterwards';
+    if (without.length === 0) return toVerdicts('redundancy', [], fine, queues !== undefined);
+    const message = `queues cannot lose another replica afterwards: ${joinNames(without.map(queueTitle))}`;
+    const found: RunFinding = {
+      level: 'warning',
+      node,
+      message: [message, ...replicaAdvice(without, change.after)].join('\n'),
+    };
+    return toVerdicts('redundancy', [found], fine);
+  };

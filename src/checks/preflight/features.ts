@@ -4,14 +4,19 @@ import { compareVersions } from '../../cluster/capabilities.js';
 import { migrationAdvice } from '../../cluster/mirroring.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { comparePackageVersions } from '../../ssh/packages/package-manager.js';
-import { featuresInDefinitions, loggedFeatures, reportedFeatures } from '../deprecated-features.js';
-import { checkStableFlags, enableFlagsText } from '../feature-flags.js';
+import {
+  checkStableFlags,
+  enableFlagsText,
+  featuresInDefinitions,
+  loggedFeatures,
+  reportedFeatures,
+} from '../features.js';
 import { errorWithHint, type HealthFinding } from '../finding.js';
 import { askEach } from '../node-queries.js';
 import { type MemberSurvey, runningVersions, type Survey, sourceVersion, targetVersion } from '../survey/survey.js';
 import { settingsOf } from '../tables/config-settings.js';
-import { deniedSince, flagsRequiredBefore, unreportedFeatures } from '../tables/features.js';
 import { entersSpan } from '../tables/upgrade-path.js';
+import { deniedSince, flagsRequiredBefore, unreportedFeatures } from '../tables/version-requirements.js';
 import {
   answeringMembers,
   asBlocker,

@@ -5,9 +5,8 @@ import { runAsRabbitmq } from '../../ssh/sudo.js';
 import type { NamedNode } from '../node-queries.js';
 import { hasKhepri, type MemberSurvey, pendingMembers, sourceVersion, targetVersion } from '../survey/survey.js';
 import { fileRules } from '../tables/config-keys.js';
-import { type ConfigFinding, configFindings } from '../tables/config-rules.js';
+import { type ConfigFinding, configFindings, pluginFindings, pluginsOf } from '../tables/config-rules.js';
 import { isInterpolated, partitionHandlingOf, settingsOf, settingsOfConf } from '../tables/config-settings.js';
-import { pluginFindings, pluginsOf } from '../tables/plugins.js';
 import { entersSpan } from '../tables/upgrade-path.js';
 import { type Check, eachMember, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
 

@@ -1,4 +1,4 @@
-import { tools } from '../program.js';
+import { tools } from '../process.js';
 
 const linkNames = tools.join(' ');
 

@@ -1,7 +1,9 @@
 import { DataError, UsageError } from '../../errors.js';
 import {
   flag,
+  integer,
   type JsonText,
+  json,
   jsonText,
   type OptionFlag,
   oneOf,
@@ -9,7 +11,9 @@ import {
   parsedOption,
   parseInteger,
   rabbitctlOnly,
+  text,
   vhost,
+  withDefault,
 } from './input.js';
 
 /** JSON given by an option, parsed when it is used. */
@@ -92,3 +96,28 @@ export function refuseDefaultExchange(source: string | undefined): void {
   if (source === '' || source === 'amq.default')
     throw new UsageError('the default exchange cannot be bound or unbound');
 }
+
+/** Arguments of set_policy and set_operator_policy. */
+export const policyArguments = {
+  name: text('name of the policy'),
+  pattern: text('regular expression that matches queue and exchange names'),
+  definition: json('policy definition, as JSON'),
+};
+
+export const policyOptions = {
+  vhost,
+  priority: integer('policy priority; the highest wins', 0),
+  'apply-to': withDefault(
+    option('queues, exchanges or all; newer versions also classic_queues, quorum_queues, streams'),
+    'all',
+  ),
+};
+
+interface PolicyCommandInput {
+  readonly args: { readonly name: string; readonly pattern: string; readonly definition: JsonText };
+  readonly flags: { readonly vhost: string; readonly priority: number; readonly 'apply-to': string | undefined };
+}
+
+/** The common ending of both banners. */
+export const policyBanner = ({ args, flags }: PolicyCommandInput): string =>
+  `"${args.name}" for pattern "${args.pattern}" to "${args.definition.text}" with priority "${flags.priority}" for vhost "${flags.vhost}" ...`;

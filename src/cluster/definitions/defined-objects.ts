@@ -1,8 +1,8 @@
 import { type Fields, type ObjectKind, objectKinds } from '../../api/definitions.js';
 import { parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
+import { kindSpecs } from './document.js';
 import { LazyList } from './lazy-list.js';
-import { kindSpecs } from './object-kinds.js';
 import { PackedMap } from './packed-map.js';
 
 /** An object in definitions. */

@@ -3,8 +3,8 @@ import { parseJson, printJson } from '../../api/json.js';
 import { visible } from '../../format/visible.js';
 import { redactText } from '../../ssh/redact.js';
 import { canonicalJson, type DefinedObject, type DefinedObjects } from './defined-objects.js';
+import { kindSpecs, vhostKinds } from './document.js';
 import { LazyList } from './lazy-list.js';
-import { kindSpecs, vhostKinds } from './object-kinds.js';
 
 /** An object that differs between two sets of definitions. */
 export interface Difference {

@@ -14,10 +14,10 @@ import {
   isPassword,
   objectText,
 } from './differences.js';
+import { kindSpecs } from './document.js';
 import { isBuiltInExchange, referencesOf } from './import-obstacles.js';
 import { LazyList } from './lazy-list.js';
 import { belongsToLink } from './link-exchanges.js';
-import { kindSpecs } from './object-kinds.js';
 import { fetchDefinitions, type ReadDefinitionsOptions } from './read-definitions.js';
 import type { Broker } from './refusals.js';
 

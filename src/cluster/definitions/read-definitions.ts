@@ -11,8 +11,8 @@ import { fileError, readingFile } from '../../file-error.js';
 import { visible } from '../../format/visible.js';
 import { decodeChunks } from '../../text-input.js';
 import { DefinedObjects } from './defined-objects.js';
+import { kindSpecs, vhostKinds } from './document.js';
 import { JsonScanner, JsonSyntaxError } from './json-scanner.js';
-import { kindSpecs, vhostKinds } from './object-kinds.js';
 
 export interface DefinitionsFile {
   readonly name: string;

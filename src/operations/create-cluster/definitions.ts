@@ -1,7 +1,7 @@
 import { JsonFloat, parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
+import { vhostKinds } from '../../cluster/definitions/document.js';
 import { belongsToLink } from '../../cluster/definitions/link-exchanges.js';
-import { vhostKinds } from '../../cluster/definitions/object-kinds.js';
 import { placeDefinitions } from '../../cluster/definitions/placement.js';
 import {
   collectBytes,

@@ -1,8 +1,15 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { capacity, maintenance, shape } from '../../checks/preflight/capacity.js';
-import { alarms, initialSync, leaders, membership, metadataStore } from '../../checks/preflight/cluster-health.js';
+import {
+  alarms,
+  initialSync,
+  leaders,
+  membership,
+  metadataStore,
+  mirrors,
+  quorum,
+} from '../../checks/preflight/cluster-health.js';
 import { reach } from '../../checks/preflight/reach.js';
-import { mirrors, quorum } from '../../checks/preflight/replicas.js';
 import type { Check } from '../../checks/preflight/verdict.js';
 import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
 import { drainedNodes, isDrained } from '../../checks/views.js';

@@ -1,4 +1,4 @@
-import type { MembershipSummary } from '../../checks/survey/fault-tolerance.js';
+import type { MembershipSummary } from '../../checks/survey/queue-copies.js';
 import type { Clock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';

@@ -1,5 +1,5 @@
-import { checkPeers } from '../../checks/peer-health.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
+import { checkPeers } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';

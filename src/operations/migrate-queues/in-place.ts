@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
-import { sameArguments } from '../../api/bindings.js';
 import { deletePolicy, listPolicies } from '../../api/policies.js';
 import { isFound } from '../../api/refusals.js';
+import { sameArguments } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import { changeVhost } from '../../cluster/vhosts.js';

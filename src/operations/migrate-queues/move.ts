@@ -1,10 +1,16 @@
 import { commandToType } from '../../advice.js';
-import { bind, bindingsBetween } from '../../api/bindings.js';
 import { deleteParameter, listParameters, putParameter } from '../../api/parameters.js';
 import { deletePolicy, listPolicies, type Policy, putPolicy } from '../../api/policies.js';
 import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
-import { declareExchange, declareQueue, deleteExchange, listExchangeNames } from '../../api/topology.js';
+import {
+  bind,
+  bindingsBetween,
+  declareExchange,
+  declareQueue,
+  deleteExchange,
+  listExchangeNames,
+} from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
 import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
 import { CheckFailed, TimedOut } from '../../errors.js';

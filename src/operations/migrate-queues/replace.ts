@@ -1,8 +1,14 @@
-import { type Binding, bind, listBindings, sameArguments } from '../../api/bindings.js';
 import { listPolicies, type Policy } from '../../api/policies.js';
 import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
-import { deleteExchange, listExchangeNames } from '../../api/topology.js';
+import {
+  type Binding,
+  bind,
+  deleteExchange,
+  listBindings,
+  listExchangeNames,
+  sameArguments,
+} from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
 import { policyMismatches, typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { reassignPolicies } from '../../cluster/definitions/quorum/policies.js';

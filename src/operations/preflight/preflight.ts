@@ -9,16 +9,17 @@ import {
   leaders,
   membership,
   metadataStore,
+  mirrorSync,
+  mirrors,
+  quorum,
   vhosts,
 } from '../../checks/preflight/cluster-health.js';
-import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
 import { reach } from '../../checks/preflight/reach.js';
-import { mirrorSync, mirrors, quorum } from '../../checks/preflight/replicas.js';
 import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
 import { lasting } from '../../checks/preflight/stop-and-start.js';
 import type { Check, Verdict } from '../../checks/preflight/verdict.js';
-import { packages, path, sharedPackages, versions } from '../../checks/preflight/versions.js';
+import { erlang, packages, path, sharedPackages, versions } from '../../checks/preflight/versions.js';
 import type { Survey } from '../../checks/survey/survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';

@@ -1,7 +1,6 @@
 import { joinNames } from '../../checks/finding.js';
 import { allReplicasCommand, growCommand, maxAdvisedCommands, replicaCommand } from '../../checks/replica-commands.js';
-import type { FaultTolerance, MissingReplicas } from '../../checks/survey/fault-tolerance.js';
-import { majorityOf } from '../../checks/survey/queue-copies.js';
+import { type FaultTolerance, type MissingReplicas, majorityOf } from '../../checks/survey/queue-copies.js';
 import { counted } from '../../format/prose.js';
 import { installsFirstNode, type Plan } from '../records/plan.js';
 

@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import type { MembershipSummary } from '../../checks/survey/fault-tolerance.js';
+import type { MembershipSummary } from '../../checks/survey/queue-copies.js';
 import { isUpgrade, type RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';

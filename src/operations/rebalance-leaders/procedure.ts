@@ -1,6 +1,6 @@
 import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
-import { rebalanceLeaders } from '../../api/quorum-queues.js';
+import { rebalanceLeaders } from '../../api/queues.js';
 import { askNodeToolOrThrow } from '../../checks/node-queries.js';
 import { drainedNodes, viewFrom } from '../../checks/views.js';
 import { type Clock, systemClock } from '../../clock.js';

@@ -1,5 +1,5 @@
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { FaultTolerance } from '../../checks/survey/fault-tolerance.js';
+import type { FaultTolerance } from '../../checks/survey/queue-copies.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';

@@ -1,5 +1,5 @@
 import type { Baseline } from '../../checks/survey/baseline.js';
-import type { FaultTolerance } from '../../checks/survey/fault-tolerance.js';
+import type { FaultTolerance } from '../../checks/survey/queue-copies.js';
 import type { RestoredStart } from '../../checks/survey/start-order.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';

@@ -1,12 +1,11 @@
-import { membership, vhosts } from '../../checks/preflight/cluster-health.js';
+import { membership, redundancy, vhosts } from '../../checks/preflight/cluster-health.js';
 import { leavingNodeChecks } from '../../checks/preflight/leaving-node.js';
 import { reach } from '../../checks/preflight/reach.js';
-import { redundancy } from '../../checks/preflight/replicas.js';
 import type { Check } from '../../checks/preflight/verdict.js';
 import type { Baseline } from '../../checks/survey/baseline.js';
 import { takeBaseline } from '../../checks/survey/baseline.js';
-import { type MembershipChange, predictFaultTolerance } from '../../checks/survey/fault-tolerance.js';
 import { type LeavingNode, surveyLeavingNode } from '../../checks/survey/joining-and-leaving.js';
+import { type MembershipChange, predictFaultTolerance } from '../../checks/survey/queue-copies.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { runClusterState } from '../engine/engine.js';

@@ -1,22 +1,25 @@
 import { commandToType } from '../../advice.js';
 import { getGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
-import { membership, metadataStore, vhosts } from '../../checks/preflight/cluster-health.js';
+import { membership, metadataStore, redundancy, vhosts } from '../../checks/preflight/cluster-health.js';
 import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
 import { replacedChecks, withUnmovableCopies } from '../../checks/preflight/leaving-node.js';
 import { reach } from '../../checks/preflight/reach.js';
-import { redundancy } from '../../checks/preflight/replicas.js';
 import type { Check, Verdict } from '../../checks/preflight/verdict.js';
 import { versions } from '../../checks/preflight/versions.js';
 import { takeBaseline } from '../../checks/survey/baseline.js';
-import { type MembershipChange, predictFaultTolerance } from '../../checks/survey/fault-tolerance.js';
 import {
   type JoiningNode,
   type LeavingNode,
   surveyJoiningNodes,
   surveyLeavingNode,
 } from '../../checks/survey/joining-and-leaving.js';
-import { isReplicated, queueKey } from '../../checks/survey/queue-copies.js';
+import {
+  isReplicated,
+  type MembershipChange,
+  predictFaultTolerance,
+  queueKey,
+} from '../../checks/survey/queue-copies.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import { viewFrom } from '../../checks/views.js';
 import type { Cluster } from '../../cluster/cluster.js';

@@ -1,10 +1,9 @@
 import { commandToType } from '../../advice.js';
 import { mirrorCritical } from '../../checks/mirrors.js';
-import { explainNoAnswer } from '../../checks/peer-health.js';
 import { listLeaderlessQueues } from '../../checks/queues.js';
 import { type CriticalQueue, findUnderReplicated, initialSyncPending, quorumCritical } from '../../checks/quorum.js';
 import { raisedAlarms } from '../../checks/resources.js';
-import { viewFrom } from '../../checks/views.js';
+import { explainNoAnswer, viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';

@@ -1,5 +1,4 @@
 import { commandToType } from '../../advice.js';
-import { sameArguments } from '../../api/bindings.js';
 import { parseJson, printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listNodes } from '../../api/nodes.js';
@@ -7,7 +6,7 @@ import { getOverview } from '../../api/overview.js';
 import type { Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { asRecord } from '../../api/shapes.js';
-import { deleteExchange } from '../../api/topology.js';
+import { deleteExchange, sameArguments } from '../../api/topology.js';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import type { ShardingOptions } from '../../cluster/runs/run-options.js';

@@ -1,9 +1,8 @@
 import { commandToType } from '../../advice.js';
-import type { Binding } from '../../api/bindings.js';
 import { printJson } from '../../api/json.js';
 import type { Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
-import { deleteExchange } from '../../api/topology.js';
+import { type Binding, deleteExchange } from '../../api/topology.js';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { ShardingOptions } from '../../cluster/runs/run-options.js';
 import { hashExchangeType } from '../../cluster/shards.js';

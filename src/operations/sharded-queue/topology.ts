@@ -1,4 +1,3 @@
-import { type Binding, bind, listBindings } from '../../api/bindings.js';
 import { parseJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { getMessages } from '../../api/messages.js';
@@ -7,11 +6,14 @@ import { listPolicies } from '../../api/policies.js';
 import { deleteQueue, listEveryQueue, listQueues, type Queue } from '../../api/queues.js';
 import { isFound, mapNotFound, noSuchVhost } from '../../api/refusals.js';
 import {
+  type Binding,
+  bind,
   declareExchange,
   declareQueue,
   type Exchange,
   type ExchangeDefinition,
   exchangeItems,
+  listBindings,
   type QueueDefinition,
 } from '../../api/topology.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';

@@ -1,16 +1,19 @@
 import { DataError } from '../../errors.js';
 import { type Term, Tuple } from '../../format/erlang/term.js';
 import { tableCell } from '../../format/table-cell.js';
-import { type Answers, columns, inside, messageOf, rows, type Variants } from '../shapes/answer.js';
 import {
+  type Answers,
   address,
   anyValue,
   atomName,
   boolean,
+  columns,
   each,
+  inside,
   integer,
   listOf,
   mapOf,
+  messageOf,
   number,
   objects,
   optionalText,
@@ -18,10 +21,12 @@ import {
   pid,
   prepared,
   printed,
+  rows,
   table,
   text,
   texts,
   unpacked,
+  type Variants,
 } from '../shapes/shape.js';
 import { entriesOf, fieldsOf, pairsAsTuples, textOf } from '../shapes/terms.js';
 

@@ -1,24 +1,16 @@
 import { type Term, Tuple } from '../../format/erlang/term.js';
 import {
   type Answers,
-  columns,
-  inside,
-  named,
-  rows,
-  single,
-  stream,
-  values,
-  withOption,
-  without,
-} from '../shapes/answer.js';
-import {
   address,
   boolean,
+  columns,
   each,
   erlangValue,
+  inside,
   integer,
   listOf,
   mapOf,
+  named,
   number,
   object,
   objects,
@@ -26,9 +18,15 @@ import {
   orElse,
   prepared,
   printed,
+  rows,
+  single,
+  stream,
   table,
   text,
   texts,
+  values,
+  withOption,
+  without,
 } from '../shapes/shape.js';
 import { entriesOf, fieldsOf, isList, pairsAsTuples } from '../shapes/terms.js';
 

@@ -1,7 +1,8 @@
 import type { Term } from '../../format/erlang/term.js';
-import { type Answers, type CommandInput, rows, single, type Variants } from '../shapes/answer.js';
 import {
+  type Answers,
   boolean,
+  type CommandInput,
   each,
   type Fields,
   integer,
@@ -12,9 +13,12 @@ import {
   objects,
   optionalText,
   orElse,
+  rows,
   type Shape,
+  single,
   text,
   texts,
+  type Variants,
 } from '../shapes/shape.js';
 import { fieldsOf } from '../shapes/terms.js';
 import { lockOwner } from './reports.js';

@@ -2,19 +2,13 @@ import { type Term, Tuple } from '../../format/erlang/term.js';
 import {
   type Answer,
   type Answers,
-  doneFields,
-  inside,
-  messageOf,
-  rows,
-  single,
-  values,
-  withOption,
-} from '../shapes/answer.js';
-import {
   boolean,
+  doneFields,
   each,
   type Fields,
+  inside,
   integer,
+  messageOf,
   number,
   object,
   objects,
@@ -22,10 +16,14 @@ import {
   orElse,
   prepared,
   printed,
+  rows,
+  single,
   table,
   text,
   texts,
   unpacked,
+  values,
+  withOption,
 } from '../shapes/shape.js';
 import { entriesOf, fieldsOf, isList, toData } from '../shapes/terms.js';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Queue } from '../../../src/api/queues.js';
-import { mirrorSync } from '../../../src/checks/preflight/replicas.js';
+import { mirrorSync } from '../../../src/checks/preflight/cluster-health.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { restart, three, verdictLines } from './surveys.js';
 

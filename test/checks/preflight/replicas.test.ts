@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mirrors, quorum } from '../../../src/checks/preflight/replicas.js';
+import { mirrors, quorum } from '../../../src/checks/preflight/cluster-health.js';
 import { Unavailable } from '../../../src/errors.js';
 import { failedCheck, member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
-import { redundancy } from '../../../src/checks/preflight/replicas.js';
-import { computeFaultTolerance, type MembershipChange } from '../../../src/checks/survey/fault-tolerance.js';
-import type { QueueCopies } from '../../../src/checks/survey/queue-copies.js';
+import { redundancy } from '../../../src/checks/preflight/cluster-health.js';
+import {
+  computeFaultTolerance,
+  type MembershipChange,
+  type QueueCopies,
+} from '../../../src/checks/survey/queue-copies.js';
 import type { Survey } from '../../../src/checks/survey/survey.js';
 import { afterwardsText } from '../../../src/operations/progress/membership-text.js';
 import { restart } from '../preflight/surveys.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { erlangRange, isErlangSupported } from '../../../src/checks/tables/erlang-ranges.js';
+import { erlangRange, isErlangSupported } from '../../../src/checks/tables/version-requirements.js';
 
 // The first and the last RabbitMQ version of each row of the guide.
 it.each([

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { flagsRequiredBefore } from '../../../src/checks/tables/features.js';
+import { flagsRequiredBefore } from '../../../src/checks/tables/version-requirements.js';
 
 const of311 = [
   'implicit_default_bindings',

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { pluginFindings, pluginsOf } from '../../../src/checks/tables/plugins.js';
+import { pluginFindings, pluginsOf } from '../../../src/checks/tables/config-rules.js';
 
 it.each([
   ['[rabbitmq_management,rabbitmq_mqtt].\n', ['rabbitmq_management', 'rabbitmq_mqtt']],

@@ -1,4 +1,4 @@
-import { shorten } from '../../../src/format/display-width.js';
+import { shorten } from '../../../src/format/prose.js';
 import { visible } from '../../../src/format/visible.js';
 import type { DisplayStyle } from '../../../src/operations/progress/renderer.js';
 

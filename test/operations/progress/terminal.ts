@@ -1,4 +1,4 @@
-import { displayWidth } from '../../../src/format/display-width.js';
+import { displayWidth } from '../../../src/format/prose.js';
 
 /** One row of the screen; `wrapped` when the next row continues its line. */
 interface Row {

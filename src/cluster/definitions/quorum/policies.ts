@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { printJson } from '../../../api/json.js';
 import type { ManagementApi } from '../../../api/management-api.js';
 import { deletePolicy, type Policy, type PolicyKind, putPolicy } from '../../../api/policies.js';
-import { patternMatches, supportsPolicyKeys } from '../../policy-matching.js';
+import { patternMatches, supportsPolicyKeys } from '../../policies.js';
 import { foreignKeys, isAtLeast, type Settings } from './settings.js';
 
 /** A new policy. Its name is not in use, so deleting it undoes it. */

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import type { Binding } from '../../../api/bindings.js';
 import { parseJson, printJson } from '../../../api/json.js';
 import { listGlobalParameters } from '../../../api/parameters.js';
 import type { Permission } from '../../../api/permissions.js';
 import { asRecord } from '../../../api/shapes.js';
+import type { Binding } from '../../../api/topology.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import type { PolicyCopy } from '../../../cluster/definitions/quorum/policies.js';
 import type { Settings } from '../../../cluster/definitions/quorum/settings.js';

@@ -1,12 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { commandToType } from '../../../advice.js';
-import { bind } from '../../../api/bindings.js';
 import { type ManagementApi, path } from '../../../api/management-api.js';
 import { publish } from '../../../api/messages.js';
 import { putParameter } from '../../../api/parameters.js';
 import { deleteQueue } from '../../../api/queues.js';
 import { isFound } from '../../../api/refusals.js';
-import { declareExchange, declareQueue } from '../../../api/topology.js';
+import { bind, declareExchange, declareQueue } from '../../../api/topology.js';
 import { deleteVhost, putVhost } from '../../../api/vhosts.js';
 import { systemClock as clock } from '../../../clock.js';
 import { CheckFailed } from '../../../errors.js';

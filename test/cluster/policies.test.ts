@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { policiesThatMatch, supportsPolicyKeys } from '../../src/cluster/policy-matching.js';
+import { policiesThatMatch, supportsPolicyKeys } from '../../src/cluster/policies.js';
 import { NotOverHttp } from '../../src/errors.js';
 
 const policy = (name: string, given: object = {}) => ({

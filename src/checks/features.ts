@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
 import type { Fields } from '../api/definitions.js';
-import { listUsedDeprecatedFeatures } from '../api/feature-flags.js';
+import { type FeatureFlag, listFeatureFlags, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { listPolicies, type PolicyKind } from '../api/policies.js';
 import { queueItems } from '../api/queues.js';
@@ -8,10 +8,10 @@ import { type CheckedKind, findRefusals, type Refusal } from '../cluster/definit
 import { migrationAdvice } from '../cluster/mirroring.js';
 import { CheckFailed, NotPermitted } from '../errors.js';
 import { runAsRoot } from '../ssh/sudo.js';
-import { type HealthFinding, joinNames, type Outcome, queueName } from './finding.js';
+import { type HealthFinding, joinNames, type Outcome, outcome, queueName } from './finding.js';
 import { firstNode, type NamedNode } from './node-queries.js';
-import type { Snapshot } from './snapshot.js';
-import { unreportedFeatures } from './tables/features.js';
+import { answering, type Snapshot } from './snapshot.js';
+import { unreportedFeatures } from './tables/version-requirements.js';
 
 /** Returns one finding for each deprecated feature that the broker or its definitions show to be in use. */
 export async function checkDeprecatedFeatures(snapshot: Pick<Snapshot, 'nodes'>): Promise<Outcome> {
@@ -140,3 +140,34 @@ const visiblePolicies = (api: ManagementApi, kind: PolicyKind) =>
     if (error instanceof NotPermitted) return [];
     throw error;
   });
+
+/** Finds disabled stable feature flags. `versions` are the RabbitMQ versions that the nodes run. */
+export function checkStableFlags(
+  flags: readonly FeatureFlag[],
+  versions: readonly (string | undefined)[],
+): readonly HealthFinding[] {
+  // During an upgrade, the newer version's flags cannot be enabled yet.
+  if (new Set(versions).size > 1) return [];
+  const disabled = flags.filter(({ state, stability }) => state === 'disabled' && stability === 'stable');
+  const names = disabled.flatMap(({ name }) => name ?? []);
+  if (names.length === 0) return [];
+  const message = `stable feature flags are off: ${joinNames(names)}`;
+  return [{ check: 'feature-flags', level: 'warning', names, message, advice: enableFlagsText(disabled) }];
+}
+
+/** Runs `checkStableFlags` on a snapshot. Sends no request during an upgrade. */
+export async function checkFeatureFlags(snapshot: Snapshot): Promise<Outcome> {
+  const versions = answering(snapshot.nodes).map(({ overview }) => overview.rabbitmq_version);
+  if (new Set(versions).size > 1) return outcome([]);
+  return firstNode(snapshot, 'feature-flags', async ({ node }) =>
+    checkStableFlags(await listFeatureFlags(node.api), versions),
+  );
+}
+
+/** Returns the commands that enable the flags. Experimental flags (khepri_db before 4.2) need --experimental. */
+export function enableFlagsText(flags: readonly FeatureFlag[]): string {
+  const commands = flags.map(({ name = 'NAME', stability }) =>
+    commandToType('enable_feature_flag', [name], { experimental: stability === 'experimental' }),
+  );
+  return `Turn them on when all nodes are up:\n${commands.join('\n')}`;
+}

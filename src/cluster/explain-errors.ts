@@ -1,10 +1,20 @@
 import { commandToType } from '../advice.js';
 import { ApiRefused } from '../api/errors.js';
 import { getQueue } from '../api/queues.js';
-import { isFound } from '../api/refusals.js';
-import { CheckFailed, DataError, NotFound, NotOverHttp } from '../errors.js';
+import { isFound, isMissingRoute } from '../api/refusals.js';
+import {
+  CheckFailed,
+  CliError,
+  DataError,
+  type ErrorFacts,
+  Interrupted,
+  NoSuchUser,
+  NotFound,
+  NotOverHttp,
+  UsageError,
+} from '../errors.js';
 import { hasFeature } from './capabilities.js';
-import type { Cluster } from './cluster.js';
+import type { Cluster, NodeVersion } from './cluster.js';
 
 /** rabbitmqctl's error for a missing queue in the given version. */
 export const noSuchQueue = (queue: string, vhost: string, rabbitmq: string): DataError =>
@@ -47,3 +57,40 @@ const refusalMessages: Readonly<Record<string, string>> = {
   node_not_running: 'the node is not running',
   last_node: 'the last member cannot be removed',
 };
+
+/** Awaits a request about an existing user's limits. Throws UsageError if the server's version has no user limits. */
+export async function explainUnsupportedUserLimits<T>(
+  request: Promise<T>,
+  version: () => Promise<NodeVersion>,
+): Promise<T> {
+  try {
+    return await request;
+  } catch (cause) {
+    if (!isMissingRoute(cause)) throw cause;
+    const { rabbitmq } = await version();
+    if (hasFeature(rabbitmq, 'user_limits')) throw cause;
+    throw new UsageError(`RabbitMQ ${rabbitmq} does not support user limits`, {
+      hint: 'They were added in 3.8.10.',
+      cause,
+    });
+  }
+}
+
+/**
+ * Adds the progress so far to an error that stopped a task halfway. Interrupted stays Interrupted. Anything but a
+ * CliError is returned unchanged, so a bug does not look like a broker failure.
+ */
+export function withPartialProgress(
+  cause: unknown,
+  progress: string,
+  facts: ErrorFacts & { readonly message?: string } = {},
+): unknown {
+  if (!(cause instanceof CliError)) return cause;
+  const Failure = cause instanceof Interrupted ? Interrupted : CheckFailed;
+  const answered = [DataError, NoSuchUser, CheckFailed].some((Kind) => cause instanceof Kind) && !cause.sameInJson;
+  return new Failure(facts.message ?? cause.message, {
+    ...{ hint: cause.hint === undefined ? progress : `${cause.hint}\n${progress}`, exitCode: cause.exitCode, cause },
+    ...(answered ? {} : { sameInJson: true as const }),
+    ...facts,
+  });
+}

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { checkDeprecatedFeatures } from '../../src/checks/deprecated-features.js';
+import { checkDeprecatedFeatures } from '../../src/checks/features.js';
 import { CheckFailed } from '../../src/errors.js';
 import { member } from './preflight/surveys.js';
 
