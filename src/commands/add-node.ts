@@ -26,6 +26,6 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/node-operation.js')).nodeOperation('add-node', this.context);
+    return (await import('../operations/operation.js')).nodeOperation('add-node', this.context);
   }
 }

@@ -24,6 +24,6 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/node-operation.js')).nodeOperation('remove-node', this.context);
+    return (await import('../operations/operation.js')).nodeOperation('remove-node', this.context);
   }
 }

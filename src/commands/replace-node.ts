@@ -24,6 +24,6 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/node-operation.js')).nodeOperation('replace-node', this.context);
+    return (await import('../operations/operation.js')).nodeOperation('replace-node', this.context);
   }
 }

@@ -24,6 +24,6 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/node-operation.js')).nodeOperation('restart-node', this.context);
+    return (await import('../operations/operation.js')).nodeOperation('restart-node', this.context);
   }
 }

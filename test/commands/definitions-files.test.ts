@@ -9,7 +9,7 @@ import importDefinitions from '../../src/commands/import_definitions.js';
 import setPolicy from '../../src/commands/set_policy.js';
 import { DataError, Unavailable } from '../../src/errors.js';
 import type { Manifest } from '../../src/operations/backup-files/backup-directory.js';
-import { readDefinitions } from '../../src/operations/create-cluster/definitions.js';
+import { readDefinitions } from '../../src/operations/create-cluster/users-and-definitions.js';
 import { readBackupDefinitions } from '../../src/operations/restore/survey.js';
 import { api, bodyOf, json, serve } from '../api/servers.js';
 import { builtTool } from '../cli/built-tool.js';

@@ -8,7 +8,7 @@ import {
   changesPassword,
   findMissingDefinitions,
   readDefinitions,
-} from '../../src/operations/create-cluster/definitions.js';
+} from '../../src/operations/create-cluster/users-and-definitions.js';
 import { parseLogPositions } from '../../src/operations/membership/grow-steps.js';
 
 describe('definitions that a cluster lacks', () => {

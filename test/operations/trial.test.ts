@@ -1,14 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
 import { nextStep } from '../../src/operations/choose-upgrade-target.js';
-import { parseReport } from '../../src/operations/trial/agent.js';
+import { definitionSteps, parseReport } from '../../src/operations/trial/agent.js';
 import {
   parseAssignments,
   parseEnvironmentFile,
   parseSections,
   printSections,
 } from '../../src/operations/trial/broker-setup.js';
-import { definitionSteps } from '../../src/operations/trial/definition-steps.js';
 import { judgeTrial, type TrialRecord } from '../../src/operations/trial/judge.js';
 import { runTrial } from '../../src/operations/trial/run-trial.js';
 import { trialVerdicts } from '../../src/operations/trial/upgrade-trial.js';

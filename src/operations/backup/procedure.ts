@@ -20,13 +20,11 @@ import {
 import { backUpConfiguration } from '../backup-files/configuration.js';
 import { findCustomBase, findCustomDataLocation } from '../backup-files/node-data.js';
 import { verifyDataArchive } from '../backup-files/verify.js';
-import { type Engine, runClusterState } from '../engine/engine.js';
+import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { type Turn, turnRunner } from '../engine/node-turn.js';
-import { Paused } from '../engine/paused.js';
 import type { Procedure } from '../engine/procedure.js';
-import { makePlan } from '../preflight/make-plan.js';
-import { rollingChecks } from '../preflight/preflight.js';
+import { makePlan, rollingChecks } from '../preflight/preflight.js';
 import { rollingTurn } from '../rolling/procedure.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
 import { halfWayFirst, rollingStatus } from '../rolling/status.js';

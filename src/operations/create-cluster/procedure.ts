@@ -22,15 +22,17 @@ import { joiningNodeContext } from '../membership/rollback.js';
 import { installsFirstNode } from '../records/plan.js';
 import { recordMembershipSummary, release } from '../steps/after-nodes.js';
 import { verify } from '../steps/verify.js';
-import { changesPassword, findMissingDefinitions, readDefinitions } from './definitions.js';
 import {
   applyGuestAction,
+  changesPassword,
   ensureAdministrator,
+  findMissingDefinitions,
   guestNeedsChange,
   isAdministrator,
   type NewPasswords,
   newPasswords,
-} from './users.js';
+  readDefinitions,
+} from './users-and-definitions.js';
 
 /** Joins all nodes to the first one, then applies the requested cluster setup. */
 export const createCluster: Procedure = {

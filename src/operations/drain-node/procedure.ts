@@ -27,11 +27,11 @@ import {
 } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
 import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
-import { makePlan } from '../preflight/make-plan.js';
+import { makePlan } from '../preflight/preflight.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
 import { release } from '../steps/after-nodes.js';
-import { awaitMirrors, awaitQuorum } from '../steps/await-replicas.js';
 import { drain, moveLeaders, verifyDrain } from '../steps/drain.js';
+import { awaitMirrors, awaitQuorum } from '../steps/replicas.js';
 
 interface DrainFacts {
   readonly drained: boolean;

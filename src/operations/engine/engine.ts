@@ -2,15 +2,14 @@ import type { MembershipSummary } from '../../checks/survey/queue-copies.js';
 import type { Clock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
-import { type ClusterState, defaultTimeouts } from '../../cluster/runs/state-name.js';
-import { CliError, Interrupted, Locked } from '../../errors.js';
+import { type ClusterState, defaultTimeouts, type StateName } from '../../cluster/runs/state-name.js';
+import { CliError, type ErrorFacts, Interrupted, Locked } from '../../errors.js';
 import type { ClusterLock } from '../lock/run-lock.js';
-import { isMachineFailure } from '../nodes/unreachable.js';
+import { isMachineFailure } from '../nodes/open-run-nodes.js';
 import type { DisplayStyle, RendererKind, Screen } from '../progress/renderer.js';
 import type { RunEventBody } from '../records/event.js';
 import type { Plan } from '../records/plan.js';
 import type { Stopwatch } from './open-engine.js';
-import { Paused } from './paused.js';
 
 /** The context shared by all steps of a run. */
 export interface Engine extends RunNodes {
@@ -102,4 +101,23 @@ export async function runClusterState(
       cause: error,
     });
   }
+}
+
+/** Why a run stopped where it did: the state, or `canary`, `interrupted`, `lock`. */
+export type PauseReason = StateName | 'canary' | 'interrupted' | 'lock';
+
+/** A run stopped and can continue: nothing is lost, and `resume` inspects the cluster again. */
+export class Paused extends CliError {
+  readonly defaultExitCode = 75;
+  readonly reason: PauseReason;
+
+  constructor(reason: PauseReason, message: string, facts: ErrorFacts = {}) {
+    super(message, facts);
+    this.reason = reason;
+  }
+}
+
+/** The run has ended; `message` describes the state of the cluster. */
+export class Aborted extends CliError {
+  readonly defaultExitCode = 76;
 }

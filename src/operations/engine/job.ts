@@ -1,8 +1,7 @@
 import { headOf } from '../../config/node-name.js';
 import { CheckFailed, CliError, TimedOut, Unavailable } from '../../errors.js';
-import type { Engine } from './engine.js';
+import { type Engine, Paused } from './engine.js';
 import type { NodeContext } from './node-turn.js';
-import { Paused } from './paused.js';
 
 /** A step that runs as a transient unit, which outlives the connection. */
 export type Job = 'stop' | 'install' | 'start' | 'way-back';

@@ -4,9 +4,8 @@ import type { Member } from '../../cluster/runs/member.js';
 import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
 import type { NodePlan } from '../records/plan.js';
-import type { Engine } from './engine.js';
+import { type Engine, Paused } from './engine.js';
 import type { NodeFacts } from './node-facts.js';
-import { Paused } from './paused.js';
 import type { TakeTurn } from './procedure.js';
 import { type PollOptions, waitUntil } from './wait-until.js';
 

@@ -1,7 +1,7 @@
 import { NoTokenNow } from '../../api/errors.js';
 import { type Clock, suspendedMs } from '../../clock.js';
 import { CliError, ConfigError, NotPermitted, TimedOut, UsageError } from '../../errors.js';
-import { Paused } from './paused.js';
+import { Paused } from './engine.js';
 
 export interface PollOptions {
   readonly clock: Clock;

@@ -19,8 +19,7 @@ import type { NodePlan, Plan } from '../records/plan.js';
 import { type Configured, readConfiguration } from './configuration.js';
 import { readFiles } from './files.js';
 import { loginFindings } from './first-node.js';
-import { planHostNames } from './host-names.js';
-import { claimFile, type InstallTarget, readMachine } from './machine.js';
+import { claimFile, type InstallTarget, planHostNames, readMachine } from './machine.js';
 
 /** Plans a cluster whose first node is not installed yet. */
 export function planNewCluster(cluster: Cluster, runNodes: RunNodes, options: RunOptions): Promise<PlanResult> {

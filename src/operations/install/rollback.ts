@@ -1,8 +1,7 @@
 import { CliError } from '../../errors.js';
-import type { Engine } from '../engine/engine.js';
+import { type Engine, Paused } from '../engine/engine.js';
 import { jobName, runJob } from '../engine/job.js';
 import type { NodeContext } from '../engine/node-turn.js';
-import { Paused } from '../engine/paused.js';
 import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.js';
 import { joiningNodeContext, joinRollback, joinStatus } from '../membership/rollback.js';
 import type { NodeStatus } from '../progress/status-text.js';

@@ -1,7 +1,6 @@
 import { posix } from 'node:path';
 import { hostOf, shortHost } from '../../config/node-name.js';
-import { matchingAddress, withoutPrefix } from './host-names.js';
-import type { InstallTarget } from './machine.js';
+import { type InstallTarget, matchingAddress, withoutPrefix } from './machine.js';
 
 // These functions work on the text of rabbitmq.conf, Erlang terms, shell variables and systemd drop-ins alike.
 

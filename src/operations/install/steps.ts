@@ -13,16 +13,17 @@ import { type NodeContext, nodeConditions, type Step, type Turn } from '../engin
 import { withTimeLimit } from '../engine/wait-until.js';
 import { copyCookie, isRamNode, type JoinFacts, readJoinFacts } from '../membership/join-steps.js';
 import { runStepTool } from '../steps/node-tool.js';
-import { secretHider } from '../trial/config-files.js';
+import { secretHider } from '../trial/broker-setup.js';
 import { readConfiguration } from './configuration.js';
 import { applyFiles, readFiles } from './files.js';
 import { createLogin } from './first-node.js';
-import { addHostScript, planHostNames } from './host-names.js';
 import {
+  addHostScript,
   claimScript,
   configuredScript,
   firstStartScript,
   installScript,
+  planHostNames,
   readMachine,
   releaseScript,
   runScript,

@@ -2,8 +2,8 @@ import { listCopiesOn, queueTitle } from '../../checks/survey/queue-copies.js';
 import type { Survey } from '../../checks/survey/survey.js';
 import { type NodeView, readLocalView, viewFrom } from '../../checks/views.js';
 import { TimedOut } from '../../errors.js';
+import { Paused } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
-import { Paused } from '../engine/paused.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
 
 /**

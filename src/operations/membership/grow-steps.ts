@@ -20,7 +20,7 @@ import { CheckFailed } from '../../errors.js';
 import { parseToolJson } from '../../ssh/rabbitmqctl.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
-import { changeReplicas, type ReplicaChangeFailure } from './change-replicas.js';
+import { changeReplicas, type ReplicaChangeFailure } from '../steps/replicas.js';
 import type { JoinFacts } from './join-steps.js';
 import { isDeferredUntilForget, needsNodeForMajority } from './leave-steps.js';
 import { leavingNodeContext } from './rollback.js';

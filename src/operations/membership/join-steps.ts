@@ -5,9 +5,9 @@ import { isApplicationRunning, viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { runAsRabbitmq } from '../../ssh/sudo.js';
+import { Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import { Paused } from '../engine/paused.js';
 import { runStepTool } from '../steps/node-tool.js';
 import { awaitSeenByAll } from './agreement.js';
 

@@ -7,14 +7,13 @@ import {
 } from '../../checks/survey/queue-copies.js';
 import { isDrained, viewFrom } from '../../checks/views.js';
 import { CheckFailed } from '../../errors.js';
-import { maySkipNode } from '../engine/engine.js';
+import { maySkipNode, Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import { Paused } from '../engine/paused.js';
-import { isUnreachable } from '../nodes/unreachable.js';
+import { isUnreachable } from '../nodes/open-run-nodes.js';
 import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.js';
 import { runStepTool } from '../steps/node-tool.js';
-import { changeReplicas, type ReplicaChangeFailure } from './change-replicas.js';
+import { changeReplicas, type ReplicaChangeFailure } from '../steps/replicas.js';
 
 /** A leaving node's progress, as its peers see it. */
 export interface LeaveFacts {

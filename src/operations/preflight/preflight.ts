@@ -20,9 +20,116 @@ import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/p
 import { lasting } from '../../checks/preflight/stop-and-start.js';
 import type { Check, Verdict } from '../../checks/preflight/verdict.js';
 import { erlang, packages, path, sharedPackages, versions } from '../../checks/preflight/versions.js';
-import type { Survey } from '../../checks/survey/survey.js';
+import { takeBaseline } from '../../checks/survey/baseline.js';
+import {
+  customDataBase,
+  initialProgress,
+  type MemberSurvey,
+  type NodeProgress,
+  type Survey,
+} from '../../checks/survey/survey.js';
+import { takeSurvey } from '../../checks/survey/take-survey.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { CliError } from '../../errors.js';
+import { matchingNode } from '../../config/node-name.js';
+import { CliError, UsageError } from '../../errors.js';
+import { nearest } from '../../nearest.js';
+import type { PlanResult } from '../engine/procedure.js';
+import type { NodePlan } from '../records/plan.js';
+
+/** How to evaluate a plan. The defaults are those of upgrades and restarts. */
+export interface PlanRules {
+  readonly checks?: Readonly<Record<string, Check>>;
+  /** Returns a node's progress before the run starts. */
+  readonly standing?: (
+    surveyed: MemberSurvey,
+    options: RunOptions,
+    survey: Survey,
+  ) => NodeProgress | Promise<NodeProgress>;
+}
+
+/**
+ * Builds the plan and runs the preflight. Changes nothing. Throws UsageError for a non-member, DataError for an
+ * ambiguous name, and errors from listing the members.
+ */
+export async function makePlan(
+  cluster: Cluster,
+  members: readonly Member[],
+  requested: RunOptions,
+  { checks = rollingChecks, standing = initialProgress }: PlanRules = {},
+): Promise<PlanResult> {
+  const options = withFullNames(members, requested);
+  const chosen = new Set(options.nodes ?? members.map(({ name }) => name));
+  const survey = await takeSurvey(cluster, members, options);
+  const turns = survey.members.filter(({ name }) => chosen.has(name));
+  const [verdicts, baseline, standings] = await Promise.all([
+    preflight(survey, options, checks),
+    // If the baseline is unavailable, the checks report the cause.
+    takeBaseline(cluster, members).catch(() => undefined),
+    Promise.all(turns.map((surveyed) => standing(surveyed, options, survey))),
+  ]);
+  const leaders = leadersByNode(survey);
+  const nodes = turns
+    .map((surveyed, index) => nodePlan(surveyed, standings[index] ?? 'to-do', leaders.get(surveyed.name) ?? 0))
+    .toSorted(compareTurnOrder);
+  const plan = {
+    ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name) },
+    alreadyDone: nodes.filter(({ standing }) => standing === 'done').length,
+    ...(baseline !== undefined && { baseline }),
+  };
+  return { plan, verdicts };
+}
+
+/** Finished nodes need no turn. The node with the most leaders comes last, so that they move only once. */
+function compareTurnOrder(one: NodePlan, other: NodePlan): number {
+  const rank = ({ standing }: NodePlan) => (standing === 'done' ? 0 : standing === 'half-way' ? 1 : 2);
+  return rank(one) - rank(other) || one.leaders - other.leaders || (one.name < other.name ? -1 : 1);
+}
+
+/** Expands `mq2` to `rabbit@mq2`: later steps and the journal use full names. */
+function withFullNames(members: readonly Member[], options: RunOptions): RunOptions {
+  if (options.nodes === undefined) return options;
+  const names = members.map(({ name }) => name);
+  const nodes = options.nodes.map((word) => {
+    const name = matchingNode(word, names, true);
+    if (name !== undefined) return name;
+    const likely = nearest(word, names);
+    throw new UsageError(`${word} is not a member of this cluster`, {
+      hint: likely === undefined ? `Members: ${names.join(', ')}.` : `Did you mean ${likely}?`,
+    });
+  });
+  return { ...options, nodes };
+}
+
+function nodePlan(surveyed: MemberSurvey, standing: NodeProgress, leaders: number): NodePlan {
+  const { installed, candidate, changes, probe, overview } = surveyed;
+  const dataBase = customDataBase(surveyed);
+  return {
+    name: surveyed.name,
+    standing,
+    from: overview?.rabbitmq_version ?? installed?.rabbitmq ?? '',
+    installed: installed?.version ?? '',
+    ...(candidate !== undefined && { candidate }),
+    changes: changes ?? [],
+    leaders,
+    ...(probe?.instance !== undefined && { instance: probe.instance }),
+    packages: installed?.packages ?? [],
+    held: installed?.held ?? false,
+    ...(surveyed.disk?.canBeKept === false && { dataElsewhere: true }),
+    ...(dataBase !== undefined && { dataBase }),
+    ...(surveyed.disk?.freeLimit !== undefined && { diskFreeLimit: surveyed.disk.freeLimit }),
+  };
+}
+
+function leadersByNode({ queues = [] }: Survey): ReadonlyMap<string, number> {
+  const leaders = new Map<string, number>();
+  for (const { leader, node } of queues) {
+    const at = leader ?? node;
+    if (at !== undefined) leaders.set(at, (leaders.get(at) ?? 0) + 1);
+  }
+  return leaders;
+}
 
 /** The checks for upgrades and restarts, in display order. */
 export const rollingChecks: Readonly<Record<string, Check>> = {

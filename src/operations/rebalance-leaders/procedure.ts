@@ -15,22 +15,20 @@ import { waitUntil } from '../engine/wait-until.js';
 import { readClusterLock } from '../lock/read-lock.js';
 import { lockedBy } from '../lock/run-lock.js';
 import {
+  describeQueues,
   leadersByNode,
   listQueueLeaders,
-  movesBetween,
-  predictMoves,
-  type QueueWithLeader,
-  type RebalanceFilter,
-} from './leaders.js';
-import {
-  describeQueues,
   moveJson,
+  movesBetween,
   outcomeText,
+  predictMoves,
   previewText,
+  type QueueWithLeader,
   queueJson,
+  type RebalanceFilter,
   type RebalanceOutcome,
   type RebalancePreview,
-} from './output.js';
+} from './leader-moves.js';
 
 /** The input of the `rebalance-leaders` command. */
 export interface RebalanceCommandInput {

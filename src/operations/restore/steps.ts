@@ -7,8 +7,8 @@ import { readingFile, writingFile } from '../../file-error.js';
 import { type BackedUpNode, readManifest } from '../backup-files/backup-directory.js';
 import { archiveFiles, listConfigurationFiles, restoreFiles } from '../backup-files/configuration.js';
 import { rethrowAsDamagedCopy, verifyConfigurationArchive } from '../backup-files/verify.js';
+import { Paused } from '../engine/engine.js';
 import { type NodeContext, nodeConditions, type Step, type Turn } from '../engine/node-turn.js';
-import { Paused } from '../engine/paused.js';
 import { findChangedFiles, isImported, previewRestoreImport, readBackupDefinitions } from './survey.js';
 
 export interface RestoreFacts {

@@ -1,12 +1,21 @@
 import { commandToType } from '../../advice.js';
+import { mirrorCritical } from '../../checks/mirrors.js';
+import { listLeaderlessQueues } from '../../checks/queues.js';
+import { type CriticalQueue, findUnderReplicated, initialSyncPending, quorumCritical } from '../../checks/quorum.js';
 import { raisedAlarms } from '../../checks/resources.js';
-import { viewFrom } from '../../checks/views.js';
+import { explainNoAnswer, viewFrom } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
+import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
+import type { Engine } from '../engine/engine.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
+import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { revive } from '../steps/drain.js';
+import { mirrorSynchroniser } from '../steps/replicas.js';
+import { withEmptyNodeCheck } from './stop-and-start.js';
 
 /** Checks before a node is changed: this run holds the lock, all other members are healthy, and there is no alarm. */
 export const gate: Step = {
@@ -105,3 +114,134 @@ async function assertNoRestart({ member }: NodeContext, uptimes: Map<string, num
     uptimes.set(name, uptime);
   }
 }
+
+/** Waits until all nodes see the same members, all running, none drained or partitioned. */
+export const awaitRejoin: Step = {
+  state: 'await-rejoin',
+  isDone: () => false,
+  perform: async (context) => {
+    const { engine, member } = context;
+    let drainedSince: number | undefined;
+    const ask = async (): Promise<true | string> => {
+      const problem = await problemOf(engine);
+      drainedSince = problem?.drained === member.name ? (drainedSince ?? engine.clock.now()) : undefined;
+      if (drainedSince === undefined || engine.clock.now() - drainedSince < peerViewLagMs)
+        return problem?.message ?? true;
+      await revive(context);
+      return 'it was still drained after starting and has been revived';
+    };
+    await context.wait(withEmptyNodeCheck(context, ask), { every: 1000, helps: isRetryableAfterStart });
+  },
+};
+
+/**
+ * In ms. A node's view of its peers may be five seconds old. A node was seen to stay drained after a rollback from 4.3
+ * to 4.0: the failed start had moved the metadata to Khepri, so the boot reset the drain status in a store that was no
+ * longer read.
+ */
+const peerViewLagMs = 15_000;
+
+interface RejoinProblem {
+  readonly message: string;
+  /** The drained node, if that is the problem. */
+  readonly drained?: string;
+}
+
+/** Returns the first problem that any member reports. */
+export async function problemOf({ members }: Engine): Promise<RejoinProblem | undefined> {
+  const all = namesOf(members);
+  const results = await Promise.allSettled(
+    members.map(async (reporter) => ({ of: reporter.name, views: await viewFrom(reporter) })),
+  );
+  const answers = results.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+  for (const [index, answer] of results.entries()) {
+    if (answer.status === 'rejected')
+      throw explainNoAnswer(members[index]?.name ?? '', answer.reason, answers[0]?.views);
+  }
+  for (const { of, views } of answers) {
+    const names = namesOf(views);
+    if (names !== all) return { message: `${of} counts ${names} as members` };
+    const unhealthy = views.find(
+      ({ running, drained, partitions }) => !running || drained === true || partitions.length > 0,
+    );
+    if (unhealthy === undefined) continue;
+    const isDrained = unhealthy.running && unhealthy.drained === true;
+    const condition = !unhealthy.running ? 'down' : isDrained ? 'drained' : 'partitioned';
+    return { message: `${of} sees ${unhealthy.name} ${condition}`, ...(isDrained && { drained: unhealthy.name }) };
+  }
+  return undefined;
+}
+
+const namesOf = (nodes: readonly { readonly name: string }[]): string =>
+  nodes
+    .map(({ name }) => name)
+    .toSorted()
+    .join(', ');
+
+/** Waits until all replicas are back: several polls in a row show no critical queue, no queue without a leader and no alarm. */
+export const awaitCatchup: Step = {
+  state: 'await-catchup',
+  isDone: () => false,
+  perform: (context) => {
+    const whyBehind = mirrorSynchroniser(context);
+    return context.wait(() => hasCaughtUp(context, whyBehind), { every: 2000, times: 3 });
+  },
+};
+
+async function hasCaughtUp(
+  context: NodeContext,
+  whyBehind: ReturnType<typeof mirrorSynchroniser>,
+): Promise<true | string> {
+  const { member, engine } = context;
+  // After a full stop no further node stops, so no step depends on the mirrors.
+  const needsMirrors = engine.plan.options.kind !== 'upgrade-all-at-once' || engine.plan.options.syncMirrors === true;
+  const [critical, mirrors, alarms, withoutLeader, syncing] = await Promise.all([
+    Promise.all(engine.members.map((reporter) => laggingQueues(reporter, engine))),
+    Promise.all(engine.members.map((reporter) => (needsMirrors ? mirrorCritical(reporter) : []))),
+    raisedAlarms(member),
+    listLeaderlessQueues(member),
+    initialSyncPending(member),
+  ]);
+  const names = [...new Set(critical.flat().map(({ name }) => name))];
+  if (names.length > 0) throw replicasBehindError(engine, critical, names);
+  const behind = await whyBehind(mirrors.flat());
+  if (behind !== true) return behind;
+  if (alarms.length > 0) return alarms.join(', ');
+  if (withoutLeader.length > 0)
+    return `${abbreviateNames(withoutLeader)} ${withoutLeader.length === 1 ? 'has' : 'have'} no leader`;
+  return syncing ? 'new replicas are still synchronising' : true;
+}
+
+/**
+ * Returns an error that names the reporting node and a command to check with. A node may keep reporting a stream whose
+ * replicas all run.
+ */
+function replicasBehindError(
+  { members }: Engine,
+  critical: readonly (readonly CriticalQueue[])[],
+  names: readonly string[],
+) {
+  const at = critical.findIndex((queues) => queues.length > 0);
+  const reporter = members[at]?.name ?? '';
+  const stream = critical.flat().find(({ type }) => type === 'stream');
+  const hint =
+    stream === undefined
+      ? `Check again: ${commandToType('check_if_node_is_quorum_critical', [], { node: reporter })}`
+      : `Check its replicas: ${commandToType('stream_status', [stream.name], { vhost: stream.vhost })}\nIf they are all running and ${reporter} still reports this: ${commandToType('restart_stream', [stream.name], { vhost: stream.vhost })}`;
+  return new CheckFailed(`replicas of ${abbreviateNames(names)} are not back yet, according to ${reporter}`, {
+    node: reporter,
+    hint,
+  });
+}
+
+/** Returns the member's critical queues, except those with too few replicas, which waiting cannot help. */
+async function laggingQueues(reporter: Member, { members }: Engine): Promise<readonly CriticalQueue[]> {
+  const critical = await quorumCritical(reporter);
+  const names = members.map(({ name }) => name);
+  const structural = new Set(await findUnderReplicated(critical, reporter, names));
+  return critical.filter((queue) => !structural.has(queue));
+}
+
+/** Lists the first three names and counts the rest. */
+const abbreviateNames = (names: readonly string[]): string =>
+  names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '');

@@ -13,16 +13,14 @@ import {
   turnRunner,
 } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
-import { makePlan } from '../preflight/make-plan.js';
-import { rollingUpgradeChecks } from '../preflight/preflight.js';
+import { makePlan, rollingUpgradeChecks } from '../preflight/preflight.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
-import { awaitMirrors, awaitQuorum } from '../steps/await-replicas.js';
 import { holdPackages, saveInitialDefinitions, stageAgain, stagePackages } from '../steps/before-nodes.js';
 import { drain, moveLeaders, revive, verifyDrain } from '../steps/drain.js';
+import { awaitMirrors, awaitQuorum } from '../steps/replicas.js';
 import { passTrial } from '../trial/upgrade-trial.js';
-import { awaitCatchup, awaitRejoin } from './await-rejoin.js';
 import { backup } from './backup-step.js';
-import { gate, soak } from './health-gates.js';
+import { awaitCatchup, awaitRejoin, gate, soak } from './health-gates.js';
 import { planRollingRollback, rollingStateAfterAbort } from './rollback.js';
 import { halfWayFirst, rollingStatus } from './status.js';
 import { awaitBoot, CameBackEmpty, checkBrokerDown, proveDown, start, stop } from './stop-and-start.js';

@@ -5,16 +5,15 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
 import { TimedOut } from '../../errors.js';
 import { runAsRoot } from '../../ssh/sudo.js';
-import type { Engine } from '../engine/engine.js';
+import { type Engine, Paused } from '../engine/engine.js';
 import { jobName, runJob } from '../engine/job.js';
 import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { type NodeContext, nodeContext } from '../engine/node-turn.js';
-import { Paused } from '../engine/paused.js';
 import type { NodeAfterAbort, Rollback } from '../engine/procedure.js';
 import type { NodePlan } from '../records/plan.js';
 import { changesSeries, hasDataCopy, isDataKept, restoreData, restoreDataLines } from '../steps/data-copy.js';
 import { revive } from '../steps/drain.js';
-import { awaitRejoin } from './await-rejoin.js';
+import { awaitRejoin } from './health-gates.js';
 import { awaitBoot, checkBrokerDown, start, unmaskPackageUnit } from './stop-and-start.js';
 
 /** Plans the rollback that returns a half-done node to service as it was. */

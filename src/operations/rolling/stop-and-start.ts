@@ -8,12 +8,12 @@ import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';
 import { brokerUnit } from '../../ssh/broker-service.js';
 import { runAsRoot } from '../../ssh/sudo.js';
+import { Paused } from '../engine/engine.js';
 import { jobName, runJob } from '../engine/job.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import { Paused } from '../engine/paused.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
-import { ifUnreachable } from '../nodes/unreachable.js';
+import { ifUnreachable } from '../nodes/open-run-nodes.js';
 import { stateProvingBoot } from '../records/journal.js';
 import { dropDataCopy, wantsDataCopy } from '../steps/data-copy.js';
 

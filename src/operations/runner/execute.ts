@@ -1,8 +1,7 @@
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
-import { type Engine, runClusterState } from '../engine/engine.js';
-import { Paused } from '../engine/paused.js';
+import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { hasTurns, type TakeTurn } from '../engine/procedure.js';
 import { runTextsOf } from '../progress/run-texts.js';
 import type { RunResult } from '../records/event.js';

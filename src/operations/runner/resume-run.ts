@@ -30,8 +30,8 @@ import {
   withProgress,
 } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
-import { claimWithLock, claimWithoutLock } from './claim.js';
 import { execute } from './execute.js';
+import { claimWithLock, claimWithoutLock } from './status.js';
 
 export interface ResumableRun {
   readonly run: string;

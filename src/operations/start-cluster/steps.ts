@@ -8,7 +8,7 @@ import { runAsRoot } from '../../ssh/sudo.js';
 import { runJob } from '../engine/job.js';
 import { type NodeContext, nodeConditions, type Turn } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
-import { ifUnreachable } from '../nodes/unreachable.js';
+import { ifUnreachable } from '../nodes/open-run-nodes.js';
 import { allowBootAlone, awaitElections, revokeBootAlone } from './after-restore.js';
 
 /** A node's progress in start-cluster. It comes from the node tools, because the other nodes may be down. */

@@ -8,10 +8,10 @@ import { compareVersions } from '../../cluster/capabilities.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { toolWords } from '../../cluster/tool-words.js';
 import { TimedOut, Unavailable } from '../../errors.js';
+import { Paused } from '../engine/engine.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import { Paused } from '../engine/paused.js';
-import { checkQuorumSafe } from './await-replicas.js';
+import { checkQuorumSafe } from './replicas.js';
 
 /**
  * Puts the node into maintenance mode: clients and leaders move to other nodes. The state that its peers see decides

@@ -10,8 +10,7 @@ import {
 } from '../../checks/survey/baseline.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { Interrupted, TimedOut } from '../../errors.js';
-import type { Engine } from '../engine/engine.js';
-import { Paused } from '../engine/paused.js';
+import { type Engine, Paused } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
 
 /** Time in ms after which a missing queue counts as deleted. A queue may be briefly unlisted after a rebalance. */

@@ -3,9 +3,8 @@ import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { counted } from '../../format/prose.js';
 import { redactText } from '../../ssh/redact.js';
-import type { AgentEvent } from './agent.js';
-import { type ConfigFile, isSecret, type PlacedSetting, placedSettings, secretHider } from './config-files.js';
-import { type Definition, type DefinitionStep, describeObject } from './definition-steps.js';
+import { type AgentEvent, type Definition, type DefinitionStep, describeObject } from './agent.js';
+import { type ConfigFile, isSecret, type PlacedSetting, placedSettings, secretHider } from './broker-setup.js';
 
 export interface TrialResult {
   /** Undefined if the trial was inconclusive. */

@@ -3,9 +3,8 @@ import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { CheckFailed, DataError, Unavailable } from '../../errors.js';
 import { type Result, value } from '../../format/result.js';
 import { runAsRoot } from '../../ssh/sudo.js';
-import { agent, parseReport } from './agent.js';
+import { agent, type DefinitionStep, parseReport, printSteps } from './agent.js';
 import { type BrokerSetup, packagedServer, parseSections, printSections, readBrokerSetup } from './broker-setup.js';
-import { type DefinitionStep, printSteps } from './definition-steps.js';
 import { judgeTrial, notTried, type TrialRecord, type TrialResult } from './judge.js';
 import { launchFiles, sandboxScript } from './sandbox-scripts.js';
 

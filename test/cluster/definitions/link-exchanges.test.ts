@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { findImportMismatches, previewImport } from '../../../src/cluster/definitions/import-preview.js';
 import { parseDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
-import { findMissingDefinitions } from '../../../src/operations/create-cluster/definitions.js';
+import { findMissingDefinitions } from '../../../src/operations/create-cluster/users-and-definitions.js';
 import { isImported, keptObjectLines, previewWithoutLinks } from '../../../src/operations/restore/survey.js';
 
 /** The definitions of an upstream whose link uses this suffix, and one ordinary exchange. */

@@ -1,11 +1,10 @@
 import { expect, it } from 'vitest';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import { CheckFailed, Locked, Unavailable } from '../../../src/errors.js';
-import type { Engine } from '../../../src/operations/engine/engine.js';
+import { type Engine, Paused } from '../../../src/operations/engine/engine.js';
 import { jobName, runJob } from '../../../src/operations/engine/job.js';
 import { nodeContext } from '../../../src/operations/engine/node-turn.js';
 import { Stopwatch } from '../../../src/operations/engine/open-engine.js';
-import { Paused } from '../../../src/operations/engine/paused.js';
 import type { NodePlan } from '../../../src/operations/records/plan.js';
 import type { JobState, Launcher } from '../../../src/ssh/launcher.js';
 import { handClock } from '../parameter-store.js';

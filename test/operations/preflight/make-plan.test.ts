@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { UsageError } from '../../../src/errors.js';
-import { makePlan } from '../../../src/operations/preflight/make-plan.js';
+import { makePlan } from '../../../src/operations/preflight/preflight.js';
 import { Life } from '../simulation/life.js';
 import { random } from '../simulation/random.js';
 import { openScene, type Scene } from '../simulation/scene.js';

@@ -1,7 +1,7 @@
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { CheckFailed, ConfigError, Interrupted, NotPermitted } from '../../../src/errors.js';
+import { Paused } from '../../../src/operations/engine/engine.js';
 import * as nodeFacts from '../../../src/operations/engine/node-facts.js';
-import { Paused } from '../../../src/operations/engine/paused.js';
 import { checkAborted } from '../simulation/final-checks.js';
 import { crash, powerOff } from '../simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions, series } from '../simulation/scene.js';

@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import type { QueueWithLeader } from '../../../src/operations/rebalance-leaders/leaders.js';
-import { movesBetween, predictMoves } from '../../../src/operations/rebalance-leaders/leaders.js';
-import { outcomeText, previewText } from '../../../src/operations/rebalance-leaders/output.js';
+import {
+  movesBetween,
+  outcomeText,
+  predictMoves,
+  previewText,
+  type QueueWithLeader,
+} from '../../../src/operations/rebalance-leaders/leader-moves.js';
 import { assertBalanced } from '../../../src/operations/rebalance-leaders/procedure.js';
 
 const nodes = ['a', 'b', 'c'];
