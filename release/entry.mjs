@@ -14,7 +14,7 @@ export async function entryOf(root, info) {
   const json = JSON.stringify(JSON.stringify({ pjson, manifest }));
   return `import './src/cli/default-home.ts';
 import { loadConfig } from './src/cli/oclif-config.ts';
-import { start } from './src/cli/start.ts';
+import { start } from './src/cli/main.ts';
 export { main } from './src/cli/main.ts';
 ${commandImporter(root)}
 export const builtConfig = () => loadConfig({ ...JSON.parse(${json}), importCommand });

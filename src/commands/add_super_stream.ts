@@ -6,8 +6,7 @@ import { checkSuperStream } from '../cli/flags/queues.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { explainSuperStreamRefusal, superStreamArguments } from '../cluster/super-streams.js';
-import { NotOverHttp } from '../errors.js';
+import { DataError, NotOverHttp } from '../errors.js';
 import { Atom } from '../format/erlang/term.js';
 import { type Result, value } from '../format/result.js';
 
@@ -62,4 +61,91 @@ export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
     if (outputFormat === 'erlang') return value([...done].map((letter) => letter.codePointAt(0) ?? 0));
     return value(outputFormat === 'json' ? new Atom(done) : done);
   }
+}
+
+/** The options of add_super_stream that become arguments of its streams. */
+export interface StreamOptions {
+  readonly 'max-length-bytes'?: string | undefined;
+  readonly 'max-age'?: string | undefined;
+  readonly 'stream-max-segment-size-bytes'?: string | undefined;
+  readonly 'leader-locator'?: string | undefined;
+  readonly 'initial-cluster-size'?: number | undefined;
+}
+
+/**
+ * Converts the options to string arguments like the node tool of 4.1.1: sizes in bytes, the age in seconds. Returns
+ * undefined if a value is invalid or only the node tool can parse it.
+ */
+export function superStreamArguments(options: StreamOptions): Readonly<Record<string, string>> | undefined {
+  const size = options['initial-cluster-size'];
+  const words = {
+    'max-length-bytes': parseOption(options['max-length-bytes'], parseBytes),
+    'max-age': parseOption(options['max-age'], parseSeconds),
+    'stream-max-segment-size-bytes': parseOption(options['stream-max-segment-size-bytes'], parseBytes),
+    'queue-leader-locator': options['leader-locator'],
+    'initial-cluster-size': size === undefined ? undefined : String(size),
+  };
+  const entries = Object.entries(words).filter((entry): entry is [string, string] => entry[1] !== undefined);
+  return entries.some(([, text]) => text === '') ? undefined : Object.fromEntries(entries);
+}
+
+/** Returns undefined for an absent option and '' for one that cannot be parsed. */
+const parseOption = (text: string | undefined, parse: (text: string) => string | undefined): string | undefined =>
+  text === undefined ? undefined : (parse(text) ?? '');
+
+function parseBytes(text: string): string | undefined {
+  const [, amount, unit = ''] = /^(\d+)(\D*)$/.exec(text) ?? [];
+  const factor = unit === '' ? 1n : factors.get(unit);
+  return amount === undefined || factor === undefined ? undefined : String(BigInt(amount) * factor);
+}
+
+/** Only the units of rabbit_resource_monitor_misc. Pebibytes are omitted: it converts them in its own way. */
+const factors = new Map<string, bigint>([
+  ...['k K kB KB kb Kb', 'm M MB mb Mb', 'g G GB gb Gb', 'TB tb Tb', 'p P PB pb Pb'].flatMap((words, power) =>
+    words.split(' ').map((text) => [text, 1000n ** BigInt(power + 1)] as const),
+  ),
+  ...['Ki ki kiB KiB kib KIB', 'Mi MiB mib MIB', 'Gi GiB gib GIB', 'Ti TiB tib TIB'].flatMap((words, power) =>
+    words.split(' ').map((text) => [text, 1024n ** BigInt(power + 1)] as const),
+  ),
+]);
+
+/**
+ * Parses a duration like rabbit_date_time, with the node tool's lengths of years and months. Ignores a sign and
+ * fractions of a second.
+ */
+function parseSeconds(text: string): string | undefined {
+  const [whole, ...parts] = durationPattern.exec(text) ?? [];
+  if (whole === undefined) return undefined;
+  const [years = 0, months = 0, days = 0, hours = 0, minutes = 0, rest = 0] = parts.map((part) => Number(part ?? 0));
+  return `${(years * 365 + months * 30 + days) * 86_400 + hours * 3600 + minutes * 60 + rest}s`;
+}
+
+const durationPattern = /^[+-]?P(?:(\d+)Y)?(?:(\d+)M)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)(?:\.\d+)?S)?)?$/;
+
+/** Extracts the server's reason from its Erlang term. Throws DataError with the node tool's exit code. */
+async function explainSuperStreamRefusal<T>(request: Promise<T>): Promise<T> {
+  try {
+    return await request;
+  } catch (error) {
+    if (!(error instanceof DataError)) throw error;
+    const reason = decodeReason(error.message);
+    const [, detail] = /^\{\w+,\s*\{?"(.*)"\}?\}$/s.exec(reason) ?? [];
+    throw new DataError(detail ?? reason, { exitCode: 70, sameInJson: true, cause: error });
+  }
+}
+
+/** The server sends the text as nested Erlang lists, with numbers for single characters (seen on 4.3.6). */
+function decodeReason(message: string): string {
+  if (!message.startsWith('[')) return message;
+  try {
+    return flattenCharlist(JSON.parse(message));
+  } catch (error) {
+    if (error instanceof SyntaxError) return message;
+    throw error;
+  }
+}
+
+function flattenCharlist(piece: unknown): string {
+  if (Array.isArray(piece)) return piece.map(flattenCharlist).join('');
+  return typeof piece === 'number' ? String.fromCodePoint(piece) : String(piece);
 }

@@ -1,9 +1,12 @@
-import { type FederationLink, listFederationLinks } from '../api/links.js';
+import { type FederationLink, formatLastChanged, listFederationLinks } from '../api/links.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag } from '../cli/flags/input.js';
 import { mapsAreSorted, mapsAsRows } from '../cli/rows-over-http.js';
-import { federationLinkFields, formatFederationLinks } from '../cluster/columns/shovels-and-federation.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
+import { NotOverHttp } from '../errors.js';
+import { parseErlang } from '../format/erlang/parse.js';
+import { printErlang } from '../format/erlang/print.js';
+import { Atom, Dictionary, type Properties, type Term } from '../format/erlang/term.js';
 import { type Result, value } from '../format/result.js';
 
 export default class FederationStatus extends BaseCommand<typeof FederationStatus> {
@@ -35,3 +38,45 @@ export default class FederationStatus extends BaseCommand<typeof FederationStatu
 }
 
 const isDown = ({ status = '' }: FederationLink): boolean => !['running', 'starting'].includes(status);
+
+/** Returns a link's fields as federation_status prints them. Queue links include the consumer tag. */
+function federationLinkFields(link: FederationLink): Properties {
+  const fieldNames = link.consumer_tag === undefined ? linkKeys : [...linkKeys, 'consumer_tag'];
+  return Object.fromEntries(fieldNames.toSorted().map((key) => [key, linkField(link, key)]));
+}
+
+/**
+ * Prints links in rabbitmqctl's default format, for Erlang versions with sorted maps. Throws NotOverHttp if a link's
+ * error is not a valid term.
+ */
+const formatFederationLinks = (links: readonly FederationLink[], erlang: string): string =>
+  printErlang(links.map(linkTerm), { otp: Number.parseInt(erlang, 10) });
+
+function linkTerm(link: FederationLink): Term {
+  const entries = Object.keys(federationLinkFields(link)).map((key) => {
+    const value = linkField(link, key);
+    return [
+      new Atom(key),
+      ['status', 'type'].includes(key) ? new Atom(value) : key === 'error' ? parseErrorTerm(value) : value,
+    ];
+  });
+  return new Dictionary(entries as [Term, Term][]);
+}
+
+/** HTTP returns the error as a printed Erlang term. */
+function parseErrorTerm(text: string): Term {
+  if (text === '') return text;
+  try {
+    return parseErlang(text);
+  } catch (cause) {
+    throw new NotOverHttp('HTTP does not report the link’s error as an Erlang term', { cause });
+  }
+}
+
+const linkField = (link: FederationLink, key: string): string =>
+  key === 'last_changed' ? formatLastChanged(String(link.timestamp ?? '')) : String(link[key] ?? '');
+
+const linkKeys = [
+  ...['id', 'status', 'type', 'vhost', 'upstream', 'uri', 'exchange', 'upstream_exchange', 'queue', 'upstream_queue'],
+  ...['local_connection', 'last_changed', 'error'],
+];

@@ -1,8 +1,43 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { checkMonitorFlags, monitorFlags, thresholdFlags } from '../cli/flags/health.js';
-import { flag, option, rabbitctlOnly } from '../cli/flags/input.js';
-import { CliError } from '../errors.js';
+import {
+  duration,
+  flag,
+  type OptionFlag,
+  option,
+  parsedOption,
+  parsePositiveInteger,
+  rabbitctlOnly,
+  type Values,
+  vhost,
+} from '../cli/flags/input.js';
+import {
+  findThresholdProblem,
+  parseThreshold,
+  type ThresholdName,
+  type ThresholdValues,
+  thresholdNames,
+  thresholds,
+} from '../config/health-thresholds.js';
+import { CliError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
+
+/** The options for named queues and repeated checks. */
+const monitorFlags = {
+  queues: rabbitctlOnly(parsedOption('queues that must exist, separated by commas', parseQueueNames)),
+  vhost: { ...vhost, description: 'virtual host of --queues' },
+  'min-consumers': rabbitctlOnly(parsedOption('consumers that each of --queues must have', parsePositiveInteger)),
+  every: duration('repeat the checks at this interval, and print one line each time: 30s, 5m', undefined),
+  for: duration('with --every: stop after this duration, with the exit code of the worst state', undefined),
+  record: rabbitctlOnly(option('with --every: file to which each check is appended, for watch --replay')),
+  'on-change': rabbitctlOnly(option('with --every: shell command to run when a problem starts, changes or ends')),
+};
+
+type ThresholdFlags = { readonly [Name in ThresholdName]: OptionFlag<ThresholdValues | undefined> };
+
+/** One option for each threshold: `--memory 80`, `--memory 80,95`, `--memory off`. */
+const thresholdFlags = Object.fromEntries(
+  thresholdNames.map((name) => [name, rabbitctlOnly(thresholdFlag(name))]),
+) as unknown as ThresholdFlags;
 
 export default class Health extends BaseCommand<typeof Health> {
   static override readonly section = 'whole_cluster';
@@ -40,4 +75,50 @@ export default class Health extends BaseCommand<typeof Health> {
   async run(): Promise<Result> {
     return (await import('../health/run-health.js')).runHealth(this.context);
   }
+}
+
+function thresholdFlag(name: ThresholdName): OptionFlag<ThresholdValues | undefined> {
+  const { description, defaults, worse } = thresholds[name];
+  return parsedOption(
+    `${description}: warning ${worse === 'more' ? 'above' : 'below'} this value, critical at an optional second; or off; default ${defaults.join(',')}`,
+    (word) => {
+      const value = parseThreshold(word);
+      if (value === undefined) {
+        throw new UsageError(`--${name} takes a number, two comma-separated numbers, or off, not "${word}"`);
+      }
+      const problem = findThresholdProblem(name, value);
+      if (problem !== undefined) throw new UsageError(problem);
+      return value;
+    },
+  );
+}
+
+/** Splits at commas. `\,` is a comma in a name, and `\\` a backslash. Throws UsageError. */
+export function parseQueueNames(word: string): readonly string[] {
+  const names = [''];
+  for (const [token, escaped] of word.matchAll(/\\([\\,])|./gs)) {
+    if (token === ',') names.push('');
+    else names[names.length - 1] += escaped ?? token;
+  }
+  if (names.some((name) => name === '' || Buffer.byteLength(name) > 255))
+    throw new UsageError('--queues takes names of 1 to 255 bytes, separated by commas');
+  return [...new Set(names)];
+}
+
+/** Throws UsageError for options that conflict or would have no effect. */
+function checkMonitorFlags(
+  flags: Values<typeof monitorFlags> & { readonly nagios: boolean; readonly retry: number | undefined },
+): void {
+  const { every } = flags;
+  if (flags['min-consumers'] !== undefined && flags.queues === undefined)
+    throw new UsageError('--min-consumers requires --queues');
+  for (const name of ['for', 'record', 'on-change'] as const) {
+    if (flags[name] !== undefined && every === undefined) throw new UsageError(`--${name} requires --every`);
+    if (flags[name] === '') throw new UsageError(`--${name} is empty`);
+  }
+  if (every === undefined) return;
+  if (every < 1000 || every > 86_400_000) throw new UsageError('--every must be between 1s and 1d');
+  if (flags.nagios) throw new UsageError('--every cannot be combined with --nagios: Nagios repeats the check itself');
+  if (flags.retry !== undefined)
+    throw new UsageError('--every cannot be combined with --retry, which would hide outages');
 }

@@ -1,9 +1,10 @@
-import { listShovels } from '../api/links.js';
+import { formatLastChanged, listShovels, type Shovel } from '../api/links.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { mapsAsRows } from '../cli/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { shovelFields } from '../cluster/columns/shovels-and-federation.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
+import { NotOverHttp } from '../errors.js';
+import type { Properties, Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
 
 export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {
@@ -33,3 +34,40 @@ export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {
     );
   }
 }
+
+/**
+ * Returns a shovel's fields as this version's shovel_status prints them; the keys depend on its state. Throws
+ * NotOverHttp for a field with no known mapping.
+ */
+function shovelFields(shovel: Shovel, rabbitmq: string): Properties {
+  const fields: Record<string, Term> = { termination_reason: '', ...emptyEndpointFields(shovel, rabbitmq) };
+  for (const [field, value] of Object.entries(shovel)) {
+    const name = shovelFieldNames[field];
+    if (name === undefined) throw new NotOverHttp(`the node tool's name for the field ${field} is unknown`);
+    if (name === null) continue;
+    if (name === 'last_changed') fields[name] = formatLastChanged(String(value));
+    else fields[name] = typeof value === 'number' ? value : String(value);
+  }
+  return Object.fromEntries(Object.entries(fields).toSorted(([one], [other]) => (one < other ? -1 : 1)));
+}
+
+/** Returns the empty fields that HTTP omits for a shovel that is not running. */
+function emptyEndpointFields({ state }: Shovel, rabbitmq: string): Properties {
+  if (state !== 'starting' && state !== 'terminated') return {};
+  const protocols = state === 'starting' && hasFeature(rabbitmq, 'protocols_of_starting_shovel');
+  return { source: '', destination: '', ...(protocols && { source_protocol: '', destination_protocol: '' }) };
+}
+
+/** Maps HTTP field names to rabbitmqctl's; null marks HTTP-only fields. */
+const shovelFieldNames: Readonly<Record<string, string | null>> = {
+  ...{ name: 'name', vhost: 'vhost', type: 'type', state: 'state', timestamp: 'last_changed' },
+  ...{ reason: 'termination_reason', node: null, blocked_status: null },
+  ...Object.fromEntries(
+    ['uri', 'protocol', 'address', 'queue', 'exchange', 'exchange_key'].flatMap((suffix) => [
+      [`src_${suffix}`, suffix === 'uri' ? 'source' : `source_${suffix}`],
+      [`dest_${suffix}`, suffix === 'uri' ? 'destination' : `destination_${suffix}`],
+    ]),
+  ),
+  // Message counts, since 4.1.
+  ...{ remaining: 'remaining', remaining_unacked: 'remaining_unacked', pending: 'pending', forwarded: 'forwarded' },
+};

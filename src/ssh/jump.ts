@@ -1,9 +1,8 @@
 import { ChannelRefused, connectTimedOut, explainConnectError, loginAborted } from './connect-failures.js';
 import { type Connection, logIn } from './connection.js';
 import type { SshSettings } from './host.js';
-import { jumpHostOf } from './jump-settings.js';
 import { PausableDeadline, untilAborted } from './limits.js';
-import { openProxyCommand, openTcp, type Route } from './route.js';
+import { jumpHostOf, openProxyCommand, openTcp, type Route } from './route.js';
 import type { ResolvedHost } from './ssh-config.js';
 
 /**

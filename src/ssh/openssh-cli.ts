@@ -1,8 +1,8 @@
 import { type CliError, NotPermitted, Unavailable } from '../errors.js';
 import { specifyKeyHint } from './connect-failures.js';
 import type { SshSettings } from './host.js';
-import { jumpHostOf } from './jump-settings.js';
 import { quoteWords } from './quote.js';
+import { jumpHostOf } from './route.js';
 import { mayHaveRunHint } from './session.js';
 import { type ResolvedHost, sshArguments } from './ssh-config.js';
 

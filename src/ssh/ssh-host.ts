@@ -8,9 +8,9 @@ import { loginAborted, NoCommonAlgorithm, OneTryTooMany } from './connect-failur
 import type { ExecOptions, Host, Output, SshSettings } from './host.js';
 import { hostKeyCheck } from './host-key.js';
 import { type KeyFile, readKeyFiles } from './identities.js';
-import { jumpHostOf } from './jump-settings.js';
 import { CommandLimits, untilAborted } from './limits.js';
 import { commandName } from './redact.js';
+import { jumpHostOf } from './route.js';
 import { inLoginSlot } from './semaphore.js';
 import { type ResolvedHost, resolveHost } from './ssh-config.js';
 

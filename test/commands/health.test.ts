@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
-import { parseQueueNames } from '../../src/cli/flags/health.js';
-import command from '../../src/commands/health.js';
+import command, { parseQueueNames } from '../../src/commands/health.js';
 import { ConfigError, NotFound, NotPermitted, UsageError } from '../../src/errors.js';
 import { unknownLine } from '../../src/health/report-text.js';
 import { failed, nodeOf, row } from '../checks/clusters.js';

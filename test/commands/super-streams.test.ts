@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { AccessRefused, ApiRefused } from '../../src/api/errors.js';
-import { superStreamArguments } from '../../src/cluster/super-streams.js';
-import addSuperStream from '../../src/commands/add_super_stream.js';
+import addSuperStream, { superStreamArguments } from '../../src/commands/add_super_stream.js';
 import { DataError, NotOverHttp } from '../../src/errors.js';
 import { administrator, runCommand } from './fakes.js';
 

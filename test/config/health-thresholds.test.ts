@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { settingsReport } from '../../src/commands/settings.js';
 import { parseConfig } from '../../src/config/config-parser.js';
 import { parseThreshold, resolveThreshold } from '../../src/config/health-thresholds.js';
 import { resolveSettings } from '../../src/config/settings.js';
-import { settingsReport } from '../../src/config/settings-report.js';
 
 test.each([
   ['80', [80]],

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ConfigError } from '../../src/errors.js';
-import { jumpSettings } from '../../src/ssh/jump-settings.js';
+import { jumpSettings } from '../../src/ssh/route.js';
 import { expandPath, expandTokens, parseOptions, resolveHost } from '../../src/ssh/ssh-config.js';
 import { needsOpenSsh } from '../../src/ssh/ssh-host.js';
 import { attachTerminal } from '../../src/ssh/terminal.js';

@@ -9,7 +9,7 @@ const packagesWith = (...entries: readonly string[]): readonly string[] =>
   [...closure(entries, sources)].filter((target) => !/^(src\/|node:)/.test(target)).toSorted();
 
 /** What the bundle runs before it looks for a command. */
-const start = ['src/cli/main.ts', 'src/cli/oclif-config.ts', 'src/cli/start.ts'];
+const start = ['src/cli/main.ts', 'src/cli/oclif-config.ts'];
 
 it.each(['list_queues', 'list_users', 'join_cluster', 'cluster_status'])(
   '%s: loads only oclif and chalk before it runs',

@@ -11,6 +11,10 @@ it('no source or test file has more than 250 lines', () => {
   expect(long).toEqual([]);
 });
 
+it('src has at most 750 files', () => {
+  expect(sourceFiles().length).toBeLessThanOrEqual(750);
+});
+
 it('half of the files have at most 95 lines', () => {
   const sizes = sourceFiles()
     .map(lines)

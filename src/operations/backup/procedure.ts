@@ -25,9 +25,8 @@ import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { type Turn, turnRunner } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
 import { makePlan, rollingChecks } from '../preflight/preflight.js';
-import { rollingTurn } from '../rolling/procedure.js';
+import { halfWayFirst, rollingStatus, rollingTurn } from '../rolling/procedure.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
-import { halfWayFirst, rollingStatus } from '../rolling/status.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
 import { writeDefinitions } from '../steps/before-nodes.js';
 

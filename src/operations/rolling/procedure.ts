@@ -1,19 +1,27 @@
+import { getOverview, identityColumns } from '../../api/overview.js';
+import { isReplaced, type NodeProgress } from '../../checks/survey/survey.js';
+import { viewFrom } from '../../checks/views.js';
+import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { Hook } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { localHost } from '../../ssh/local.js';
+import type { Engine } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { hasReachedPhase, inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import {
   type NodeContext,
   nodeConditions,
+  nodeContext,
   type Step,
   type Turn,
   type TurnFailure,
   turnRunner,
 } from '../engine/node-turn.js';
-import type { Procedure } from '../engine/procedure.js';
+import type { NodeStatusInput, Procedure } from '../engine/procedure.js';
 import { makePlan, rollingUpgradeChecks } from '../preflight/preflight.js';
+import type { NodeStatus } from '../progress/status-text.js';
+import type { NodePlan } from '../records/plan.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
 import { holdPackages, saveInitialDefinitions, stageAgain, stagePackages } from '../steps/before-nodes.js';
 import { drain, moveLeaders, revive, verifyDrain } from '../steps/drain.js';
@@ -21,8 +29,7 @@ import { awaitMirrors, awaitQuorum } from '../steps/replicas.js';
 import { passTrial } from '../trial/upgrade-trial.js';
 import { backup } from './backup-step.js';
 import { awaitCatchup, awaitRejoin, gate, soak } from './health-gates.js';
-import { planRollingRollback, rollingStateAfterAbort } from './rollback.js';
-import { halfWayFirst, rollingStatus } from './status.js';
+import { planRollingRollback, rollbackCommands, rollingStateAfterAbort } from './rollback.js';
 import { awaitBoot, CameBackEmpty, checkBrokerDown, proveDown, start, stop } from './stop-and-start.js';
 
 /** Revives a drained node that still runs, so that a paused run does not keep it out of service. */
@@ -157,3 +164,86 @@ export const rolling: Procedure = {
   planRollback: planRollingRollback,
   stateAfterAbort: rollingStateAfterAbort,
 };
+
+/** Returns a node's progress in an upgrade or restart, from its machine and its HTTP API. */
+export async function rollingStatus(input: NodeStatusInput): Promise<NodeStatus> {
+  const { plan, node, member, done, current, drained } = input;
+  const { options } = plan;
+  const asksVersion = isUpgrade(options.kind) && (input.trusted || options.commands === undefined);
+  const [overview, probe, installed] = await Promise.allSettled([
+    getOverview(member.node.api, identityColumns),
+    member.service.probe(),
+    asksVersion ? member.packages.installed() : undefined,
+  ]);
+  const problem = [probe, installed].find((outcome) => outcome.status === 'rejected')?.reason;
+  if (problem !== undefined && !(problem instanceof CliError)) throw problem;
+  const facts = {
+    name: node.name,
+    ...(overview.status === 'fulfilled' && { running: overview.value.rabbitmq_version ?? '' }),
+    ...(drained !== undefined && { drained: drained.has(node.name) }),
+    ...(problem !== undefined && { problem: problem.message }),
+  };
+  if (probe.status === 'rejected' || installed.status === 'rejected') {
+    return { ...facts, standing: done ? 'done' : 'half-way' };
+  }
+  const replaced = isReplaced(probe.value, node.instance, installed.value, node.candidate);
+  const down = probe.value.instance === undefined;
+  const untouched = !down && !replaced && !facts.drained;
+  const standing: NodeProgress =
+    done || (replaced && !current && facts.running !== undefined) ? 'done' : untouched ? 'to-do' : 'half-way';
+  // After a full stop, a single node must not go back.
+  const wayBack =
+    down && asksVersion && options.kind === 'upgrade' ? await rollbackCommands(member, node, input) : undefined;
+  return {
+    ...{ ...facts, standing, service: probe.value.service },
+    ...(installed.value !== undefined && { installed: installed.value.version }),
+    ...(wayBack !== undefined && { wayBack }),
+  };
+}
+
+/**
+ * Orders the nodes of a resumed run with out-of-service nodes first, because no other turn can finish while they are
+ * out. Inspects the nodes, since a run that was taken over has no local journal. Updates `progress`; a node in an
+ * unknown state counts as half-way.
+ */
+export async function halfWayFirst(engine: Engine, progress: Map<string, NodeProgress>): Promise<readonly NodePlan[]> {
+  const { plan, members } = engine;
+  const outOfService = new Set<string>();
+  const look = async (node: NodePlan): Promise<void> => {
+    const member = members.find(({ name }) => name === node.name);
+    if (member === undefined || progress.get(node.name) === 'done') return;
+    const seen = await observeNode(engine, member, node);
+    progress.set(node.name, seen === 'in service' ? 'to-do' : 'half-way');
+    if (seen === 'out') outOfService.add(node.name);
+  };
+  await Promise.all(plan.nodes.map(look));
+  return plan.nodes.toSorted((one, other) => Number(outOfService.has(other.name)) - Number(outOfService.has(one.name)));
+}
+
+/** Gets a node's state from its machine or, if that is unreachable, from its peers. Returns undefined if unknown. */
+async function observeNode(
+  engine: Engine,
+  member: Member,
+  node: NodePlan,
+): Promise<'in service' | 'replaced' | 'out' | undefined> {
+  const probes = [
+    async () => {
+      const { phase, drained } = await inspectNode(nodeContext(engine, member, node, 'gate'));
+      if (phase === 'untouched') return 'in service';
+      return phase === 'replaced' && !drained ? 'replaced' : 'out';
+    },
+    async () => {
+      const views = await engine.fromPeers(member, viewFrom);
+      const view = views.find(({ name }) => name === member.name);
+      return view?.running === false || view?.drained ? 'out' : undefined;
+    },
+  ] as const;
+  for (const probe of probes) {
+    try {
+      return await probe();
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error;
+    }
+  }
+  return undefined;
+}
