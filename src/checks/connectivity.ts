@@ -6,7 +6,7 @@ import { getOverview, identityColumns } from '../api/overview.js';
 import { getCurrentUser } from '../api/users.js';
 import { compareVersions } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
-import { headOf, hostOf } from '../config/node-name.js';
+import { headOf, hostOf } from '../config/addresses.js';
 import type { NodeSettings } from '../config/settings.js';
 import { type CliError, NotPermitted, Unavailable } from '../errors.js';
 import { attempt, type Branch, type Diagnosis, failure, ok, skipped, warning } from './finding.js';

@@ -1,5 +1,5 @@
 import { commandOnMachine, commandToType } from '../advice.js';
-import { headOf } from '../config/node-name.js';
+import { headOf } from '../config/addresses.js';
 import { checkMachineClock } from './clock.js';
 import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './finding.js';
 import type { InspectedMachine } from './machine-inspection.js';

@@ -1,10 +1,9 @@
 import type { AdviceRoute } from '../advice.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { openCluster } from '../cluster/open.js';
-import { splitUrl } from '../config/addresses.js';
+import { isLoopback, splitUrl, thisMachine } from '../config/addresses.js';
 import { emptyConfig, readConfig } from '../config/config-file.js';
 import { readVariable, type SettingsFlags } from '../config/flags-and-env.js';
-import { isLoopback, thisMachine } from '../config/node-name.js';
 import { resolveSettings, type Settings } from '../config/settings.js';
 import { UsageError } from '../errors.js';
 import { onAbort } from '../on-abort.js';

@@ -2,7 +2,7 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { Readable } from 'node:stream';
-import type { LocalMachine } from '../config/node-name.js';
+import type { LocalMachine } from '../config/addresses.js';
 import type { OutStream } from '../format/outlet.js';
 
 /** The process as the command pipeline sees it. Tests pass a fake. */

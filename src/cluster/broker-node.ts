@@ -1,6 +1,6 @@
 import type { ManagementApi } from '../api/management-api.js';
 import type { Overview } from '../api/overview.js';
-import { shortHost } from '../config/node-name.js';
+import { shortHost } from '../config/addresses.js';
 import type { NodeSettings } from '../config/node-settings.js';
 import type { ProcessContext } from '../config/settings.js';
 import { Unavailable } from '../errors.js';

@@ -1,6 +1,6 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { getOverview, identityColumns, type Overview } from '../api/overview.js';
-import { hostOf, shortHost } from '../config/node-name.js';
+import { hostOf, shortHost } from '../config/addresses.js';
 import { TimedOut, Unavailable } from '../errors.js';
 
 /** As many as the client has connections, because a TCP balancer chooses a node for each connection. */

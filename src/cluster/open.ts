@@ -1,6 +1,6 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { getOverview, identityColumns } from '../api/overview.js';
-import { isFullName, matchingNode } from '../config/node-name.js';
+import { isFullName, matchingNode } from '../config/addresses.js';
 import type { NodeSettings } from '../config/node-settings.js';
 import { Passwords, Tokens } from '../config/secrets.js';
 import type { ProcessContext, Settings } from '../config/settings.js';

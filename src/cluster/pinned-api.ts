@@ -1,7 +1,6 @@
 import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
 import { getListeners, getOverview, identityColumns, type Listener, type Overview } from '../api/overview.js';
-import { withPort } from '../config/addresses.js';
-import { hostOf } from '../config/node-name.js';
+import { hostOf, withPort } from '../config/addresses.js';
 import { Unavailable } from '../errors.js';
 
 /** A different node answers at the requested node's address. Only the identity check was sent. */

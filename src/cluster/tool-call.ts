@@ -1,4 +1,4 @@
-import { hostOf } from '../config/node-name.js';
+import { hostOf } from '../config/addresses.js';
 import type { PassThroughResult } from '../format/result.js';
 import type { ExecOptions, Output } from '../ssh/host.js';
 import { passTool, runTool, type ToolOptions, toolJson } from '../ssh/rabbitmqctl.js';

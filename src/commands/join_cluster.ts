@@ -6,7 +6,7 @@ import { withFailureHint } from '../cli/node-tool.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
 import { isRunningViaTool } from '../cluster/discovery.js';
-import { headOf, hostOf, isLoopback } from '../config/node-name.js';
+import { headOf, hostOf, isLoopback } from '../config/addresses.js';
 import { CliError, DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 

@@ -1,4 +1,93 @@
+import { hostname } from 'node:os';
+import { accountName } from '../account.js';
+import { DataError } from '../errors.js';
 import type { PasswordSource } from './layer.js';
+
+/** The machine that this process runs on. */
+export interface LocalMachine {
+  /** The output of `hostname`, short or fully qualified. */
+  readonly hostname: string;
+  readonly user: string;
+  /** `hostname -f`; only --longnames needs it. */
+  readonly fqdn?: string | undefined;
+}
+
+/**
+ * Completes a node name like the node tools (rabbitmq_cli `core/node_name.ex`). The host defaults to the local host
+ * (its FQDN with --longnames), the part before `@` to `rabbit`. A dotted name needs no --longnames here, because
+ * rabbitctl does not use Erlang distribution. Throws DataError for an invalid name.
+ */
+export function completeNodeName(name: string, machine: LocalMachine, longnames: boolean): string {
+  const at = name.indexOf('@');
+  const head = at === -1 ? name : name.slice(0, at) || 'rabbit';
+  const host = (at === -1 ? '' : name.slice(at + 1)) || (longnames ? fullHost(machine) : shortHost(machine.hostname));
+  if (!/^[0-9A-Za-z_-]+$/.test(head)) {
+    const facts = isFullName(`rabbit@${name}`) ? { hint: `Did you mean rabbit@${name}?` } : {};
+    throw new DataError(`invalid node name '${name}': before the @ only letters, digits, _ and - are allowed`, facts);
+  }
+  if (!/^[A-Za-z0-9._:-]+$/.test(host)) {
+    throw new DataError(`invalid node name '${name}': '${host}' is not a host name`);
+  }
+  return `${head}@${host}`;
+}
+
+/**
+ * Finds the node that matches `rabbit@mq2`, `mq2` or, with `heads`, `test_rabbit_2`. Throws DataError if the name is
+ * ambiguous.
+ */
+export function matchingNode(name: string, nodes: readonly string[], heads: boolean): string | undefined {
+  if (nodes.includes(name)) return name;
+  const matches = nodes.filter((node) => {
+    const [head, host] = [headOf(node), hostOf(node)];
+    return (
+      name === host || name === shortHost(host) || name === `${head}@${shortHost(host)}` || (heads && name === head)
+    );
+  });
+  if (matches.length < 2) return matches[0];
+  const byHost = matches.filter((node) => [hostOf(node), shortHost(hostOf(node))].includes(name));
+  if (byHost.length === 1) return byHost[0];
+  throw new DataError(`'${name}' is ambiguous: ${matches.join(' or ')}`, { hint: 'Give the full name.' });
+}
+
+/** True for `head@host` with valid characters in both parts. */
+export function isFullName(name: string): boolean {
+  return /^[0-9A-Za-z_-]+@[A-Za-z0-9._:-]+$/.test(name);
+}
+
+export const headOf = (node: string): string => node.slice(0, node.indexOf('@'));
+export const hostOf = (node: string): string => node.slice(node.indexOf('@') + 1);
+export const shortHost = (host: string): string => (isAddress(host) ? host : (host.split('.')[0] ?? host));
+
+/** True if `host` is a name or address of this machine. */
+export function isThisMachine(host: string, machine: LocalMachine): boolean {
+  const name = host.toLowerCase();
+  if (isLoopback(name)) return true;
+  const localName = machine.hostname.toLowerCase();
+  // A dotted name must match in full: mq1.staging and mq1.production share the short name mq1.
+  return (
+    name === localName || name === machine.fqdn?.toLowerCase() || (!name.includes('.') && name === shortHost(localName))
+  );
+}
+
+/** True for a loopback name or address. */
+export const isLoopback = (host: string): boolean => ['localhost', '127.0.0.1', '::1', '[::1]'].includes(host);
+
+const fullHost = (machine: LocalMachine): string => machine.fqdn ?? machine.hostname;
+const isAddress = (host: string): boolean => /^[\d.]+$/.test(host) || host.includes(':');
+
+/** Describes this machine as rabbitmqctl sees it. Looking up the FQDN spawns a process, so it is done only for --longnames. */
+export async function thisMachine(longnames: boolean): Promise<LocalMachine> {
+  return { hostname: hostname(), user: accountName(), ...(longnames && { fqdn: await lookUpFqdn() }) };
+}
+
+async function lookUpFqdn(): Promise<string | undefined> {
+  const { execFile } = await import('node:child_process');
+  return new Promise((resolve) => {
+    execFile('hostname', ['-f'], { timeout: 5_000 }, (error, stdout) => {
+      resolve(error === null ? stdout.trim() || undefined : undefined);
+    });
+  });
+}
 
 export interface SplitUrl {
   /** Without credentials, query and trailing slash; `{host}` is kept. */

@@ -1,9 +1,9 @@
 import { ConfigError, DataError } from '../errors.js';
 import { nearest, sortBySimilarity } from '../nearest.js';
+import { completeNodeName, hostOf, isThisMachine, type LocalMachine, matchingNode } from './addresses.js';
 import type { ClusterEntry, Config } from './config-file.js';
 import { type Environment, readVariable, type SettingsFlags } from './flags-and-env.js';
 import type { Layer, Setting } from './layer.js';
-import { completeNodeName, hostOf, isThisMachine, type LocalMachine, matchingNode } from './node-name.js';
 
 /** The cluster entry and the node that a command line targets. */
 export interface TargetChoice {

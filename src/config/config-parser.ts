@@ -1,6 +1,6 @@
 import { tlsVersions } from '../api/api-settings.js';
 import { nearest } from '../nearest.js';
-import { passwordIn, splitUrl } from './addresses.js';
+import { isFullName, passwordIn, splitUrl } from './addresses.js';
 import type { ClusterEntry, Config } from './config-file.js';
 import { ConfigSection, passwordKeys, readPasswordSource, readTokenSource, tokenKeys } from './config-section.js';
 import { findThresholdProblem, thresholdNames } from './health-thresholds.js';
@@ -14,7 +14,6 @@ import {
   type SshValues,
   withOrigins,
 } from './layer.js';
-import { isFullName } from './node-name.js';
 import { lineFinder, parseToml } from './toml.js';
 
 /**

@@ -1,8 +1,7 @@
 import type { TlsVersion } from '../api/api-settings.js';
-import { withPort } from './addresses.js';
+import { hostOf, isThisMachine, type LocalMachine, shortHost, withPort } from './addresses.js';
 import { type Environment, environmentProxy } from './flags-and-env.js';
 import type { ApiValues, Layer, PartialSettings, PasswordSource, Setting, SshValues, TokenSource } from './layer.js';
-import { hostOf, isThisMachine, type LocalMachine, shortHost } from './node-name.js';
 import type { Settings } from './settings.js';
 
 /** How one node is reached; each value with its origin. */

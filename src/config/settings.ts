@@ -1,17 +1,17 @@
 import type { ApiSettings } from '../api/api-settings.js';
 import type { ManagementApi } from '../api/management-api.js';
 import type { Host } from '../ssh/host.js';
+import { completeNodeName, isThisMachine, type LocalMachine } from './addresses.js';
 import { chooseTarget } from './choose-target.js';
 import type { ClusterEntry, Config } from './config-file.js';
 import { type Environment, environmentLayer, flagLayer, readVariable, type SettingsFlags } from './flags-and-env.js';
 import type { HealthValues, Layer, PartialSettings, Setting } from './layer.js';
-import { completeNodeName, isThisMachine, type LocalMachine } from './node-name.js';
 import { builtIn, firstSetting, type NodeSettings, nodeSettings } from './node-settings.js';
 import type { PasswordInputs } from './secrets.js';
 
+export type { LocalMachine } from './addresses.js';
 export type { Environment, SettingsFlags } from './flags-and-env.js';
 export type { Setting } from './layer.js';
-export type { LocalMachine } from './node-name.js';
 export type { NodeSettings } from './node-settings.js';
 
 /** All settings that determine a command's target, each with its origin. */

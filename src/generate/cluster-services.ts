@@ -2,7 +2,7 @@ import { getListeners, type Listener } from '../api/overview.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { memberNames } from '../cluster/discovery.js';
 import { type BalancerProtocol, listenerProtocols, protocolNames } from '../cluster/load-balancer.js';
-import { hostOf } from '../config/node-name.js';
+import { hostOf } from '../config/addresses.js';
 import { CheckFailed, DataError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { visible } from '../format/visible.js';

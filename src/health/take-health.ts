@@ -22,7 +22,7 @@ import { checkVersions } from '../checks/versions.js';
 import { checkVhostsOfCluster } from '../checks/vhosts.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { isAddressOf } from '../cluster/load-balancer.js';
-import { isLoopback } from '../config/node-name.js';
+import { isLoopback } from '../config/addresses.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { findCurrentRun, type HealthReport, healthReport, type NodeHealth, withRunAdvice } from './report.js';
 

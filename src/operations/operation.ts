@@ -4,7 +4,7 @@ import type { Cluster, Node } from '../cluster/cluster.js';
 import { memberNames } from '../cluster/discovery.js';
 import { commandOf, type NodeKind, type RunKind } from '../cluster/runs/run-kind.js';
 import type { RunOptions } from '../cluster/runs/run-options.js';
-import { isFullName } from '../config/node-name.js';
+import { isFullName } from '../config/addresses.js';
 import { CheckFailed } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
 import { shorten } from '../format/prose.js';

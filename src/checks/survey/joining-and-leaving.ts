@@ -1,6 +1,6 @@
 import { asRecord } from '../../api/shapes.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { hostOf } from '../../config/node-name.js';
+import { hostOf } from '../../config/addresses.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { parseToolJson } from '../../ssh/rabbitmqctl.js';

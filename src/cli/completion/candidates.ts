@@ -1,7 +1,7 @@
 import { liveNames } from '../../cluster/live-names.js';
+import { thisMachine } from '../../config/addresses.js';
 import { type Config, readConfig } from '../../config/config-file.js';
 import type { SettingsFlags } from '../../config/flags-and-env.js';
-import { thisMachine } from '../../config/node-name.js';
 import { resolveSettings } from '../../config/settings.js';
 import { visible } from '../../format/visible.js';
 import type { CliProcess } from '../process.js';

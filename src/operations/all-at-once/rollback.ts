@@ -4,7 +4,7 @@ import { type Engine, maySkipNode } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { inspectNode } from '../engine/node-facts.js';
 import type { Procedure } from '../engine/procedure.js';
-import { ifUnreachable } from '../nodes/open-run-nodes.js';
+import { ifUnreachable } from '../nodes/unreachable.js';
 import type { NodePlan } from '../records/plan.js';
 import { awaitRejoin } from '../rolling/health-gates.js';
 import { awaitIdle, enterState, hasOldPackages, isOldDataIntact, stopRestartLoop } from '../rolling/rollback.js';

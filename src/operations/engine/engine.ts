@@ -5,7 +5,7 @@ import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import { type ClusterState, defaultTimeouts, type StateName } from '../../cluster/runs/state-name.js';
 import { CliError, type ErrorFacts, Interrupted, Locked } from '../../errors.js';
 import type { ClusterLock } from '../lock/run-lock.js';
-import { isMachineFailure } from '../nodes/open-run-nodes.js';
+import { isMachineFailure } from '../nodes/unreachable.js';
 import type { DisplayStyle, RendererKind, Screen } from '../progress/renderer.js';
 import type { RunEventBody } from '../records/event.js';
 import type { Plan } from '../records/plan.js';

@@ -1,4 +1,4 @@
-import { headOf } from '../../config/node-name.js';
+import { headOf } from '../../config/addresses.js';
 import { CheckFailed, CliError, TimedOut, Unavailable } from '../../errors.js';
 import { type Engine, Paused } from './engine.js';
 import type { NodeContext } from './node-turn.js';

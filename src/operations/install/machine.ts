@@ -1,7 +1,7 @@
 import { BlockList, isIP } from 'node:net';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
-import { hostOf } from '../../config/node-name.js';
+import { hostOf } from '../../config/addresses.js';
 import { CheckFailed } from '../../errors.js';
 import { brokerUnit } from '../../ssh/broker-service.js';
 import type { ExecOptions } from '../../ssh/host.js';

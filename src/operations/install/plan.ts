@@ -4,7 +4,7 @@ import { type RunFinding, toVerdicts, type Verdict } from '../../checks/prefligh
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { hostOf } from '../../config/node-name.js';
+import { hostOf } from '../../config/addresses.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { aptPackages, choosePackages, previewInstall } from '../../ssh/packages/apt.js';
 import {

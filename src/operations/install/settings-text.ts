@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { hostOf, shortHost } from '../../config/node-name.js';
+import { hostOf, shortHost } from '../../config/addresses.js';
 import { type InstallTarget, matchingAddress, withoutPrefix } from './machine.js';
 
 // These functions work on the text of rabbitmq.conf, Erlang terms, shell variables and systemd drop-ins alike.

@@ -6,7 +6,7 @@ import type { QueryableMember } from '../../cluster/runs/member.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { CheckFailed, CliError, Locked } from '../../errors.js';
 import { runAsRoot } from '../../ssh/sudo.js';
-import { ifUnreachable } from '../nodes/open-run-nodes.js';
+import { ifUnreachable } from '../nodes/unreachable.js';
 import type { Plan } from '../records/plan.js';
 import { type ClusterLock, lockedBy } from './run-lock.js';
 

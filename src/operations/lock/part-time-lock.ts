@@ -3,7 +3,7 @@ import type { Cluster } from '../../cluster/cluster.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CliError, Locked } from '../../errors.js';
-import { mayBeUnreachable } from '../nodes/open-run-nodes.js';
+import { mayBeUnreachable } from '../nodes/unreachable.js';
 import type { ClusterLock, RunLock } from './run-lock.js';
 
 /**

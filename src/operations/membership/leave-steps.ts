@@ -10,7 +10,7 @@ import { CheckFailed } from '../../errors.js';
 import { maySkipNode, Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import { isUnreachable } from '../nodes/open-run-nodes.js';
+import { isUnreachable } from '../nodes/unreachable.js';
 import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.js';
 import { runStepTool } from '../steps/node-tool.js';
 import { changeReplicas, type ReplicaChangeFailure } from '../steps/replicas.js';

@@ -4,7 +4,7 @@ import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { hostOf, isThisMachine, thisMachine } from '../../config/node-name.js';
+import { hostOf, isThisMachine, thisMachine } from '../../config/addresses.js';
 import { CliError, Defect, Interrupted, Unavailable } from '../../errors.js';
 import { type BrokerService, nodeBroker } from '../../ssh/broker-service.js';
 import { directLauncher, machineLauncher } from '../../ssh/launcher.js';

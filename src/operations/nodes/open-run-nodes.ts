@@ -4,18 +4,10 @@ import { memberNames } from '../../cluster/discovery.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import { changesMembers, mayBeStopped } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { headOf, hostOf, isFullName, matchingNode } from '../../config/node-name.js';
-import {
-  CheckFailed,
-  CliError,
-  ConfigError,
-  Locked,
-  NotPermitted,
-  TimedOut,
-  Unavailable,
-  UsageError,
-} from '../../errors.js';
+import { headOf, hostOf, isFullName, matchingNode } from '../../config/addresses.js';
+import { CheckFailed, CliError, UsageError } from '../../errors.js';
 import { openMembers, openOutsiders } from './open-members.js';
+import { mayBeUnreachable } from './unreachable.js';
 
 /**
  * Opens all nodes involved in a run. Only asks the cluster for its members, and throws if that fails. Throws
@@ -117,31 +109,3 @@ async function tryReadMachine(node: Node): Promise<StoppedMachine | undefined> {
     return undefined;
   }
 }
-
-/**
- * Whether an error may mean that the cluster is down. A refused login does not: a node answered, and the lock's holder
- * is unknown.
- */
-export const mayBeUnreachable = (error: unknown): error is CliError =>
-  error instanceof CliError &&
-  !(
-    error instanceof NotPermitted ||
-    error instanceof ConfigError ||
-    error instanceof UsageError ||
-    error instanceof Locked
-  );
-
-/** Returns a `catch` handler that yields `fallback` if the cluster is unreachable and rethrows other errors. */
-export const ifUnreachable =
-  <T>(fallback: T) =>
-  (error: unknown): T => {
-    if (!mayBeUnreachable(error)) throw error;
-    return fallback;
-  };
-
-export const isUnreachable = (error: unknown): error is Unavailable | TimedOut =>
-  error instanceof Unavailable || error instanceof TimedOut;
-
-/** True if the machine is unreachable, refuses the login or sudo, has another host key, or fails a command. */
-export const isMachineFailure = (error: unknown): error is CliError =>
-  isUnreachable(error) || [NotPermitted, ConfigError, CheckFailed].some((kind) => error instanceof kind);

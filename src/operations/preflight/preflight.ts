@@ -32,7 +32,7 @@ import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { matchingNode } from '../../config/node-name.js';
+import { matchingNode } from '../../config/addresses.js';
 import { CliError, UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
 import type { PlanResult } from '../engine/procedure.js';

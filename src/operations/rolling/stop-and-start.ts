@@ -13,7 +13,7 @@ import { jobName, runJob } from '../engine/job.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
-import { ifUnreachable } from '../nodes/open-run-nodes.js';
+import { ifUnreachable } from '../nodes/unreachable.js';
 import { stateProvingBoot } from '../records/journal.js';
 import { dropDataCopy, wantsDataCopy } from '../steps/data-copy.js';
 

@@ -5,7 +5,8 @@ import { allowsUnreachedNode, type Engine, type RunConsole } from '../engine/eng
 import { openEngine } from '../engine/open-engine.js';
 import { type Abort, hasTurns, type NodeAfterAbort, type Procedure, type Rollback } from '../engine/procedure.js';
 import { isPlanMissing } from '../lock/run-lock.js';
-import { isMachineFailure, openRunNodes } from '../nodes/open-run-nodes.js';
+import { openRunNodes } from '../nodes/open-run-nodes.js';
+import { isMachineFailure } from '../nodes/unreachable.js';
 import { exitCodeOf } from '../records/event.js';
 import type { NodePlan, Plan } from '../records/plan.js';
 import { release } from '../steps/after-nodes.js';

@@ -15,7 +15,7 @@ import { Defect } from '../../errors.js';
 import { type Engine, runClusterState } from '../engine/engine.js';
 import type { Abort, ClusterProcedure } from '../engine/procedure.js';
 import { withTimeLimit } from '../engine/wait-until.js';
-import { ifUnreachable } from '../nodes/open-run-nodes.js';
+import { ifUnreachable } from '../nodes/unreachable.js';
 import type { ShardLayout } from '../records/plan.js';
 import {
   awaitEmptyShards,

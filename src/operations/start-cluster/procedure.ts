@@ -17,7 +17,7 @@ import type { Procedure } from '../engine/procedure.js';
 import { isRetryableAfterStart, waitUntil, withTimeLimit } from '../engine/wait-until.js';
 import { isRestoredLock } from '../lock/part-time-lock.js';
 import { lockedBy } from '../lock/run-lock.js';
-import { ifUnreachable } from '../nodes/open-run-nodes.js';
+import { ifUnreachable } from '../nodes/unreachable.js';
 import { preflight } from '../preflight/preflight.js';
 import type { NodePlan, Plan } from '../records/plan.js';
 import { release } from '../steps/after-nodes.js';

@@ -11,7 +11,7 @@ import { allowsUnreachedNode, type Engine, maySkipNode, runClusterState } from '
 import { jobName } from '../engine/job.js';
 import { nodeContext } from '../engine/node-turn.js';
 import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
-import { isUnreachable } from '../nodes/open-run-nodes.js';
+import { isUnreachable } from '../nodes/unreachable.js';
 import type { NodePlan } from '../records/plan.js';
 import { dropDataCopy, findDataCopy, wantsDataCopy } from './data-copy.js';
 import { verify } from './verify.js';

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { hostOf } from '../../config/node-name.js';
+import { hostOf } from '../../config/addresses.js';
 import { quoteWord, quoteWords } from '../../ssh/quote.js';
 import type { BrokerSetup } from './broker-setup.js';
 
