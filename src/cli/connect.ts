@@ -1,10 +1,9 @@
 import type { AdviceRoute } from '../advice.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { openCluster } from '../cluster/open.js';
-import { splitUrl } from '../config/addresses.js';
+import { isLoopback, splitUrl, thisMachine } from '../config/addresses.js';
 import { emptyConfig, readConfig } from '../config/config-file.js';
 import { readVariable, type SettingsFlags } from '../config/flags-and-env.js';
-import { isLoopback, thisMachine } from '../config/node-name.js';
 import { resolveSettings, type Settings } from '../config/settings.js';
 import { UsageError } from '../errors.js';
 import { onAbort } from '../on-abort.js';
@@ -13,7 +12,7 @@ import type { GlobalFlags } from './flags/global.js';
 import { namedNodes, onManyNodes } from './many-nodes.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
-import { createRetry } from './retry.js';
+import { createRetry } from './script-options.js';
 import type { Terminal } from './terminal.js';
 
 /** Resolves the settings and creates their cluster without connecting. Throws ConfigError, UsageError or DataError. */

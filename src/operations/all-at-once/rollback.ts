@@ -6,7 +6,7 @@ import { inspectNode } from '../engine/node-facts.js';
 import type { Procedure } from '../engine/procedure.js';
 import { ifUnreachable } from '../nodes/unreachable.js';
 import type { NodePlan } from '../records/plan.js';
-import { awaitRejoin } from '../rolling/await-rejoin.js';
+import { awaitRejoin } from '../rolling/health-gates.js';
 import { awaitIdle, enterState, hasOldPackages, isOldDataIntact, stopRestartLoop } from '../rolling/rollback.js';
 import { checkBrokerDown } from '../rolling/stop-and-start.js';
 import { changesSeries, hasDataCopy, restoreData, wantsDataCopy } from '../steps/data-copy.js';

@@ -1,8 +1,15 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { capacity, maintenance, shape } from '../../checks/preflight/capacity.js';
-import { alarms, initialSync, leaders, membership, metadataStore } from '../../checks/preflight/cluster-health.js';
+import {
+  alarms,
+  initialSync,
+  leaders,
+  membership,
+  metadataStore,
+  mirrors,
+  quorum,
+} from '../../checks/preflight/cluster-health.js';
 import { reach } from '../../checks/preflight/reach.js';
-import { mirrors, quorum } from '../../checks/preflight/replicas.js';
 import type { Check } from '../../checks/preflight/verdict.js';
 import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
 import { drainedNodes, isDrained } from '../../checks/views.js';
@@ -20,11 +27,11 @@ import {
 } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
 import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
-import { makePlan } from '../preflight/make-plan.js';
+import { makePlan } from '../preflight/preflight.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
 import { release } from '../steps/after-nodes.js';
-import { awaitMirrors, awaitQuorum } from '../steps/await-replicas.js';
 import { drain, moveLeaders, verifyDrain } from '../steps/drain.js';
+import { awaitMirrors, awaitQuorum } from '../steps/replicas.js';
 
 interface DrainFacts {
   readonly drained: boolean;

@@ -4,7 +4,7 @@ import { type RunFinding, toVerdicts, type Verdict } from '../../checks/prefligh
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { hostOf } from '../../config/node-name.js';
+import { hostOf } from '../../config/addresses.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { aptPackages, choosePackages, previewInstall } from '../../ssh/packages/apt.js';
 import {
@@ -19,8 +19,7 @@ import type { NodePlan, Plan } from '../records/plan.js';
 import { type Configured, readConfiguration } from './configuration.js';
 import { readFiles } from './files.js';
 import { loginFindings } from './first-node.js';
-import { planHostNames } from './host-names.js';
-import { claimFile, type InstallTarget, readMachine } from './machine.js';
+import { claimFile, type InstallTarget, planHostNames, readMachine } from './machine.js';
 
 /** Plans a cluster whose first node is not installed yet. */
 export function planNewCluster(cluster: Cluster, runNodes: RunNodes, options: RunOptions): Promise<PlanResult> {

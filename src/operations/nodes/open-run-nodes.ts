@@ -4,7 +4,7 @@ import { memberNames } from '../../cluster/discovery.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import { changesMembers, mayBeStopped } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { headOf, hostOf, isFullName, matchingNode } from '../../config/node-name.js';
+import { headOf, hostOf, isFullName, matchingNode } from '../../config/addresses.js';
 import { CheckFailed, CliError, UsageError } from '../../errors.js';
 import { openMembers, openOutsiders } from './open-members.js';
 import { mayBeUnreachable } from './unreachable.js';
