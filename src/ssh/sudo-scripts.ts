@@ -1,9 +1,10 @@
-import { samplePrefix } from './pam-sample.js';
 import { quoteWord } from './quote.js';
 import { sudoRelay } from './sudo-relay.js';
 
 /** Starts the first line of stdout if that line names a mark. */
 export const sudoMarkPrefix = 'rabbitctl-sudo-mark-';
+/** Starts the first line of stdout if `prepare_sudo` ran. A sample follows in base64, if it took one. */
+export const samplePrefix = 'rabbitctl-sudo-sample-';
 /** A script that needs `filteringSudo` prints only this prefix and the names of the modules, and exits with the code. */
 export const modulesPrefix = 'rabbitctl-sudo-modules-';
 export const modulesCode = 111;
@@ -57,7 +58,7 @@ exec_sudo() { exec sudo -n "$@"; }
  * - `sudo_marked USER PROGRAM…` names a mark in the first line of stdout, and puts that mark around the program's output.
  * - `prepare_sudo USER [PROGRAM]` looks for the relay (sudo-relay.ts). If there is none, or it cannot tell a module's writes
  * from the command's, this runs a harmless command. That output goes into the first line of stdout, as a sample of PAM's
- * text (pam-sample.ts). A wrapper in place of sudo hides sudo's pid, so it gets no relay.
+ * text (`SampledOutput`). A wrapper in place of sudo hides sudo's pid, so it gets no relay.
  * - `exec_sudo ARGUMENTS…` needs no permission for a shell.
  *
  * In doubt, `may_log_output` succeeds: the relay would otherwise discard the output that sudo copies.

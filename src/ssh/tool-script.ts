@@ -22,7 +22,7 @@ export const startFailureCode = 69;
  * - sudo copies the arguments to SUDO_COMMAND, and the 3.8 tools crash on a variable with a character beyond Latin-1.
  * For such arguments, `env` removes the variable, provided that sudo allows both the tool and `env`.
  * - Links to rabbitctl with a tool's name are skipped to avoid endless recursion. If a wrapper starts rabbitctl anyway,
- * it sees RABBITCTL_ASKS and refuses to run (start.ts).
+ * it sees RABBITCTL_ASKS and refuses to run (main.ts).
  */
 export const toolScript = `${becomeRabbitmq}${plainSudo}
 mode=$1 tool=$2; shift 2
