@@ -127,7 +127,7 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
 /** A steep drop is only a warning: consumers keep taking messages, and statistics lag after a restart. */
 function messageDropWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
   if (after.messages >= before.messages / 2) return [];
-  const message = `the statistics count ${after.messages} messages, down from ${before.messages}. They lag behind after a restart, and consumers take messages: check again in a minute (${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })})`;
+  const message = `the statistics count ${after.messages} messages, down from ${before.messages}. They lag behind after a restart, and consumers take messages. Check again in a minute: ${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })}`;
   return [{ check: 'verify', level: 'warning', message }];
 }
 

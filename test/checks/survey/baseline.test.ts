@@ -37,7 +37,7 @@ const versions = { 'rabbit@mq1': '4.0.9', 'rabbit@mq2': '4.0.9' };
 test('reports the totals if nothing is missing', () => {
   const after = { ...before, versions, messages: 0, connections: 1, leaders: {}, queues: [...before.queues, '/\0new'] };
   expect(verdictLines(compareBaseline(before, after))).toEqual([
-    'warning: the statistics count 0 messages, down from 7. They lag behind after a restart, and consumers take messages: check again in a minute (rabbitctl list_queues --all-vhosts name messages)',
+    'warning: the statistics count 0 messages, down from 7. They lag behind after a restart, and consumers take messages. Check again in a minute: rabbitctl list_queues --all-vhosts name messages',
     'ok: 3 durable queues (2 before), 1 connections (3), leaders none (rabbit@mq1: 2), 4.0.9. Messages according to the statistics, which lag behind: 0 (7)',
   ]);
 });
