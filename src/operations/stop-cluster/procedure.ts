@@ -105,7 +105,9 @@ export const stopCluster: Procedure = {
     const details = nothingToDo
       ? []
       : [`Down afterwards: ${plan.members.join(', ')}. No queue is available until the cluster starts.`];
-    const doubts = (surveyed?.members ?? []).filter(({ probe }) => probe?.unverified).map(unverifiedBlocker);
+    const doubts = (surveyed?.members ?? []).flatMap(({ name, probe }) =>
+      probe?.unverified ? [unverifiedBlocker(name, options.commands?.where)] : [],
+    );
     return { plan: { ...plan, nodes: ordered, details }, verdicts: nothingToDo ? [] : [...doubts, ...verdicts] };
   },
   before: async (engine) => {
@@ -128,8 +130,8 @@ export const stopCluster: Procedure = {
   stateAfterAbort: stopEnd,
 };
 
-function unverifiedBlocker({ name }: MemberSurvey): Verdict {
-  const advice = commandToType('stop-node', [name], { 'stop-command': 'COMMAND' });
+function unverifiedBlocker(name: string, where: string | undefined): Verdict {
+  const advice = commandToType('stop-node', [name], { 'stop-command': 'COMMAND', 'commands-on': where });
   return { check: 'down', level: 'blocker', node: name, message: `${unverifiedMessage}. To stop it anyway: ${advice}` };
 }
 
