@@ -1,15 +1,19 @@
+import { appendFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect } from 'vitest';
-import { commandLinesIn } from '../../cli/example-words.js';
 import type { Lab } from '../../lab/lab.js';
 import type { LabHost } from '../../lab/lab-host.js';
 import { until } from '../../lab/until.js';
 import { Operator } from '../operator.js';
+import { Watched } from '../processes.js';
 import { outputOf } from '../states.js';
+import { lineWithWords } from './advised-line.js';
 
-/** Words of one command line, such as `plugins enable`, or those of several lines that are typed in turn. */
+/** Words of one command line, such as `plugins enable --all-nodes`, or those of several lines that are typed in turn. */
 type Wanted = string | readonly string[];
 
 type LineFinder = (text: string, words: string) => string | undefined;
+
+const runCodes = { done: 0, paused: 75 };
 
 export interface Typing {
   /** Values for the placeholders in capitals. */
@@ -20,6 +24,8 @@ export interface Typing {
   readonly code?: number;
   /** How long to wait for the advice. */
   readonly seconds?: number;
+  /** The report is a run, which is started only once and must end like this. */
+  readonly after?: keyof typeof runCodes;
   /** Runs after the advice was read and before it is typed: a step that the advice describes in words. */
   readonly before?: () => Promise<unknown>;
 }
@@ -32,7 +38,7 @@ export interface Sizes {
 
 /**
  * Adds hooks for an operator who reads findings and types the commands that they advise.
- * test/surface/advice.test.ts requires a `follow` for each command of a finding.
+ * test/surface/advice.test.ts requires a `follow` for each variant of a command that a finding advises.
  */
 export function adviceFollower(lab: () => Lab, { members, configured = members }: Sizes = {}) {
   let operator: Operator;
@@ -75,6 +81,15 @@ export function adviceFollower(lab: () => Lab, { members, configured = members }
     return linesOf(await awaitText(report, `to advise ${wanted}`, (text) => !linesOf(text).includes(''), seconds));
   }
 
+  async function linesOfRun(argv: readonly string[], wanted: Wanted, expectedCode: number) {
+    // A run may outlast the deadline of `operator.run`.
+    const { code, stdout, stderr } = await new Watched(operator.start(...argv)).ended;
+    const lines = [wanted].flat().map((one) => lineWithWords(stdout + stderr, one) ?? '');
+    expect(code, stdout + stderr).toBe(expectedCode);
+    expect(lines, stdout + stderr).not.toContain('');
+    return lines;
+  }
+
   /** Types the line into a shell, and returns its stdout. */
   async function type(printed: string, { fill = {}, confirm = false, code = 0 }: Typing = {}): Promise<string> {
     const filled = printed.replaceAll(/\b[A-Z]+\b/g, (word) => fill[word] ?? word);
@@ -90,10 +105,17 @@ export function adviceFollower(lab: () => Lab, { members, configured = members }
       await run('add_vhost', '--', vhost);
       await run('set_permissions', `--vhost=${vhost}`, lab().username, '.*', '.*', '.*');
     },
+    /** Waits until `report` prints this text. */
+    awaitText: (report: readonly string[], text: string) =>
+      awaitText(report, `to print "${text}"`, (now) => now.includes(text)),
+    /** Appends TOML to the operator's config file. */
+    configure: (text: string) => appendFileSync(operator.configFile, text),
     start: (...argv: readonly string[]) => operator.start(...argv),
     /** Types the command lines with these words that `report` advises. Returns their stdout. */
     follow: async (wanted: Wanted, report: readonly string[], typing?: Typing) => {
-      const lines = await linesIn(report, wanted, lineWithWords, typing?.seconds);
+      const lines = await (typing?.after
+        ? linesOfRun(report, wanted, runCodes[typing.after])
+        : linesIn(report, wanted, lineWithWords, typing?.seconds));
       await typing?.before?.();
       let stdout = '';
       for (const line of lines) stdout += await type(line, typing);
@@ -121,12 +143,6 @@ export function adviceFollower(lab: () => Lab, { members, configured = members }
 /** Runs the line $1 on a terminal. Repeats the keys $2, because a program discards those that come before its start. */
 const onTerminal = `while [ -n "$2" ] && printf %s "$2"; do sleep 1; done |
 TERM=xterm PAGER=cat timeout 120 script -qec "stty rows 40 cols 200; $1" /dev/null`;
-
-/** Returns the first command line that has these words, from `rabbitctl` to the end of its line. */
-const lineWithWords = (text: string, words: string): string | undefined =>
-  text
-    .match(/\brabbitctl .*/g)
-    ?.find((line) => words.split(' ').every((word) => commandLinesIn(line)[0]?.includes(word)));
 
 /** `health` without the checks that depend on the machine that runs the lab. */
 export const health = (...options: readonly string[]) => ['health', '--skip', 'clock,disk', ...options];

@@ -19,7 +19,7 @@ withLab('trixie', 'the advice of health about members and replicas', (lab) => {
   test('a quorum queue with one replica', async () => {
     await addVhost('-my shop');
     await declareAlone('orders', 'quorum');
-    for (const { node } of [host(1), host(2)]) await follow(`grow ${node}`, health());
+    for (const { node } of [host(1), host(2)]) await follow(`grow ${node} all`, health());
     await expectGone(tooFew, health());
   });
 
@@ -55,7 +55,7 @@ withLab('trixie', 'the advice of health about members and replicas', (lab) => {
     const reset = host(command === 'health' ? 0 : 2);
     await reset.reset();
     const report = command === 'health' ? health() : ['add-node', 'plan', reset.node];
-    await follow(['stop-node', 'remove-node', 'start-node', 'add-node'], report, { confirm });
+    await follow(['stop-node', 'remove-node', 'start-node', 'add-node --with-replicas'], report, { confirm });
     expect(await members(reset)).toEqual(all());
     await expectGone(reset.node, health());
   });
@@ -74,12 +74,14 @@ withLab('trixie', 'the advice of health about members and replicas', (lab) => {
   });
 
   test('a node of the config file that is alone, and queues that need a third node', async () => {
-    for (const advice of [host(2).node, 'NODE']) {
-      await run('remove-node', host(2).node, '--yes');
-      await host(2).reset();
-      await follow(`add-node ${advice}`, health(), { confirm, fill: { NODE: host(2).node } });
-      expect(await members(host(0))).toEqual(all());
-    }
+    const { node } = host(2);
+    const leave = () => run('remove-node', node, '--yes').then(() => host(2).reset());
+    await leave();
+    await follow(`add-node ${node}`, health(), { confirm });
+    expect(await members(host(0))).toEqual(all());
+    await leave();
+    await follow('add-node NODE', health(), { confirm, fill: { NODE: node } });
+    expect(await members(host(0))).toEqual(all());
   });
 
   test('replicas on a former member', async () => {
@@ -101,6 +103,8 @@ withLab('trixie', 'the advice of health about members and replicas', (lab) => {
 
   test('queues without a leader', async () => {
     await host(1).stopBroker();
-    expect(await follow('list_queues', health())).toMatch(new RegExp(`orders.*${host(1).node}`));
+    expect(await follow('list_queues --all-vhosts name type state members', health())).toMatch(
+      new RegExp(`orders.*${host(1).node}`),
+    );
   });
 });

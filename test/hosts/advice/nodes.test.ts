@@ -15,14 +15,14 @@ withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
   test('a memory alarm, and memory near the limit', async () => {
     await toolSays(host(1), 'set_vm_memory_high_watermark', 'absolute', '1MB');
     expect(await follow('memory_breakdown', health())).toContain(host(1).node);
-    await follow('set_vm_memory_high_watermark', health(), { fill: { FRACTION: '0.4' } });
+    await follow('set_vm_memory_high_watermark FRACTION', health(), { fill: { FRACTION: '0.4' } });
     await expectGone('memory alarm', health());
     expect(await follow('memory_breakdown', health('--memory', '0.1'))).toContain('other_proc');
   });
 
   test('a disk alarm', async () => {
     await toolSays(host(1), 'set_disk_free_limit', '900000GB');
-    await follow('set_disk_free_limit', health(), { fill: { BYTES: '50000000' } });
+    await follow('set_disk_free_limit BYTES', health(), { fill: { BYTES: '50000000' } });
     await expectGone('disk alarm', health());
   });
 
@@ -54,7 +54,7 @@ withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
     await addVhost('shop');
     await run('declare_queue', '-p', 'shop', 'orders');
     const orders = (...options: string[]) => health('--queues', 'orders', ...options);
-    expect(await follow('list_queues', orders())).toMatch(/shop\s+orders/);
+    expect(await follow('list_queues --all-vhosts', orders())).toMatch(/shop\s+orders/);
     expect(await follow('list_vhosts', orders('-p', 'shpo'))).toContain('shop');
     expect(await follow('list_consumers', orders('-p', 'shop', '--min-consumers', '1'))).toContain('shop');
   });
@@ -72,7 +72,7 @@ withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
       '--password-file',
       lab().passwordFile,
     );
-    await follow('set_permissions', report, { fill: { USER: 'monitor', ADMIN: lab().username } });
+    await follow('set_permissions --username USER', report, { fill: { USER: 'monitor', ADMIN: lab().username } });
     expect(await run('list_permissions', '-p', 'shop')).toContain('monitor');
     await expectGone('access', report);
   });
@@ -81,8 +81,10 @@ withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
     const clients = await clientsOf(lab(), host(0));
     onTestFinished(() => clients.close());
     await clients.longQueue();
-    expect(await follow('list_consumers', health('--queue-length', '2'))).toMatch(/^\/\tlong\t/m);
-    expect(await follow('list_channels', health('--unacknowledged', '1'))).toMatch(/\t2\t2$/m);
+    expect(await follow('list_consumers --all-vhosts', health('--queue-length', '2'))).toMatch(/^\/\tlong\t/m);
+    expect(
+      await follow('list_channels name prefetch_count messages_unacknowledged', health('--unacknowledged', '1')),
+    ).toMatch(/\t2\t2$/m);
     const churning = clients.churn();
     expect(await follow('list_connections', health('--connection-churn', '0.1'))).toContain(lab().username);
     expect(await follow('list_channels', health('--channel-churn', '0.1'))).toContain(lab().username);
@@ -108,7 +110,7 @@ withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
 
   test('a node without the management plugin', async () => {
     await managementPlugin(host(1), 'disable');
-    await follow('plugins enable', health());
+    await follow('plugins enable rabbitmq_management', health());
     await expectGone('management plugin', health());
   });
 

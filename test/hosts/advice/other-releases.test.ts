@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest';
 import type { LabHost } from '../../lab/lab-host.js';
+import { until } from '../../lab/until.js';
 import { withLab } from '../../lab/with-lab.js';
 import { asAdministrator } from '../as-administrator.js';
 import { toolSays } from '../states.js';
 import { adviceFollower, health } from './follow.js';
 
 withLab('bookworm', 'the advice about mirrored queues', (lab) => {
-  const { run, addVhost, follow, expectGone } = adviceFollower(lab, { members: 2 });
+  const { run, addVhost, follow, expectGone } = adviceFollower(lab);
   const host = (index: number) => lab().hosts[index] as LabHost;
 
   /** Declares a queue whose mirror lacks its message. */
@@ -32,6 +33,15 @@ withLab('bookworm', 'the advice about mirrored queues', (lab) => {
     const restart = ['restart-node', 'plan', host(0).node];
     await follow('sync_queue', restart);
     await expectGone('sync_queue', restart);
+  });
+
+  test('of the verification after a restart', async () => {
+    const fill = { VHOST: "'my shop'", NAME: 'orders' };
+    await follow('sync_queue NAME', ['restart-node', host(2).node, '--yes'], { fill, after: 'done' });
+    await until('both mirrors to be synchronised', async () => {
+      const queue = await asAdministrator(lab(), host(0))('GET', 'queues/my%20shop/orders');
+      return (queue as { synchronised_slave_nodes: readonly string[] }).synchronised_slave_nodes.length === 2;
+    });
   });
 });
 

@@ -53,7 +53,7 @@ withLab('trixie', 'the advice of the preflight about joining and leaving nodes',
     await declare('events', 'stream', '--arguments', '{"x-initial-cluster-size":1}');
     await follow('add_member', leaving());
     await follow('add_replica', leaving());
-    await follow(['delete_queue', 'declare_queue'], leaving());
+    await follow(['delete_queue', 'declare_queue --queue-type'], leaving());
     await expectGone('--allow-queue-loss', leaving());
     expect(await run('list_queues', '-p', 'my shop', 'name', 'pid')).toContain(`a b\t<${host(0).node}`);
     await run('delete_vhost', 'my shop', '--yes');
@@ -64,7 +64,7 @@ withLab('trixie', 'the advice of the preflight about joining and leaving nodes',
     const conf = '/etc/rabbitmq/rabbitmq.conf';
     await sh(0, `echo 'cluster_partition_handling = pause_minority' >> ${conf}`);
     const restart = ['restart-node', 'plan', host(1).node];
-    await follow('eval', restart, { before: () => sh(0, `sed -i s/pause_minority/ignore/ ${conf}`) });
+    await follow('eval --all-nodes', restart, { before: () => sh(0, `sed -i s/pause_minority/ignore/ ${conf}`) });
     expect(await toolSays(host(1), 'eval', 'application:get_env(rabbit, cluster_partition_handling).')).toBe(
       '{ok,ignore}\n',
     );
@@ -76,7 +76,7 @@ withLab('trixie', 'the advice of the preflight about joining and leaving nodes',
     for (const step of [['stop_app'], ['change_cluster_node_type', 'ram'], ['start_app']])
       await run('-n', node, ...step);
     const upgrade = ['rolling-upgrade', 'plan', '--to', lab().version];
-    await follow(['stop_app', 'change_cluster_node_type', 'start_app'], upgrade);
+    await follow(['stop_app', 'change_cluster_node_type disc', 'start_app'], upgrade);
     await expectGone('RAM node.', upgrade);
   });
 

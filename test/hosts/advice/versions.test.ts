@@ -21,7 +21,7 @@ withLab('trixie', 'the advice about versions, runs and machines', (lab) => {
     // Simulates a package that was installed without a restart.
     await reportVersion(host(2), '4.0.4');
     await sh('touch /var/lib/dpkg/info/rabbitmq-server.list');
-    expect(await follow('rolling-upgrade plan', ['rolling-restart', 'plan'])).toContain(host(2).node);
+    expect(await follow('rolling-upgrade plan --to', ['rolling-restart', 'plan'])).toContain(host(2).node);
     await follow('rolling-upgrade --to', health(), { confirm });
     await expectGone('different versions', health());
   });
@@ -39,7 +39,7 @@ withLab('trixie', 'the advice about versions, runs and machines', (lab) => {
       'echo 4.3.6',
     ];
     const upgrade = ['rolling-upgrade', 'plan', '--to', '4.3.6', '--packages', 'command', ...commands];
-    expect(await follow('list_deprecated_features', upgrade)).toContain('transient_nonexcl_queues');
+    expect(await follow('list_deprecated_features --used', upgrade)).toContain('transient_nonexcl_queues');
     await run('delete_queue', 'transient');
   });
 
