@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import ts from 'typescript';
 import { describe, expect, it } from 'vitest';
 import { type AdviceOptions, commandToType } from '../../src/advice.js';
@@ -6,24 +6,13 @@ import { splitCommandLine } from '../../src/cli/bridge.js';
 import { allFlags } from '../../src/cli/command-syntax.js';
 import { requiresNodeName } from '../../src/cli/connect.js';
 import { parseInput } from '../../src/cli/parse.js';
-import { commandOf } from '../../src/cluster/runs/run-kind.js';
 import { commandLinesIn } from '../cli/example-words.js';
+import { selectsVariant } from '../hosts/advice/advised-line.js';
+import { type Advised, advisedCommands, placeOf, sample } from './advised-commands.js';
 import { commands, table } from './snapshot.js';
 import { parsed, sourceFiles } from './source-imports.js';
 
-/** Stands for every word that is known at run time only. */
-const sample = '3';
-
-interface Advised {
-  /** `src/checks/reach.ts:66`. */
-  readonly place: string;
-  /** There are several names if the source chooses one: `isStream ? 'add_replica' : 'add_member'`. */
-  readonly command: readonly string[];
-  readonly words: readonly string[];
-  readonly options: Readonly<Record<string, string | boolean | undefined>>;
-}
-
-const advised = sourceFiles().flatMap(callsIn);
+const advised = advisedCommands();
 
 describe('every command line that a message suggests is valid', () => {
   it('finds the advised commands in src', () => {
@@ -38,18 +27,62 @@ describe('every command line that a message suggests is valid', () => {
   });
 });
 
-it('a host test types each command that a finding advises', () => {
+it('a host test types each command that a finding advises, with its words and options', async () => {
   const folder = 'test/hosts/advice';
-  const tests = readdirSync(folder).map((file) => readFileSync(`${folder}/${file}`, 'utf8'));
-  const firstArguments = [...tests.join('').matchAll(/\bfollow\((\[.*?\]|'.*?'|`.*?`)/g)].map(([, text]) => text);
-  const isTyped = (name: string) => firstArguments.some((text) => new RegExp(`['\`]${name}['\` ]`).test(text ?? ''));
-  const makesFindings = (file: string) =>
-    /^src\/(checks|health|doctor)\//.test(file) || /\b(RunFinding|Verdict)\b/.test(parsed(file).text);
-  const ofFindings = advised.filter(({ place }) => makesFindings(place.replace(/:\d+$/, '')));
-  expect(ofFindings.length).toBeGreaterThan(50);
-  const untyped = ofFindings.filter(({ command }) => !command.some(isTyped));
-  expect(untyped.map(({ place, command }) => `${place}: ${command}`)).toEqual([]);
+  const typed = readdirSync(folder).flatMap((file) => followedIn(`${folder}/${file}`));
+  const ofFindings = advised.filter(({ isOfFinding }) => isOfFinding);
+  expect(ofFindings.length).toBeGreaterThan(100);
+  const untyped: string[] = [];
+  for (const { place, command, words, options } of ofFindings) {
+    // Subcommands, columns, names and placeholders, but no patterns or expressions.
+    const keywords = words.filter((word) => /^[a-z][a-z_-]*$/i.test(word));
+    for (const given of await optionSets(command[0] ?? '', options)) {
+      const variants = command.map((name) => [...name.split(' '), ...keywords, ...given]);
+      if (!variants.some((variant) => typed.some((line) => isVariant(line, variant))))
+        untyped.push(`${place}: ${[command.length > 2 ? 'OPERATION' : command, ...keywords, ...given].join(' ')}`);
+    }
+  }
+  expect(untyped).toEqual([]);
 });
+
+it('a command that a finding advises ends its line, so that it can be copied', () => {
+  expect(advised.filter(({ isOfFinding, endsLine }) => isOfFinding && !endsLine).map(({ place }) => place)).toEqual([]);
+});
+
+/** The words of each line that a file passes to `follow`. */
+function followedIn(file: string): readonly (readonly string[])[] {
+  const found: string[] = [];
+  const visit = (node: ts.Node): void => {
+    const [wanted] = ts.isCallExpression(node) && node.expression.getText() === 'follow' ? node.arguments : [];
+    if (wanted !== undefined)
+      found.push(...(ts.isArrayLiteralExpression(wanted) ? wanted.elements : [wanted]).map((one) => one.getText()));
+    ts.forEachChild(node, visit);
+  };
+  visit(parsed(file));
+  return found.map((text) => text.slice(1, -1).split(' '));
+}
+
+/** The options that a call can print: with and without each switch that is decided at run time. */
+async function optionSets(name: string, options: Advised['options']): Promise<readonly (readonly string[])[]> {
+  const specs = allFlags(await table.load(name));
+  let sets: readonly (readonly string[])[] = [[]];
+  for (const [key, value] of Object.entries(options)) {
+    // These only select the target, and are omitted for the default one.
+    if (key === 'node' || key === 'vhost') continue;
+    const isOptional = value === undefined && specs[key]?.type === 'boolean';
+    sets = [...(isOptional ? sets : []), ...sets.map((set) => [...set, `--${key}`])];
+  }
+  return sets;
+}
+
+/** Whether a typed line is this variant: it may have further values, but no further option or subcommand. */
+function isVariant(line: readonly string[], variant: readonly string[]): boolean {
+  return (
+    line[0] === variant[0] &&
+    variant.every((word) => line.includes(word)) &&
+    line.filter(selectsVariant).every((word) => variant.includes(word))
+  );
+}
 
 /** Parses the line as the command does. */
 async function parse(name: string, words: readonly string[], options: Advised['options']): Promise<void> {
@@ -83,48 +116,6 @@ it('every advised command is built with commandToType', () => {
 /** Files with shell scripts, or with text copied verbatim from the node tool. */
 const writtenByHand = /^src\/(advice|(cli|ssh)\/.*scripts|cli\/example|commands\/add_user)\.ts$/;
 
-function callsIn(file: string): readonly Advised[] {
-  const source = parsed(file);
-  if (file === 'src/advice.ts' || !source.text.includes('commandToType(')) return [];
-  const found: Advised[] = [];
-  const visit = (node: ts.Node): void => {
-    if (ts.isCallExpression(node) && ts.isIdentifier(node.expression) && node.expression.text === 'commandToType') {
-      const [command, words, options] = node.arguments;
-      found.push({
-        place: placeOf(file, node),
-        command: command === undefined ? [] : commandsOf(command),
-        words: words && ts.isArrayLiteralExpression(words) ? words.elements.map(wordOf) : [],
-        options: options && ts.isObjectLiteralExpression(options) ? optionsOf(options) : {},
-      });
-    }
-    ts.forEachChild(node, visit);
-  };
-  visit(source);
-  return found;
-}
-
-/** A dynamic command name is one of the operations on whole clusters. */
-function commandsOf(node: ts.Expression): readonly string[] {
-  if (ts.isStringLiteral(node)) return [node.text];
-  if (ts.isConditionalExpression(node)) return [...commandsOf(node.whenTrue), ...commandsOf(node.whenFalse)];
-  return Object.values(commandOf);
-}
-
-function wordOf(node: ts.Expression): string {
-  return ts.isStringLiteral(node) ? node.text : sample;
-}
-
-function optionsOf(node: ts.ObjectLiteralExpression): Advised['options'] {
-  return Object.fromEntries(
-    node.properties.flatMap((property) => {
-      if (property.name === undefined) return [];
-      const name = ts.isStringLiteral(property.name) ? property.name.text : property.name.getText();
-      const value = ts.isPropertyAssignment(property) ? property.initializer : undefined;
-      return [[name, value && ts.isStringLiteral(value) ? value.text : undefined]];
-    }),
-  );
-}
-
 /** All strings of the file except the help examples, which have their own test. */
 function stringsOf(file: string): readonly { readonly place: string; readonly text: string }[] {
   const found: { readonly place: string; readonly text: string }[] = [];
@@ -136,8 +127,4 @@ function stringsOf(file: string): readonly { readonly place: string; readonly te
   };
   if (/rabbit(mq-|mqctl |ctl )/.test(parsed(file).text)) visit(parsed(file));
   return found;
-}
-
-function placeOf(file: string, node: ts.Node): string {
-  return `${file}:${parsed(file).getLineAndCharacterOfPosition(node.getStart()).line + 1}`;
 }
