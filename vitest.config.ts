@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 import { parseCLI } from 'vitest/node';
 import LongestFirst from './test/longest-first.js';
 import { JournalReporter, passedFiles } from './test/test-journal.js';
-import { runsTier, tierOf } from './test/tiers.js';
+import { runsTier, slowUnitFiles, tierOf } from './test/tiers.js';
 
 const { filter: paths } = parseCLI(['vitest', ...process.argv.slice(2)]);
 // Workers inherit the variable.
@@ -30,6 +30,8 @@ const withOwnProcess = [
   ),
 ];
 
+const leftToCi = runsTier('ci') ? [] : slowUnitFiles.map((file) => `test/${file}`);
+
 const upgrades = testsIn('test/upgrade-hosts');
 
 /** Three workers on two cores, because host tests often wait. One if RABBITCTL_LABS is set, which may name a single lab. */
@@ -48,7 +50,7 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: [...withOwnProcess, ...withHosts, ...upgrades],
+          exclude: [...withOwnProcess, ...withHosts, ...upgrades, ...leftToCi],
           isolate: false,
           testTimeout: 60_000,
           hookTimeout: 60_000,
@@ -59,6 +61,7 @@ export default defineConfig({
         test: {
           name: 'unit-alone',
           include: withOwnProcess,
+          exclude: leftToCi,
           globalSetup: ['test/ssh/sshd-installed.ts'],
           testTimeout: 60_000,
           hookTimeout: 60_000,

@@ -1,13 +1,15 @@
 import { readdirSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
 import { neededLabs } from './lab/needed-labs.js';
-import { currentTier, quickFiles, sweepFiles, tierOf } from './tiers.js';
+import { currentTier, quickFiles, slowUnitFiles, sweepFiles, tierOf } from './tiers.js';
 
 afterEach(() => vi.unstubAllEnvs());
 
 test('every entry of a tier names a file', () => {
   const files = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' });
-  expect([...quickFiles, ...sweepFiles].filter((start) => !files.some((file) => file.startsWith(start)))).toEqual([]);
+  expect(
+    [...quickFiles, ...slowUnitFiles, ...sweepFiles].filter((start) => !files.some((file) => file.startsWith(start))),
+  ).toEqual([]);
 });
 
 test('a new host test file runs in CI', () => {

@@ -23,6 +23,15 @@ export const quickFiles = [
   'upgrade-hosts/patch-upgrade.test.ts',
 ];
 
+/** Unit test files that take a minute each. `npm test` leaves them to CI. */
+export const slowUnitFiles = [
+  'api/program.test.ts',
+  'cli/shells.test.ts',
+  'operations/every-run-can-be-ended.test.ts',
+  'operations/simulation/every-step.test.ts',
+  'release/install.test.ts',
+];
+
 /** Host test files that only the sweeps run. */
 export const sweepFiles = [
   'hosts/abort-advice.test.ts',
@@ -58,7 +67,7 @@ export const sweepFiles = [
   'upgrade-hosts/tutorial.test.ts',
 ];
 
-/** The first tier that runs a host test file, such as `test/hosts/tls.test.ts`. Unit tests run in every tier. */
+/** The first tier that runs a host test file, such as `test/hosts/tls.test.ts`. */
 export function tierOf(file: string): Tier {
   const isIn = (list: readonly string[]) => list.some((start) => file.startsWith(`test/${start}`));
   if (isIn(quickFiles)) return 'quick';

@@ -11,8 +11,8 @@ it('no source or test file has more than 250 lines', () => {
   expect(long).toEqual([]);
 });
 
-it('src has at most 750 files', () => {
-  expect(sourceFiles().length).toBeLessThanOrEqual(750);
+it('src has at most 500 files besides those of commands', () => {
+  expect(sourceFiles().filter((file) => !file.startsWith('src/commands/')).length).toBeLessThanOrEqual(500);
 });
 
 it('half of the files have at most 95 lines', () => {

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 
 /** Since Linux 6.8. */
@@ -17,4 +18,12 @@ export function largerPages() {
     // The kernel is too old or we lack permission. The tests only run slower.
     return () => {};
   }
+}
+
+/**
+ * Gives this process and all that it starts the policy SCHED_BATCH, in which a thread that wakes does not preempt another.
+ * An Erlang VM wakes a thread for each file operation. Without `chrt`, the tests only run slower.
+ */
+export function batchScheduling() {
+  spawnSync('chrt', ['--batch', '--pid', '0', String(process.pid)]);
 }
