@@ -13,20 +13,22 @@ const printingModules = new WeakMap<Host, string>();
  */
 export async function runPastSudo(host: Host, argv: readonly string[], options: ExecOptions): Promise<Output> {
   let modules = printingModules.get(host);
+  let { deadline } = options;
   if (modules === undefined) {
     const output = await runFiltered(host, argv, options);
     modules = modulesIn(output.stdout, output.code);
     if (modules === undefined) return output;
     printingModules.set(host, modules);
+    deadline &&= Math.max(1, Math.round(deadline - output.seconds * 1000));
   }
   const functions = filteringSudo(modules);
   const filtering = argv.map((word, at) => (at === 2 ? word.replace(plainSudo, () => functions) : word));
-  return runFiltered(host, filtering, options);
+  return runFiltered(host, filtering, deadline === undefined ? options : { ...options, deadline });
 }
 
 /** The modules that `plainSudo` reports, if it ended the script. */
 const modulesIn = (stdout: string, code: number): string | undefined =>
-  code === modulesCode ? new RegExp(`^${modulesPrefix}([\\w,-]+)$`).exec(stdout)?.[1] : undefined;
+  code === modulesCode ? new RegExp(`^${modulesPrefix}([\\w,+-]+)$`).exec(stdout)?.[1] : undefined;
 
 /** A report of modules is returned as stdout, also if the output is streamed. */
 async function runFiltered(host: Host, argv: readonly string[], options: ExecOptions): Promise<Output> {

@@ -92,16 +92,22 @@ while (1) {
  * `find_relay` sets `relay` to the Python or to Perl's system call number, or fails.
  * `exec_relay UID LOGS COMMAND…` takes a non-empty LOGS if sudo may log output.
  */
-export const sudoRelay = `
+export const sudoRelay = (hasPython: boolean): string => (hasPython ? pythonRelay : perlRelay);
+
+const pythonRelay = `
 find_relay() {
   for relay in python3 /usr/libexec/platform-python; do
     $relay -I -S -c 'import os, select, signal, struct; from socket import SO_PASSCRED; os.openpty()' && return
   done
-  case $(uname -sm) in 'Linux x86_64') relay=47 ;; 'Linux aarch64') relay=212 ;; *) relay=; return 1 ;; esac
+  relay=; return 1
+} </dev/null >/dev/null 2>&1
+exec_relay() { exec $relay -I -S -c '${inPython}' "$@"; }
+`;
+
+const perlRelay = `
+find_relay() {
+  case $(uname -sm) in 'Linux x86_64') relay=47 ;; 'Linux aarch64') relay=212 ;; *) return 1 ;; esac
   perl -MPOSIX -MSocket=SO_PASSCRED -e 'exit(length pack("P", undef) != 8 || !-w "/dev/ptmx")' || { relay=; return 1; }
 } </dev/null >/dev/null 2>&1
-exec_relay() {
-  case $relay in *python*) exec $relay -I -S -c '${inPython}' "$@" ;; esac
-  exec env PERL_BADLANG=0 perl -e '${inPerl}' "$relay" "$@"
-}
+exec_relay() { exec env PERL_BADLANG=0 perl -e '${inPerl}' "$relay" "$@"; }
 `;

@@ -5,7 +5,7 @@ import { sudoRelay } from './sudo-relay.js';
 export const sudoMarkPrefix = 'rabbitctl-sudo-mark-';
 /** Starts the first line of stdout if `prepare_sudo` ran. A sample follows in base64, if it took one. */
 export const samplePrefix = 'rabbitctl-sudo-sample-';
-/** A script that needs `filteringSudo` prints only this prefix and the names of the modules, and exits with the code. */
+/** A script that needs `filteringSudo` prints only this prefix and its report, and exits with the code. */
 export const modulesPrefix = 'rabbitctl-sudo-modules-';
 export const modulesCode = 111;
 
@@ -15,7 +15,7 @@ const quietModules =
 
 /**
  * An awk program that prints the other modules of sudo's PAM service, including those of included files. Without a
- * password, sudo skips the `password` lines and only sets credentials with the `auth` lines.
+ * password, sudo skips the `password` lines and only sets credentials with the `auth` lines. Fails if it finds no configuration.
  */
 const listPrintingModules = String.raw`
 function scan(name, places, at, file, found, line, more, words, count) {
@@ -29,12 +29,13 @@ function scan(name, places, at, file, found, line, more, words, count) {
    count = split(line, words)
    if (!match(line, /[A-Za-z0-9_-]+[.]so/)) { if (line ~ /include|substack/) scan(words[count]); continue }
    module = substr(line, RSTART, RLENGTH - 3)
-   if (words[1] ~ /password/ || words[1] ~ /auth/ && module !~ /echo|exec|mail|python|script/) continue
+   if (words[1] ~ /password/ || words[1] ~ /auth/ && module !~ /echo|exec|lastlog|mail|motd|python|script/) continue
    if (module !~ /^pam_(${quietModules})$/ && (module != "pam_exec" || line ~ /stdout/)) printf "%s,", module
   }
  }
+ return found
 }
-BEGIN { scan("sudo") }`;
+BEGIN { exit !(scan("sudo") || scan("other")) }`;
 
 /**
  * The functions of `filteringSudo` for a machine whose PAM modules are silent. On other machines the script ends before
@@ -44,7 +45,10 @@ BEGIN { scan("sudo") }`;
 export const plainSudo = `
 unfiltered=
 sudo_prints() {
-  [ -z "$unfiltered" ] && modules=$(awk '${listPrintingModules}' 2>/dev/null) && [ -n "$modules" ] || return
+  [ -z "$unfiltered" ] || return
+  modules=$([ ! -e /etc/pam.d/sudo ] || [ -r /etc/pam.d/sudo ] && awk '${listPrintingModules}' 2>/dev/null) || [ ! -d /etc/pam.d/ ] || modules=unknown,
+  [ -n "$modules" ] || return
+  { python3 -ISc '' || /usr/libexec/platform-python -ISc ''; } </dev/null >/dev/null 2>&1 && modules=$modules+python
   printf %s "${modulesPrefix}$modules"; exit ${modulesCode}
 }
 prepare_sudo() { :; }
@@ -58,17 +62,18 @@ exec_sudo() { exec sudo -n "$@"; }
  * - `sudo_marked USER PROGRAM…` names a mark in the first line of stdout, and puts that mark around the program's output.
  * - `prepare_sudo USER [PROGRAM]` looks for the relay (sudo-relay.ts). If there is none, or it cannot tell a module's writes
  * from the command's, this runs a harmless command. That output goes into the first line of stdout, as a sample of PAM's
- * text (`SampledOutput`). A wrapper in place of sudo hides sudo's pid, so it gets no relay.
+ * text (`SampledOutput`). There is no relay for a wrapper in place of sudo, which hides sudo's pid, or for
+ * `stay_setuid`, which hides the target user.
  * - `exec_sudo ARGUMENTS…` needs no permission for a shell.
  *
  * In doubt, `may_log_output` succeeds: the relay would otherwise discard the output that sudo copies.
- * @param modules the names of the modules, each followed by a comma
+ * @param report the names of the modules, each followed by a comma, and `+python` if the machine has Python
  */
-export const filteringSudo = (modules: string): string => `${sudoRelay}
-modules=${quoteWord(modules)} relay= logs=
+export const filteringSudo = (report: string): string => `${sudoRelay(report.endsWith('+python'))}
+modules=${quoteWord(report.replace('+python', ''))} relay= logs=
 sudo_prints() { { sudo -n -l "$@" -- sh && sudo -n "$@" -- sh -c :; } </dev/null >/dev/null 2>&1; }
 may_log_output() {
-  rules=$(sudo -n -l) && { [ -r /etc/sudo.conf ] || [ ! -e /etc/sudo.conf ]; } || return 0
+  [ -n "$rules" ] && { [ -r /etc/sudo.conf ] || [ ! -e /etc/sudo.conf ]; } || return 0
   printf %s "$rules" | grep -qiE '(^|[^!])log_(input|output|std|tty)' || grep -i '^[^#]*Plugin' /etc/sudo.conf | grep -qv 'sudoers[.]so'
 } </dev/null 2>/dev/null
 sample_with() (
@@ -78,8 +83,8 @@ sample_with() (
   echo "${samplePrefix}$(printf %s "\${sample%.}" | base64 | tr -d '\\n')" >&6
 ) 6>&1 </dev/null >/dev/null 2>&1
 prepare_sudo() {
-  filtered=none
-  if [ -u "$(command -v sudo)" ] && owner=$(id -u "$1" 2>/dev/null) && find_relay; then
+  filtered=none rules=$(sudo -n -l </dev/null 2>/dev/null)
+  if [ -u "$(command -v sudo)" ] && ! echo "$rules" | grep -q stay_setuid && owner=$(id -u "$1" 2>/dev/null) && find_relay; then
     ! may_log_output || logs=1
     filtered='echo|exec|lastlog2?|mail|motd'
     [ "$owner" = 0 ] || { [ -n "$logs" ] || return 0; filtered="$filtered|script"; }

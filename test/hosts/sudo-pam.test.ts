@@ -146,6 +146,11 @@ function printingPam(lab: () => Lab, hidden: readonly string[]): void {
     }).toEqual({ code: 0, stdout: '<<"">>', stderr: '', pairs: 200_000 });
   });
 
+  test('no output is lost if sudo keeps the real user', async () => {
+    await allow(`Defaults stay_setuid\n${usualRules}`);
+    expect(await runAsRoot(direct, ['/usr/bin/printf', 'own'])).toMatchObject({ code: 0, stdout: 'own' });
+  });
+
   test('no output is lost if sudo logs it and has a wrapper', async () => {
     await allow(`Defaults log_output\n${nodeTools}`);
     await onHost(

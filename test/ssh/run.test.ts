@@ -111,7 +111,7 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
 
   it('ends a command below the relay, and a child of it that ignores TERM and HUP', async () => {
     const command = "(trap '' TERM HUP; exec sleep 4711.8) & wait";
-    const running = host.run(['sh', '-c', `${sudoRelay}find_relay && exec_relay 0 '' sh -c "$0"`, command], {
+    const running = host.run(['sh', '-c', `${sudoRelay(false)}find_relay && exec_relay 0 '' sh -c "$0"`, command], {
       deadline: 2000,
     });
     await expect(running).rejects.toThrow(TimedOut);

@@ -4,11 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ExecOptions, Host } from '../../src/ssh/host.js';
+import { markedArgv } from '../../src/ssh/marks.js';
 import { commandLine } from '../../src/ssh/quote.js';
 import { toolArgv } from '../../src/ssh/rabbitmqctl.js';
 import { asRootArgv } from '../../src/ssh/sudo.js';
 import { runPastSudo } from '../../src/ssh/sudo-output.js';
-import { modulesCode, modulesPrefix, plainSudo } from '../../src/ssh/sudo-scripts.js';
+import { filteringSudo, modulesCode, modulesPrefix, plainSudo } from '../../src/ssh/sudo-scripts.js';
 
 it.each([
   ['silent modules', { sudo: 'session required pam_unix.so\n# session optional pam_echo.so' }, ''],
@@ -16,18 +17,27 @@ it.each([
   ['a continued line', { sudo: 'session optional pam_exec.so \\\n  stdout /bin/date' }, 'pam_exec,'],
   ['modules for passwords', { sudo: 'auth required pam_duo.so\npassword requisite pam_passwdqc.so' }, ''],
   ['an included file', { sudo: '@include a', a: 'session substack b', b: '-session optional /x/corp.so' }, 'corp,'],
+  ['no file for sudo', { other: 'session optional pam_echo.so' }, 'pam_echo,'],
+  ['no file at all', {}, 'unknown,'],
   ['a circle of includes', { sudo: 'auth include a\nauth optional pam_echo.so', a: 'auth include sudo' }, 'pam_echo,'],
 ])('reports the PAM modules that may print: %s', (_, files, modules) => {
   const directory = mkdtempSync(join(tmpdir(), 'pam-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), `${text}\n`);
-  const script = `${plainSudo.replace('/etc/pam.d/', `${directory}/`)}sudo_prints; echo plain`;
+  const script = `${plainSudo.replaceAll('/etc/pam.d/', `${directory}/`)}sudo_prints; echo plain`;
   const { stdout, status } = spawnSync('sh', ['-c', script], { encoding: 'utf8', timeout: 30_000 });
-  expect([stdout, status]).toEqual(modules === '' ? ['plain\n', 0] : [modulesPrefix + modules, modulesCode]);
+  expect([stdout.replace('+python', ''), status]).toEqual(
+    modules === '' ? ['plain\n', 0] : [modulesPrefix + modules, modulesCode],
+  );
 });
 
-it("the usual command line leaves a third of Dropbear's 9000 bytes for arguments", () => {
-  expect(commandLine(toolArgv('rabbitmqctl', ['status'])).length).toBeLessThan(6000);
+it.each([
+  ['silent modules', plainSudo, 6000],
+  ['Python', filteringSudo('pam_echo,+python'), 8000],
+  ['Perl', filteringSudo('pam_echo,'), 8600],
+])("the command line for a machine with %s leaves room in Dropbear's 9000 bytes", (_, functions, limit) => {
+  const argv = toolArgv('rabbitmqctl', ['status']).map((word) => word.replace(plainSudo, () => functions));
+  expect(commandLine(markedArgv(argv, 'm'.repeat(40))).length).toBeLessThan(limit);
 });
 
 /** A host that gives these answers in turn, and records whether each script had the relay. */
