@@ -1,16 +1,14 @@
 import { CheckFailed } from '../errors.js';
 import type { Host } from '../ssh/host.js';
+import { type Diagnosis, ok, warning } from './diagnosis.js';
 import {
-  type Diagnosis,
   formatNumber,
   type HealthFinding,
   levelOf,
   type NotChecked,
   type Outcome,
-  ok,
   outcome,
   thresholdText,
-  warning,
 } from './finding.js';
 import { askEach } from './node-queries.js';
 import type { Snapshot } from './snapshot.js';

@@ -9,7 +9,7 @@ import type { Node } from '../cluster/cluster.js';
 import { headOf, hostOf } from '../config/addresses.js';
 import type { NodeSettings } from '../config/settings.js';
 import { type CliError, NotPermitted, Unavailable } from '../errors.js';
-import { attempt, type Branch, type Diagnosis, failure, ok, skipped, warning } from './finding.js';
+import { attempt, type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
 import type { InspectedMachine } from './machine-inspection.js';
 import { askEach } from './node-queries.js';
 

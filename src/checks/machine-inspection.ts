@@ -6,7 +6,7 @@ import type { BrokerProbe } from '../ssh/broker-service.js';
 import { nodeBroker } from '../ssh/broker-service.js';
 import { runAsRoot } from '../ssh/sudo.js';
 import { type ClockOffset, clockOffset } from './clock.js';
-import { attempt, type Diagnosis, ok, skipped } from './finding.js';
+import { attempt, type Diagnosis, ok, skipped } from './diagnosis.js';
 
 /** The facts about a node that could be collected from its machine. */
 export interface InspectedMachine {

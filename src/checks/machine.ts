@@ -1,7 +1,7 @@
 import { commandOnMachine, commandToType } from '../advice.js';
 import { headOf } from '../config/addresses.js';
 import { checkMachineClock } from './clock.js';
-import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './finding.js';
+import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
 import type { InspectedMachine } from './machine-inspection.js';
 import { reasonInLog } from './tables/boot-failures.js';
 

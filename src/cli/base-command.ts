@@ -14,7 +14,8 @@ import type { Section } from './help/topics.js';
 import { checkManyNodes } from './many-nodes.js';
 import { outputPlan } from './output-plan.js';
 import { type ParsedInput, parseInput } from './parse.js';
-import { abortOnHangUp, type CliProcess, type Tool } from './process.js';
+import { abortOnHangUp, type CliProcess } from './process.js';
+import type { Tool } from './program.js';
 import { Run } from './run.js';
 import { Terminal } from './terminal.js';
 

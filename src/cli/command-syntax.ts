@@ -2,7 +2,7 @@ import type { CommandClass } from './base-command.js';
 import type { Argument, Flag } from './flags/input.js';
 import { listFlags } from './flags/list.js';
 import { manyNodesFlags } from './many-nodes.js';
-import { displayedCommandName, programName } from './process.js';
+import { displayedCommandName, programName } from './program.js';
 
 export type Arguments = Readonly<Record<string, Argument>>;
 export type Flags = Readonly<Record<string, Flag>>;

@@ -1,8 +1,7 @@
 import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import { type StreamColours, wantsColour } from '../format/colours.js';
-import type { Term } from '../format/erlang/term.js';
-import { type PassThroughResult, type Result, value } from '../format/result.js';
+import type { PassThroughResult } from '../format/result.js';
 import type { CommandClass } from './base-command.js';
 import { connectOtherCluster } from './connect.js';
 import type { GlobalFlags } from './flags/global.js';
@@ -173,13 +172,4 @@ export function createContext(
       return shared.secret;
     },
   };
-}
-
-/** Returns text as the node tools print `{ok, Text}`. JSON adds the node name and may use another form of the value. */
-export async function okValue(
-  { cluster, outputFormat }: Pick<Context<unknown, unknown>, 'cluster' | 'outputFormat'>,
-  text: string,
-  json: Term = text,
-): Promise<Result> {
-  return value(outputFormat === 'json' ? { node: (await cluster.answering()).name, result: 'ok', value: json } : text);
 }

@@ -5,7 +5,8 @@ import { foldFor } from '../format/prose.js';
 import { isTopic, splitCommandLine } from './bridge.js';
 import { type CommandTable, commandsOfTool, createCommandTable, findCommand, toolNamed } from './command-table.js';
 import { reportFailure } from './failure.js';
-import { type CliProcess, invokedTool, overrideProcess, programPath } from './process.js';
+import { type CliProcess, overrideProcess } from './process.js';
+import { invokedTool, programPath } from './program.js';
 
 /** Runs a command line and resolves to its exit code. Loads only the command that the line names. */
 export async function main(words: readonly string[], config: Config, proc: CliProcess): Promise<number> {

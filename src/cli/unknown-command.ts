@@ -7,7 +7,8 @@ import { type CommandTable, commandsOfTool, toolNamed } from './command-table.js
 import { globalFlags } from './flags/global.js';
 import type { Flag } from './flags/input.js';
 import { helpTopics } from './help/topics.js';
-import { type CliProcess, programName, type Tool } from './process.js';
+import type { CliProcess } from './process.js';
+import { programName, type Tool } from './program.js';
 
 /**
  * Builds the unknown-command error, with a hint for another tool's syntax, a typo or a plugin command. `nodeNamed`

@@ -1,5 +1,4 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { okValue } from '../cli/context.js';
 import {
   bannerVersion,
   checkEncryptionFlags,
@@ -10,6 +9,7 @@ import {
   resolveEncryption,
 } from '../cli/encryption.js';
 import { text } from '../cli/flags/input.js';
+import { okValue } from '../cli/ok-value.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { printErlang } from '../format/erlang/print.js';
 import type { Result } from '../format/result.js';

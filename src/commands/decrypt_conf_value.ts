@@ -1,5 +1,4 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { okValue } from '../cli/context.js';
 import {
   checkEncryptionFlags,
   decryptTerm,
@@ -10,6 +9,7 @@ import {
   resolveEncryption,
 } from '../cli/encryption.js';
 import { text } from '../cli/flags/input.js';
+import { okValue } from '../cli/ok-value.js';
 import type { Result } from '../format/result.js';
 
 export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValue> {

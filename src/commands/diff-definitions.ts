@@ -1,7 +1,25 @@
+import { existsSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { ObjectKind } from '../api/definitions.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { flag, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
+import type { Cluster } from '../cluster/cluster.js';
+import { compareDefinitions, differencesJson, differencesText } from '../cluster/definitions/differences.js';
+import { jsonPieces, writePieces } from '../cluster/definitions/lazy-list.js';
+import { placeForComparison } from '../cluster/definitions/placement.js';
+import {
+  type DefinitionsFile,
+  type DefinitionsSource,
+  fetchDefinitions,
+  fileSource,
+  loadDefinitions,
+  type ReadDefinitionsOptions,
+  requireDefinitions,
+} from '../cluster/definitions/read-definitions.js';
+import { lockParameter, planParameter } from '../cluster/runs/lock-record.js';
 import { UsageError } from '../errors.js';
+import { readingFile } from '../file-error.js';
 import type { Result } from '../format/result.js';
 
 const kinds: Readonly<Record<ObjectKind, true>> = {
@@ -31,9 +49,7 @@ export default class DiffDefinitions extends BaseCommand<typeof DiffDefinitions>
     parseIgnoredKinds(this.flags.ignore);
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    const { runDiff } = await import('../operations/definitions-diff.js');
     return runDiff(this.context, parseIgnoredKinds(this.flags.ignore));
   }
 }
@@ -45,4 +61,98 @@ function parseIgnoredKinds(words: string | undefined): ReadonlySet<ObjectKind> {
   throw new UsageError(`--ignore: unknown kind ${unknownKind}`, {
     hint: `Valid kinds: ${Object.keys(kinds).join(', ')}.`,
   });
+}
+
+/** The input of the `diff-definitions` command. */
+interface DiffInput {
+  readonly args: { readonly first: string; readonly second: string | undefined };
+  readonly flags: { readonly 'ignore-passwords': boolean; readonly vhost: string | undefined };
+  readonly cluster: Cluster;
+  readonly otherCluster: DiffClusters['other'];
+  readonly signal: AbortSignal;
+  readonly outputFormat: 'text' | 'json' | 'erlang';
+}
+
+/** Compares definitions, prints the differences and exits with 0 or 1. Ignores run locks on both sides. */
+function runDiff(input: DiffInput, ignore: ReadonlySet<ObjectKind>): Result {
+  return {
+    kind: 'passed',
+    verbatim: true,
+    start: async (sink) => {
+      const { names, differences, exitCode } = await compare(input, ignore);
+      const isJson = input.outputFormat === 'json';
+      await writePieces(
+        sink,
+        isJson ? jsonPieces(differencesJson(names, differences)) : differencesText(names, differences),
+      );
+      return exitCode;
+    },
+    longReport: async () => {
+      const { names, differences, exitCode } = await compare(input, ignore);
+      return { members: differencesJson(names, differences), exitCode };
+    },
+  };
+}
+
+async function compare(input: DiffInput, ignore: ReadonlySet<ObjectKind>) {
+  const { args, flags, cluster, signal } = input;
+  const clusters: DiffClusters = { own: cluster, other: (name) => input.otherCluster(name), signal };
+  const readOptions = { without: new Set([lockParameter, planParameter]) };
+  const [first, second] = await Promise.all([
+    loadDiffSource(args.first, clusters, readOptions),
+    loadDiffSource(args.second, clusters, readOptions),
+  ]);
+  const [one, other, vhost] = placeForComparison(first, second, flags.vhost);
+  const differences = compareDefinitions(one, other, { ignorePasswords: flags['ignore-passwords'], ignore, vhost });
+  return { names: [first.name, second.name] as const, differences, exitCode: differences.length === 0 ? 0 : 1 };
+}
+
+interface DiffClusters {
+  /** The cluster selected with -C or -n. */
+  readonly own: Cluster;
+  readonly other: (target: {
+    readonly cluster: string | undefined;
+    readonly node: string | undefined;
+  }) => Promise<Cluster>;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Loads definitions from a file (an existing path, or a name with a slash or ending in .json), a backup directory, a
+ * node (`rabbit@mq1`) or a configured cluster. Undefined means the selected cluster. Throws FileError for an unreadable
+ * file, DataError for invalid content, ConfigError for an unknown cluster, and request errors.
+ */
+async function loadDiffSource(
+  source: string | undefined,
+  clusters: DiffClusters,
+  options: ReadDefinitionsOptions,
+): Promise<DefinitionsFile> {
+  const { own, signal } = clusters;
+  if (source === undefined)
+    return {
+      name: own.name,
+      content: 'cluster',
+      objects: await fetchDefinitions(own.api, own.name, { signal }, options),
+    };
+  if (isFile(source))
+    return { ...requireDefinitions(await loadDefinitions(await openFile(source), options)), name: source };
+  const cluster = await clusters.other(
+    source.includes('@') ? { cluster: undefined, node: source } : { cluster: source, node: undefined },
+  );
+  try {
+    return {
+      name: source,
+      content: 'cluster',
+      objects: await fetchDefinitions(cluster.api, source, { signal }, options),
+    };
+  } finally {
+    await cluster.close();
+  }
+}
+
+const isFile = (source: string): boolean => existsSync(source) || /[/\\]|\.json(\.gz)?$/.test(source);
+
+async function openFile(source: string): Promise<DefinitionsSource> {
+  const isDirectory = await readingFile(source, async () => (await stat(source)).isDirectory());
+  return fileSource(isDirectory ? join(source, 'definitions.json') : source);
 }

@@ -2,9 +2,9 @@ import { printJson } from '../api/json.js';
 import { listVhostLimits } from '../api/limits.js';
 import { checkVhost } from '../api/vhosts.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { okValue } from '../cli/context.js';
 import { flag, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
+import { okValue } from '../cli/ok-value.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 

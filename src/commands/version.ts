@@ -2,7 +2,7 @@ import { getOverview } from '../api/overview.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { flag, rabbitctlOnly } from '../cli/flags/input.js';
 import { onManyNodes } from '../cli/many-nodes.js';
-import { type ClientVersion, clientVersion } from '../cli/process.js';
+import { type ClientVersion, clientVersion } from '../cli/program.js';
 import { UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

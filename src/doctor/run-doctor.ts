@@ -1,5 +1,5 @@
 import { checkHttpAccess, checkPeerConnections, type InspectedNode } from '../checks/connectivity.js';
-import { type Diagnosis, firstFailure, type NodeDiagnosis } from '../checks/finding.js';
+import { type Diagnosis, firstFailure, type NodeDiagnosis } from '../checks/diagnosis.js';
 import { checkMachine } from '../checks/machine.js';
 import { inspectMachine } from '../checks/machine-inspection.js';
 import type { Cluster, Node } from '../cluster/cluster.js';

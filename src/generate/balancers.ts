@@ -2,16 +2,8 @@ import type { Cluster } from '../cluster/cluster.js';
 import { type BalancerProtocol, defaultBalancedProtocols, isPlainHttp } from '../cluster/load-balancer.js';
 import { DataError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import {
-  type ClusterServices,
-  clusterServices,
-  describeDownNodes,
-  fileResult,
-  formatEndpoint,
-  headerComment,
-  type Service,
-  serverName,
-} from './cluster-services.js';
+import { type ClusterServices, clusterServices, type Service } from './cluster-services.js';
+import { describeDownNodes, fileResult, formatEndpoint, headerComment, serverName } from './file-text.js';
 
 export interface BalancerContext {
   readonly cluster: Cluster;

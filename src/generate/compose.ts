@@ -8,7 +8,7 @@ import { writingFile } from '../file-error.js';
 import { type Result, value } from '../format/result.js';
 import { makePrivateDirectory } from '../make-folder.js';
 import { quoteWords } from '../ssh/quote.js';
-import { fileResult, formatEndpoint } from './cluster-services.js';
+import { fileResult, formatEndpoint } from './file-text.js';
 import {
   bootDefinitions,
   definitionsText,

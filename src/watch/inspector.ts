@@ -4,8 +4,8 @@ import { asRecord } from '../api/shapes.js';
 import type { Clock } from '../clock.js';
 import { CliError, NotFound } from '../errors.js';
 import { BackgroundRequest } from './background-requests.js';
+import { clientAddress, fetchClients, givenName } from './clients.js';
 import { formatAmount, formatBytes, formatRate } from './format-numbers.js';
-import { clientAddress, fetchClients, givenName } from './main-list.js';
 import type { QueueSort } from './record.js';
 import {
   type Fields,

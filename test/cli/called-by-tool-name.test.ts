@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { commandsOfTool, toolsWithCommand } from '../../src/cli/command-table.js';
-import { invokedTool, type Tool, tools } from '../../src/cli/process.js';
+import { invokedTool, type Tool, tools } from '../../src/cli/program.js';
 import { inventory } from '../surface/inventory.js';
 import { broker } from './broker.js';
 import { builtTool } from './built-tool.js';

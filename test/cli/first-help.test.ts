@@ -4,7 +4,7 @@ import { commandsOfTool, findCommand } from '../../src/cli/command-table.js';
 import { withTargetHint } from '../../src/cli/failure.js';
 import { RabbitHelp } from '../../src/cli/help/help.js';
 import { exitCodeExceptions, firstCommands, sectionNames } from '../../src/cli/help/topics.js';
-import { tools } from '../../src/cli/process.js';
+import { tools } from '../../src/cli/program.js';
 import { emptyConfig } from '../../src/config/config-file.js';
 import { resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
 import { Unavailable } from '../../src/errors.js';

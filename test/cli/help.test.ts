@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { commandsOfTool } from '../../src/cli/command-table.js';
 import { RabbitHelp } from '../../src/cli/help/help.js';
 import { guideOf, locateGuide } from '../../src/cli/help/topics.js';
-import { tools } from '../../src/cli/process.js';
+import { tools } from '../../src/cli/program.js';
 import { commands, table } from '../surface/snapshot.js';
 import { root } from '../surface/source-imports.js';
 import { commandLinesIn } from './example-words.js';

@@ -13,8 +13,8 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { installLinks } from '../../src/cli/install-links.js';
-import { tools } from '../../src/cli/process.js';
+import { tools } from '../../src/cli/program.js';
+import { installLinks } from '../../src/commands/install-links.js';
 import { toolScript } from '../../src/ssh/tool-script.js';
 import { builtTool } from './built-tool.js';
 import { ended, runTool, start } from './run-tool.js';

@@ -28,6 +28,8 @@ export function bareMachine() {
           .trim()} "$@"`,
       );
     }
+    // Finds no PAM module that prints, whatever the modules of this machine are.
+    program('awk', ':');
     program('id', `[ "$1" = -un ] && echo ${user} || echo ${uid}`);
     return {
       name: 'mq1',

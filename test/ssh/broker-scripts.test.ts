@@ -13,8 +13,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { stopScript } from '../../src/ssh/broker-control-scripts.js';
 import { recordDirectory } from '../../src/ssh/broker-scripts.js';
+import { stopScript } from '../../src/ssh/broker-service.js';
 
 let place: string;
 beforeEach(() => {

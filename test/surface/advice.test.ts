@@ -114,13 +114,14 @@ it('every advised command is built with commandToType', () => {
 });
 
 /** Files with shell scripts, or with text copied verbatim from the node tool. */
-const writtenByHand = /^src\/(advice|(cli|ssh)\/.*scripts|cli\/example|commands\/add_user)\.ts$/;
+const writtenByHand = /^src\/(advice|(cli|ssh)\/.*scripts|cli\/example|commands\/(add_user|completion))\.ts$/;
 
-/** All strings of the file except the help examples, which have their own test. */
+/** All strings of the file except shell scripts and the help examples, which have their own test. */
 function stringsOf(file: string): readonly { readonly place: string; readonly text: string }[] {
   const found: { readonly place: string; readonly text: string }[] = [];
   const visit = (node: ts.Node): void => {
     if (ts.isPropertyDeclaration(node) && ts.isIdentifier(node.name) && node.name.text === 'examples') return;
+    if (ts.isVariableDeclaration(node) && node.name.getText().endsWith('Script')) return;
     if (ts.isStringLiteralLike(node) || ts.isTemplateExpression(node))
       found.push({ place: placeOf(file, node), text: node.getText() });
     ts.forEachChild(node, visit);

@@ -4,7 +4,7 @@ import { displayedFlagName, ownFlags, usageLine } from '../command-syntax.js';
 import type { CommandSummary, CommandTable } from '../command-table.js';
 import { globalFlags } from '../flags/global.js';
 import type { Flag } from '../flags/input.js';
-import { displayedCommandName, programName } from '../process.js';
+import { displayedCommandName, programName } from '../program.js';
 import { commandRequirements } from './requirements.js';
 import {
   exitCodeExceptions,

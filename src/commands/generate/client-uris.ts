@@ -1,6 +1,10 @@
 import { BaseCommand } from '../../cli/base-command.js';
 import { oneOf, option, optionalFlag, rabbitctlOnly, vhost } from '../../cli/flags/input.js';
-import type { Result } from '../../format/result.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { DataError } from '../../errors.js';
+import { type Result, value } from '../../format/result.js';
+import { clusterServices } from '../../generate/cluster-services.js';
+import { describeDownNodes, fileResult, formatEndpoint } from '../../generate/file-text.js';
 
 export default class GenerateClientUris extends BaseCommand<typeof GenerateClientUris> {
   static override readonly section = 'whole_cluster';
@@ -19,6 +23,46 @@ export default class GenerateClientUris extends BaseCommand<typeof GenerateClien
   ];
 
   async run(): Promise<Result> {
-    return (await import('../../generate/client-uris.js')).runClientUris(this.context);
+    return runClientUris(this.context);
   }
 }
+
+interface ClientUrisContext {
+  readonly cluster: Cluster;
+  readonly flags: {
+    readonly vhost: string;
+    readonly user: string | undefined;
+    readonly tls: boolean | undefined;
+    readonly format: 'lines' | 'comma' | 'addresses';
+  };
+  readonly outputFormat: string;
+  note(line: string): void;
+}
+
+/** Prints one AMQP URI for each node. Throws DataError if no node has the listener, and like `clusterServices`. */
+async function runClientUris({ cluster, flags, outputFormat, note }: ClientUrisContext): Promise<Result> {
+  const { services, members } = await clusterServices(cluster);
+  const schemes = flags.tls === undefined ? ['amqp', 'amqps'] : [flags.tls ? 'amqps' : 'amqp'];
+  const [service] = schemes.flatMap((scheme) => services.filter(({ name }) => name === scheme));
+  if (service === undefined)
+    throw new DataError(`no node of ${cluster.name} listens for ${schemes.join(' or ')}`, {
+      hint: `Loopback listeners do not count. Available protocols: ${services.map(({ name }) => name).join(', ') || 'none'}.`,
+    });
+  const { protocol, servers, leftOut } = service;
+  for (const line of describeDownNodes([service], 'now')) note(line);
+  const closed = members.filter((member) => !leftOut.includes(member) && !servers.some(({ node }) => node === member));
+  if (closed.length > 0) note(`Omitted, because they do not listen for ${protocol} now: ${closed.join(', ')}`);
+  const login = flags.user === undefined ? '' : `${percentEncoded(flags.user)}@`;
+  const addresses = servers.map(formatEndpoint);
+  // The zone of an IPv6 address starts with a percent sign.
+  const uris = addresses.map(
+    (address) => `${protocol}://${login}${address.replace('%', '%25')}/${percentEncoded(flags.vhost)}`,
+  );
+  if (outputFormat !== 'text') return value({ uris, addresses });
+  const texts = { lines: uris.join('\n'), comma: uris.join(','), addresses: addresses.join(',') };
+  return fileResult(`${texts[flags.format]}\n`);
+}
+
+/** Also encodes the characters that would end a quoted string in a client's settings. */
+const percentEncoded = (text: string): string =>
+  encodeURIComponent(text).replace(/[!'()*]/g, (mark) => `%${mark.charCodeAt(0).toString(16).toUpperCase()}`);

@@ -1,6 +1,17 @@
 import { BaseCommand } from '../../cli/base-command.js';
 import { kubernetesFlags } from '../../cli/flags/generate.js';
+import { DataError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
+import { fileResult } from '../../generate/file-text.js';
+import {
+  bootDefinitions,
+  definitionsText,
+  imageOf,
+  isBefore,
+  type NewCluster,
+  warnOfEvenSize,
+  yamlText,
+} from '../../generate/new-cluster.js';
 
 export default class GenerateKubernetes extends BaseCommand<typeof GenerateKubernetes> {
   static override readonly section = 'whole_cluster';
@@ -16,6 +27,83 @@ export default class GenerateKubernetes extends BaseCommand<typeof GenerateKuber
   }
 
   async run(): Promise<Result> {
-    return (await import('../../generate/kubernetes.js')).runKubernetes(this.context);
+    return runKubernetes(this.context);
   }
+}
+
+interface KubernetesOptions extends NewCluster {
+  readonly namespace: string | undefined;
+  readonly cpu: string;
+  readonly memory: string;
+  readonly storage: string;
+  readonly 'storage-class': string | undefined;
+}
+
+interface KubernetesContext {
+  readonly flags: KubernetesOptions;
+  note(line: string): void;
+}
+
+/** Prints a RabbitmqCluster, after a Secret with the definitions if there are any. Throws DataError and FileError. */
+async function runKubernetes({ flags, note }: KubernetesContext): Promise<Result> {
+  const secrets = flags.definitions === undefined ? [] : [await definitionsSecret({ flags, note })];
+  warnOfEvenSize(flags, note);
+  const documents = [...secrets, clusterResource(flags)].map(yamlText).join('---\n');
+  return fileResult(
+    `# Created by rabbitctl generate kubernetes. It needs the RabbitMQ Cluster Operator.\n${documents}`,
+  );
+}
+
+const mountPath = '/etc/rabbitmq-definitions';
+const secretName = ({ name }: NewCluster): string => `${name}-definitions`;
+
+function clusterResource(options: KubernetesOptions): object {
+  const { name, namespace, cpu, memory, storage, plugins, definitions } = options;
+  const rabbitmq = {
+    ...(plugins.length > 0 && { additionalPlugins: plugins }),
+    ...(definitions !== undefined && { additionalConfig: `load_definitions = ${mountPath}/definitions.json\n` }),
+  };
+  const pod = {
+    containers: [{ name: 'rabbitmq', volumeMounts: [{ name: 'definitions', mountPath, readOnly: true }] }],
+    volumes: [{ name: 'definitions', secret: { secretName: secretName(options) } }],
+  };
+  // The operator's usual startup probe asks for an HTTP health check that older brokers lack.
+  const annotations = isBefore(options, '4.3.0') ? { 'rabbitmq.com/legacy-startup-probe': 'true' } : undefined;
+  return {
+    apiVersion: 'rabbitmq.com/v1beta1',
+    kind: 'RabbitmqCluster',
+    metadata: { name, namespace, annotations },
+    spec: {
+      replicas: Number(options.nodes),
+      image: imageOf(options),
+      // The broker derives its memory alarm from the limit, so the pod must really get that much.
+      resources: { requests: { cpu, memory }, limits: { memory } },
+      persistence: { storage, storageClassName: options['storage-class'] },
+      ...(Object.keys(rabbitmq).length > 0 && { rabbitmq }),
+      ...(definitions !== undefined && { override: { statefulSet: { spec: { template: { spec: pod } } } } }),
+    },
+  };
+}
+
+/** Definitions have password hashes and URIs, which do not belong in a ConfigMap. */
+async function definitionsSecret({ flags, note }: KubernetesContext): Promise<object> {
+  const objects = await bootDefinitions(flags, note);
+  const bytes = Buffer.from(definitionsText(objects));
+  const hint = 'Omit --definitions, and use import_definitions when the cluster runs.';
+  if (bytes.length > 2 ** 20)
+    throw new DataError(`${flags.definitions} does not fit in a Kubernetes Secret, which holds 1 MiB`, { hint });
+  if (objects.ofKind('users').length === 0)
+    throw new DataError(`${flags.definitions} has no users, and nodes that boot with definitions create none`, {
+      hint,
+    });
+  note(`Log in as a user of ${flags.definitions}: the nodes will not create the operator's default user.`);
+  const encoded = bytes.toString('base64');
+  // A client-side apply copies the object into an annotation, and those hold 256 KiB.
+  if (encoded.length > 250 * 1024) note('The Secret is large. Apply it with kubectl apply --server-side.');
+  return {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: secretName(flags), namespace: flags.namespace },
+    data: { 'definitions.json': encoded },
+  };
 }

@@ -1,6 +1,11 @@
+import { commandToType } from '../../advice.js';
 import { BaseCommand } from '../../cli/base-command.js';
 import { duration, flag, option, rabbitctlOnly, withDefault } from '../../cli/flags/input.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { DataError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
+import { type ClusterServices, clusterServices, type Service } from '../../generate/cluster-services.js';
+import { describeDownNodes, fileResult, formatEndpoint, headerComment } from '../../generate/file-text.js';
 
 const setting = (description: string, value: string) =>
   rabbitctlOnly(withDefault(option(`${description}; default ${value}`), value));
@@ -21,6 +26,84 @@ export default class GeneratePrometheus extends BaseCommand<typeof GenerateProme
   ];
 
   async run(): Promise<Result> {
-    return (await import('../../generate/prometheus.js')).runPrometheus(this.context);
+    return runPrometheus(this.context);
   }
 }
+
+interface PrometheusContext {
+  readonly cluster: Cluster;
+  readonly flags: {
+    readonly job: string;
+    /** Scrape interval in ms. */
+    readonly interval: number;
+    readonly path: string;
+    readonly tls: boolean;
+    readonly 'ca-file': string | undefined;
+  };
+  note(line: string): void;
+}
+
+/** Generates the Prometheus configuration for the current cluster. Lists nodes without metrics on stderr. */
+async function runPrometheus({ cluster, flags, note }: PrometheusContext): Promise<Result> {
+  const topology = await clusterServices(cluster);
+  const text = prometheus(topology, { ...flags, caFile: flags['ca-file'] });
+  const omitted = nodesWithoutMetrics(topology, flags.tls);
+  if (omitted.length > 0) note(`Omitted nodes without a Prometheus listener: ${omitted.join(', ')}`);
+  for (const line of describeDownNodes([selectMetricsService(topology, flags.tls)], 'now')) note(line);
+  return fileResult(text);
+}
+
+export interface PrometheusOptions {
+  readonly job: string;
+  /** Scrape interval in ms. */
+  readonly interval: number;
+  readonly path: string;
+  /** Use the TLS listeners if both kinds exist. */
+  readonly tls: boolean;
+  /** Path on the Prometheus server. */
+  readonly caFile: string | undefined;
+}
+
+/**
+ * Generates `scrape_configs`, which is also a complete prometheus.yml. Each node is a separate target, because metrics
+ * are per node. Throws DataError if no node has a Prometheus listener.
+ */
+export function prometheus(topology: ClusterServices, options: PrometheusOptions): string {
+  const { job, interval, path, caFile } = options;
+  const service = selectMetricsService(topology, options.tls);
+  const isTls = service.protocol === 'prometheus-tls';
+  const lines = [
+    ['scrape_configs:'],
+    [`  - job_name: ${quoted(job)}`],
+    [`    scrape_interval: ${formatInterval(interval)}`, `    metrics_path: ${quoted(path)}`],
+    [`    scheme: ${isTls ? 'https' : 'http'}`],
+    isTls && caFile !== undefined ? ['    tls_config:', `      ca_file: ${quoted(caFile)}`] : [],
+    ['    static_configs:'],
+    service.servers.flatMap((server) => [
+      `      - targets: [${quoted(formatEndpoint(server))}]`,
+      `        labels: { cluster: ${quoted(topology.cluster)}, node: ${quoted(server.node)} }`,
+    ]),
+  ];
+  return `${headerComment('prometheus', topology, [service])}${lines.flat().join('\n')}\n`;
+}
+
+/** Returns the nodes that have no target because their plugin is disabled. */
+function nodesWithoutMetrics(topology: ClusterServices, tls: boolean): readonly string[] {
+  const { servers, leftOut } = selectMetricsService(topology, tls);
+  return topology.members.filter((name) => !leftOut.includes(name) && !servers.some(({ node }) => node === name));
+}
+
+/** The listeners that Prometheus reads from. Throws DataError where no node has one. */
+function selectMetricsService({ services, cluster }: ClusterServices, tls: boolean): Service {
+  const find = (name: string) => services.find((service) => service.name === name);
+  const service = tls ? find('prometheus-tls') : (find('prometheus') ?? find('prometheus-tls'));
+  if (service !== undefined) return service;
+  throw new DataError(`no node of ${cluster} listens for Prometheus${tls ? ' over TLS' : ''}`, {
+    hint: `On all nodes: ${commandToType('plugins enable', ['rabbitmq_prometheus'], { 'all-nodes': true })}`,
+  });
+}
+
+/** A JSON string is also a valid YAML string. */
+const quoted = (text: string): string => JSON.stringify(text);
+
+const formatInterval = (ms: number): string => (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`);

@@ -13,7 +13,7 @@ import { type NodeContext, nodeConditions, type Step, type Turn } from '../engin
 import { withTimeLimit } from '../engine/wait-until.js';
 import { copyCookie, isRamNode, type JoinFacts, readJoinFacts } from '../membership/join-steps.js';
 import { runStepTool } from '../steps/node-tool.js';
-import { secretHider } from '../trial/broker-setup.js';
+import { secretHider } from '../trial/config-files.js';
 import { readConfiguration } from './configuration.js';
 import { applyFiles, readFiles } from './files.js';
 import { createLogin } from './first-node.js';

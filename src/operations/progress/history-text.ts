@@ -4,7 +4,7 @@ import type { Package } from '../../ssh/packages/package-manager.js';
 import type { RunEvent } from '../records/event.js';
 import type { RecordedRun } from '../records/journal.js';
 import type { RunEndedEvent } from './event-text.js';
-import { type Json, plainJson } from './plan-text.js';
+import { type Json, plainJson } from './plain-json.js';
 import { changesText, packageChanges, packagesText, runTitle } from './words.js';
 
 /** `reason` is why a run is paused. `done` of `nodes` are at the target. `seconds` is the total of all sittings. */

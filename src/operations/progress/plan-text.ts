@@ -5,6 +5,7 @@ import { overrides, type RunOptions, replacedNode } from '../../cluster/runs/run
 import { counted, folded, paragraph } from '../../format/prose.js';
 import { type NodePlan, nothingToDo, type Plan } from '../records/plan.js';
 import { afterwardsText } from './membership-text.js';
+import { type Json, plainJson } from './plain-json.js';
 import { runTextsOf } from './run-texts.js';
 import { changesText, runTitle } from './words.js';
 
@@ -141,18 +142,3 @@ const waitingHints = {
   structural: 'Waiting does not help: the cause is the layout of the cluster.',
   transient: 'Waiting may help.',
 } as const;
-
-export type Json = string | number | boolean | null | readonly Json[] | JsonObject;
-
-export interface JsonObject {
-  readonly [key: string]: Json;
-}
-
-/** Converts a value to plain JSON data, dropping undefined fields. */
-export function plainJson(value: unknown): Json {
-  if (value === undefined || value === null) return null;
-  if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return value;
-  if (Array.isArray(value)) return value.map(plainJson);
-  const kept = Object.entries(value).filter(([, field]) => field !== undefined);
-  return Object.fromEntries(kept.map(([key, field]) => [key, plainJson(field)]));
-}

@@ -5,7 +5,7 @@ import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { quoteWords } from '../../ssh/quote.js';
-import { type Json, plainJson } from './plan-text.js';
+import { type Json, plainJson } from './plain-json.js';
 import type { RunCommands } from './renderer.js';
 import { runTitle } from './words.js';
 

@@ -15,20 +15,22 @@ import { waitUntil } from '../engine/wait-until.js';
 import { readClusterLock } from '../lock/read-lock.js';
 import { lockedBy } from '../lock/run-lock.js';
 import {
-  describeQueues,
   leadersByNode,
   listQueueLeaders,
-  moveJson,
   movesBetween,
-  outcomeText,
   predictMoves,
-  previewText,
   type QueueWithLeader,
-  queueJson,
   type RebalanceFilter,
+} from './leader-moves.js';
+import {
+  describeQueues,
+  moveJson,
+  outcomeText,
+  previewText,
+  queueJson,
   type RebalanceOutcome,
   type RebalancePreview,
-} from './leader-moves.js';
+} from './output.js';
 
 /** The input of the `rebalance-leaders` command. */
 export interface RebalanceCommandInput {

@@ -1,9 +1,7 @@
 import { posix } from 'node:path';
-import { settingsOfConf, settingsOfTerms } from '../../checks/tables/config-settings.js';
 import { CheckFailed } from '../../errors.js';
 import { findBroker } from '../../ssh/broker-scripts.js';
 import type { Host } from '../../ssh/host.js';
-import { redactText } from '../../ssh/redact.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 
 /** How the machine starts a node's broker. */
@@ -154,68 +152,4 @@ export function parseEnvironmentFile(text: string): Variables {
       return `${name}=${value}`;
     }),
   );
-}
-
-/** A configuration file that the trial's broker read. It may hold secrets. */
-export interface ConfigFile {
-  readonly path: string;
-  readonly content: string;
-}
-
-export interface PlacedSetting {
-  readonly name: string;
-  readonly value: string;
-  /** `/etc/rabbitmq/rabbitmq.conf:7`. */
-  readonly place: string;
-}
-
-/** Lists the settings of all files, in the order in which the broker reads them. */
-export const placedSettings = (files: readonly ConfigFile[]): readonly PlacedSetting[] =>
-  files.flatMap(({ path, content }) => {
-    const lines = content.split('\n');
-    if (!path.endsWith('.config')) {
-      return lines.flatMap((line, index) =>
-        settingsOfConf(line).map(({ name, value }) => ({ name, value, place: `${path}:${index + 1}` })),
-      );
-    }
-    return settingsOfTerms(content).map(({ name, value }) => {
-      const key = name.slice(name.lastIndexOf('.') + 1);
-      const index = lines.findIndex((line) => line.replace(/%.*/, '').includes(key));
-      return { name, value, place: `${path}:${index + 1}` };
-    });
-  });
-
-export const isSecret = (name: string): boolean =>
-  /(pass|password|passphrase|passcode|secret|(secret|access|api)_key|token|cookie|_bind)$/i.test(name);
-
-/** Lists the strings of a JSON value, each with its nearest key. */
-function stringsOf(value: unknown, name = ''): readonly { name: string; value: string }[] {
-  if (typeof value === 'string') return [{ name, value }];
-  if (typeof value !== 'object' || value === null) return [];
-  return Object.entries(value).flatMap(([key, inner]) => stringsOf(inner, Array.isArray(value) ? name : key));
-}
-
-/** Returns a function that removes secrets from the broker's output: a failing broker prints the values that it refuses. */
-export function secretHider(
-  files: readonly ConfigFile[],
-  environment: Readonly<Record<string, string>>,
-  parameters: readonly unknown[],
-): (text: string) => string {
-  const expand = (value: string) => value.replace(/\$\((\w+)\)/g, (all, name: string) => environment[name] ?? all);
-  const secrets = [...placedSettings(files), ...stringsOf([environment, parameters])]
-    .filter(({ name }) => isSecret(name))
-    // The broker splits a value at a colon, and prints the strings of a term separately.
-    .flatMap(({ value }) => [value, ...expand(value).split(/[:"]/)])
-    .filter((secret) => /[\p{L}\d]/u.test(secret) && !/^(encrypted|true|false|none)$/.test(secret))
-    .toSorted((one, other) => other.length - one.length)
-    .map((secret) => new RegExp(`(?<!\\w)${secret.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')}(?!\\w)`, 'g'));
-  return (text) =>
-    redactText(secrets.reduce((rest, secret) => rest.replace(secret, '***'), text))
-      .replace(/((?:password|secret|token)\w*(?:">>)?\s*(?:,|=>)\s*(?:<<)?)"(?:[^"\\]|\\.)*"/gi, '$1"***"')
-      .replace(/([?&]\w*(?:password|secret|token)=)[^\s&"]+/gi, '$1***')
-      // Erlang cuts long values short, so a URI may end inside its password.
-      .replace(/(:\/\/[^\s:"]*:)[^"@]*(?="\.\.\.)/g, '$1***')
-      // In a file with wrong syntax, nothing shows which string is a secret.
-      .replace(/(syntax error before: |unterminated \w+ starting with )(?:"|'(?=\w)).*/g, '$1***')
-      .replace(/<<\d+(?:,\s*\d+)+/g, '<<***');
 }

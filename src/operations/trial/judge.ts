@@ -4,7 +4,7 @@ import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { counted } from '../../format/prose.js';
 import { redactText } from '../../ssh/redact.js';
 import { type AgentEvent, type Definition, type DefinitionStep, describeObject } from './agent.js';
-import { type ConfigFile, isSecret, type PlacedSetting, placedSettings, secretHider } from './broker-setup.js';
+import { type ConfigFile, isSecret, type PlacedSetting, placedSettings, secretHider } from './config-files.js';
 
 export interface TrialResult {
   /** Undefined if the trial was inconclusive. */

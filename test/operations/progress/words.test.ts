@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { clockTime, duration, localTime, stopwatch } from '../../../src/format/time-text.js';
-import { plainJson } from '../../../src/operations/progress/plan-text.js';
+import { plainJson } from '../../../src/operations/progress/plain-json.js';
 import { changesText, packageChanges, packagesText } from '../../../src/operations/progress/words.js';
 import { noon } from './recorded-run.js';
 

@@ -1,11 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import {
   movesBetween,
-  outcomeText,
   predictMoves,
-  previewText,
   type QueueWithLeader,
 } from '../../../src/operations/rebalance-leaders/leader-moves.js';
+import { outcomeText, previewText } from '../../../src/operations/rebalance-leaders/output.js';
 import { assertBalanced } from '../../../src/operations/rebalance-leaders/procedure.js';
 
 const nodes = ['a', 'b', 'c'];

@@ -1,4 +1,4 @@
-import { stopScript } from '../../../src/ssh/broker-control-scripts.js';
+import { stopScript } from '../../../src/ssh/broker-service.js';
 import { toolInstalls, toolStops } from './invariants.js';
 import { later, startBroker, stopBroker } from './machine.js';
 import type { SimulatedJob, SimulatedNode, World } from './world.js';

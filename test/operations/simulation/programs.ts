@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { outageLockScript } from '../../../src/operations/lock/outage-lock.js';
-import { stopScript } from '../../../src/ssh/broker-control-scripts.js';
 import { probeScript } from '../../../src/ssh/broker-scripts.js';
+import { stopScript } from '../../../src/ssh/broker-service.js';
 import type { Output } from '../../../src/ssh/host.js';
 import { rabbitVersion } from '../../../src/ssh/packages/package-manager.js';
 import { asRabbitmqScript, asRootScript } from '../../../src/ssh/sudo.js';

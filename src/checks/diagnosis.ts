@@ -1,0 +1,56 @@
+import { CliError, Interrupted } from '../errors.js';
+import type { Finding } from './finding.js';
+
+/** The result of one check of a machine or connection, also if it passed. */
+export interface Diagnosis extends Finding<'ok' | 'warning' | 'failed' | 'skipped'> {
+  readonly name: string;
+}
+
+/** A group of related checks, in dependency order. */
+export interface Branch {
+  readonly title: string;
+  readonly items: readonly Diagnosis[];
+}
+
+export interface NodeDiagnosis {
+  readonly node: string;
+  readonly branches: readonly Branch[];
+}
+
+export const ok = (name: string, message: string): Diagnosis => ({ name, level: 'ok', message });
+export const warning = (name: string, message: string, advice: string): Diagnosis => ({
+  name,
+  level: 'warning',
+  message,
+  advice,
+});
+export const failure = (name: string, message: string, advice = ''): Diagnosis => ({
+  ...{ name, level: 'failed', message },
+  ...(advice !== '' && { advice }),
+});
+export const skipped = (name: string, message: string): Diagnosis => ({ name, level: 'skipped', message });
+
+export interface Attempt<T> {
+  readonly item: Diagnosis;
+  readonly value?: T;
+  readonly error?: CliError;
+}
+
+/** Runs `work` and converts its value or error to an item. */
+export async function attempt<T>(
+  name: string,
+  work: () => Promise<T>,
+  describe: (value: T) => Diagnosis,
+): Promise<Attempt<T>> {
+  try {
+    const value = await work();
+    return { item: describe(value), value };
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    return { item: failure(name, error.message, error.hint), error };
+  }
+}
+
+/** Returns the first failed check; later failures may be its consequences. */
+export const firstFailure = ({ branches }: NodeDiagnosis): Diagnosis | undefined =>
+  branches.flatMap(({ items }) => items).find(({ level }) => level === 'failed');
