@@ -44,6 +44,12 @@ it.each(['4.0.5-1', '3.10.8-1', '3.8.9-1'])('removes its replicas, drains it and
   ]);
 });
 
+it('does not take the node for gone if no other member answers', async () => {
+  const scene = open();
+  for (const name of [mq1, 'rabbit@mq2', 'rabbit@mq3']) powerOff(scene.world, scene.world.node(name));
+  expect(await scene.use('run')).toMatchObject({ code: 69 });
+});
+
 it('does nothing the second time', async () => {
   const scene = open();
   await scene.use('run');
