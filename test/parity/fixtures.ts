@@ -26,7 +26,11 @@ export async function blankFirstHost(lab: Lab): Promise<void> {
   const members = (await ask(lab, 'GET', 'nodes').catch(() => [])) as readonly unknown[];
   if (members.length !== 1) await lab.hosts[0]?.reset();
   else await clearOrReset(lab);
-  // cluster_status falls back to the node tool until the node has statistics.
+  await awaitNodeStatistics(lab);
+}
+
+/** cluster_status and log_location fall back to the node tool until a newly started node has statistics. */
+export async function awaitNodeStatistics(lab: Lab): Promise<void> {
   const hasStatistics = async () =>
     ((await ask(lab, 'GET', 'nodes')) as readonly { readonly processors?: number }[])[0]?.processors !== undefined;
   await until('statistics of the first host', hasStatistics, { seconds: 60, every: 200 });

@@ -1,4 +1,5 @@
 import { describeRows } from './describe-rows.js';
+import { awaitNodeStatistics } from './fixtures.js';
 import { interceptorRows } from './rows/interceptors.js';
 import { nodeFactChangeRows, nodeFactRows } from './rows/node-facts.js';
 import { nodeToolChangeRows, nodeToolRows } from './rows/node-tools.js';
@@ -12,5 +13,11 @@ describeRows(
     reads: [...nodeFactRows, ...nodeToolRows, ...withoutNodeRows, ...interceptorRows, ...wrongWordRows],
     writes: [...nodeFactChangeRows, ...nodeToolChangeRows],
   },
-  { batched: true },
+  {
+    batched: true,
+    prepare: async (lab) => {
+      await awaitNodeStatistics(lab);
+      return async () => {};
+    },
+  },
 );
