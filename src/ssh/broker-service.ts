@@ -1,3 +1,4 @@
+import { Unavailable } from '../errors.js';
 import { findBroker, probeScript, recordDirectory } from './broker-scripts.js';
 import type { Host } from './host.js';
 import { runAsRoot } from './sudo.js';
@@ -33,7 +34,7 @@ export interface BrokerProbe {
 
 /** Probes, stops and starts the broker on one machine. */
 export interface BrokerService {
-  /** Takes one round trip. Throws the errors of Host.run. */
+  /** Takes one round trip. Throws Unavailable if the probe fails, and the errors of Host.run. */
   probe(): Promise<BrokerProbe>;
   /** To be run as root; ends when the broker has ended. */
   readonly stopArgv: readonly string[];
@@ -62,7 +63,15 @@ export const brokerUnit = 'rabbitmq-server.service';
 export function nodeBroker(host: Host, node: string): BrokerService {
   const script = (text: string): string[] => ['sh', '-c', text, 'rabbitctl', node];
   return {
-    probe: async () => parseProbe((await runAsRoot(host, script(probeScript), { deadline: 60_000 })).stdout),
+    probe: async () => {
+      const { stdout, stderr, code } = await runAsRoot(host, script(probeScript), { deadline: 60_000 });
+      if (code === 0) return parseProbe(stdout);
+      // The missing output would read as a machine on which the broker does not run.
+      throw new Unavailable(`${host.name} cannot report whether ${node} runs: the check exited with code ${code}`, {
+        node,
+        hint: `${stderr.trim()}\nCheck the machine's free memory and process limit, then try again.`.trim(),
+      });
+    },
     stopArgv: script(stopScript),
     startArgv: script(startScript),
   };

@@ -82,3 +82,12 @@ it.each([
   expect(await nodeBroker(host, 'bunny@mq1').probe()).toMatchObject(probe);
   expect(asked[0]?.at(-1)).toBe('bunny@mq1');
 });
+
+it.each([
+  { code: 2, stderr: 'sh: Cannot fork\n' },
+  { code: 137, stdout: 'Others=\nRunner=systemd\nActiveState=inactive\n' },
+])('a probe that fails does not count as a stopped broker: %j', async (output) => {
+  const probe = nodeBroker(machine(output).host, 'rabbit@mq1').probe();
+  await expect(probe).rejects.toBeInstanceOf(Unavailable);
+  await expect(probe).rejects.toThrow('mq1 cannot report whether rabbit@mq1 runs');
+});

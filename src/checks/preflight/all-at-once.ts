@@ -2,6 +2,7 @@ import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listQueues, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
+import { CheckFailed } from '../../errors.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { joinNames, queueName } from '../finding.js';
 import { hasStaleMirror } from '../mirrors.js';
@@ -37,7 +38,10 @@ export const reachAndInstall: Check = async (survey, options) => {
   const { found } = await eachMember(byHand, async ({ member, name, probe }) => {
     const [, pid = ''] = probe?.instance?.split(':') ?? [];
     const argv = ['sh', '-c', obstacleScript, 'rabbitctl', pid];
-    const obstacle = (await runAsRoot(member.node.host, argv, { deadline: 60_000 })).stdout.trim();
+    const { stdout, stderr, code } = await runAsRoot(member.node.host, argv, { deadline: 60_000 });
+    if (code !== 0)
+      throw new CheckFailed(`the process of ${name} cannot be inspected`, { node: name, hint: stderr.trim() });
+    const obstacle = stdout.trim();
     return obstacle === '' ? [] : [{ level: 'blocker', node: name, message: `${obstacle}. ${ownInstallation}` }];
   });
   return [...(await reach(survey, options)), ...toVerdicts('reach', found, '', false)];
