@@ -15,11 +15,12 @@ const quietModules =
 
 /**
  * An awk program that prints the other modules of sudo's PAM service, including those of included files. Without a
- * password, sudo skips the `password` lines and only sets credentials with the `auth` lines. Fails if it finds no configuration.
+ * password, sudo skips the `password` lines and only sets credentials with the `auth` lines. Prints `unknown` for an
+ * included file that it cannot read, and fails if it finds no configuration.
  */
 const listPrintingModules = String.raw`
 function scan(name, places, at, file, found, line, more, words, count) {
- if (seen[name]++) return
+ if (seen[name]++) return 1
  split("/etc/pam.d/ /usr/lib/pam.d/ /usr/etc/pam.d/", places)
  for (at = 1; at < 4 && !found; at++) {
   file = index(name, "/") == 1 ? name : places[at] name
@@ -27,7 +28,7 @@ function scan(name, places, at, file, found, line, more, words, count) {
    found = 1; sub(/#.*/, "", line)
    while (sub(/\\$/, " ", line) && (getline more < file) > 0) line = line more
    count = split(line, words)
-   if (!match(line, /[A-Za-z0-9_-]+[.]so/)) { if (line ~ /include|substack/) scan(words[count]); continue }
+   if (!match(line, /[A-Za-z0-9_-]+[.]so/)) { if (line ~ /include|substack/ && !scan(words[count])) printf "unknown,"; continue }
    module = substr(line, RSTART, RLENGTH - 3)
    if (words[1] ~ /password/ || words[1] ~ /auth/ && module !~ /echo|exec|lastlog|mail|motd|python|script/) continue
    if (module !~ /^pam_(${quietModules})$/ && (module != "pam_exec" || line ~ /stdout/)) printf "%s,", module

@@ -18,6 +18,7 @@ it.each([
   ['modules for passwords', { sudo: 'auth required pam_duo.so\npassword requisite pam_passwdqc.so' }, ''],
   ['an included file', { sudo: '@include a', a: 'session substack b', b: '-session optional /x/corp.so' }, 'corp,'],
   ['no file for sudo', { other: 'session optional pam_echo.so' }, 'pam_echo,'],
+  ['an included file that cannot be read', { sudo: 'session required pam_unix.so\n@include a' }, 'unknown,'],
   ['no file at all', {}, 'unknown,'],
   ['a circle of includes', { sudo: 'auth include a\nauth optional pam_echo.so', a: 'auth include sudo' }, 'pam_echo,'],
 ])('reports the PAM modules that may print: %s', (_, files, modules) => {
