@@ -174,9 +174,9 @@ exit 0
 /** The survey of a leaving node. A field is undefined if it could not be fetched. */
 export interface LeavingNode {
   readonly member: Member;
-  /** At least one peer lists it as a member, or no peer answers. Only an answer shows that a node has left. */
+  /** At least one peer lists it as a member, or no peer knows the cluster. Only such a peer can show that a node has left. */
   readonly listed: boolean;
-  /** At least one peer sees it running. If no peer answers, the node's own report counts. */
+  /** At least one peer sees it running. If no peer knows the cluster, the node's own report counts. */
   readonly runs: boolean;
   readonly probe: BrokerProbe | undefined;
   /** The node itself reports that RabbitMQ is running. */
@@ -191,7 +191,10 @@ export interface LeavingNode {
 export async function surveyLeavingNode(member: Member, peers: readonly MemberSurvey[]): Promise<LeavingNode> {
   const seen = peers.flatMap(({ view = [] }) => view.filter(({ name }) => name === member.name));
   const [machine, copies] = await Promise.all([surveyMachine(member), replicasFromPeers(member.name, peers)]);
-  if (peers.every(({ view }) => view === undefined))
+  // A peer that lost its data answers too, but lists only itself.
+  const knowsCluster = ({ view = [] }: MemberSurvey) =>
+    peers.every((peer) => view.some(({ name }) => name === peer.name));
+  if (seen.length === 0 && !peers.some(knowsCluster))
     return { member, listed: true, runs: machine.ownApplication === true, copies, ...machine };
   return { member, listed: seen.length > 0, runs: seen.some(({ running }) => running === true), copies, ...machine };
 }
