@@ -21,16 +21,20 @@ export async function reportFailure(
   node?: string,
 ): Promise<number> {
   const error = unhandledFileError(thrown) ?? thrown;
+  // Words after `--` are arguments, even if they look like options.
+  const options = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
   const output =
-    input === undefined ? /(?:^| )(?:--output[ =]|-[qsl]*o[ =]?)(\w+)/.exec(argv.join(' '))?.[1] : input.flags.output;
+    input === undefined
+      ? /(?:^| )(?:--output[ =]|-[qsl]*o[ =]?)(\w+)/.exec(options.join(' '))?.[1]
+      : input.flags.output;
   if (output === 'json' || output === 'ndjson' || output === 'yaml') {
     const { errorLine } = await import('../output/print-output.js');
     proc.stderr.write(errorLine(error, { stack: input?.flags['print-stacktrace'] ?? false, ...(node && { node }) }));
     return exitCode(error, false);
   }
   const { errorText } = await import('../format/error-text.js');
-  const json = input === undefined ? argvRequestsJson(argv) : wantsJson(input);
-  const colour = wantsColour(proc.stderr, proc.env, input?.flags.color ?? !argv.includes('--no-color'));
+  const json = input === undefined ? argvRequestsJson(options) : wantsJson(input);
+  const colour = wantsColour(proc.stderr, proc.env, input?.flags.color ?? !options.includes('--no-color'));
   const text = errorText(error, {
     json,
     colour,

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { LoginRefused, TagNeeded } from '../../src/api/errors.js';
 import type { CommandClass } from '../../src/cli/base-command.js';
-import { withRequiredTag } from '../../src/cli/failure.js';
+import { reportFailure, withRequiredTag } from '../../src/cli/failure.js';
+import { UsageError } from '../../src/errors.js';
 
 const queues = { section: 'queues' } as unknown as CommandClass;
 const wholeCluster = { section: 'whole_cluster' } as unknown as CommandClass;
@@ -32,4 +33,17 @@ it.each([
 it('leaves a refused login unchanged', async () => {
   const error = new LoginRefused('no', { credentialsGiven: true, hint: 'the password is wrong' });
   expect(await withRequiredTag(error, 'rolling-restart', wholeCluster)).toBe(error);
+});
+
+it.each([
+  ['--formatter json -- a', true],
+  ['-o json -- a', true],
+  ['-- --formatter json', false],
+  ['-- --json', false],
+  ['-- -o json', false],
+])('reports a usage error as JSON only if an option asks for it: %s', async (line, isJson) => {
+  let stderr = '';
+  const proc = { env: {}, stderr: { write: (text: string) => (stderr += text) } };
+  await reportFailure(new UsageError('too many arguments'), undefined, proc as never, line.split(' '));
+  expect([stderr.includes('too many arguments'), stderr.startsWith('{')]).toEqual([true, isJson]);
 });
