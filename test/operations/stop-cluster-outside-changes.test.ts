@@ -108,3 +108,15 @@ describe('a lock restored with the data of a cold backup', () => {
     expect(scene.world.parameters.has('rabbitctl_lock')).toBe(true);
   });
 });
+
+it.each([
+  [true, 'every named node of simulated (rabbit@mq1, rabbit@mq2, rabbit@mq3) is already stopped'],
+  [false, 'every node of simulated is already stopped'],
+])('claims that every node is stopped only if it knows the members (Khepri: %s)', async (khepri, message) => {
+  const scene = open('stop-cluster', { shape: { old: '4.2.3-1', new: '4.2.3-1', khepri } });
+  for (const node of scene.world.nodes) powerOff(scene.world, node);
+  for (const node of scene.world.nodes) node.on = true;
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expect(endedOf(scene)).toContain(message);
+  expect(scene.events.some((event) => event.event === 'verdict' && event.check === 'members')).toBe(khepri);
+});

@@ -7,7 +7,7 @@ import { compareViews } from '../membership.js';
 import type { StartingNode, StartOrder } from '../survey/start-order.js';
 import type { MemberSurvey, Survey } from '../survey/survey.js';
 import { brokerFindings } from './reach.js';
-import { type Check, missingDataBlockers, type RunFinding, toVerdicts } from './verdict.js';
+import { type Check, missingDataBlockers, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
 
 const downBefore = ({ probe }: MemberSurvey): boolean => probe !== undefined && isDown(probe);
 
@@ -93,7 +93,11 @@ export const lasting: Check = (survey) => {
 export const stopChecks: Readonly<Record<string, Check>> = { reach: stoppingReach, together, lasting };
 
 /** Checks for nodes about to be started, based only on their machines. */
-export const startChecks = (nodes: readonly StartingNode[], order: StartOrder): Readonly<Record<string, Check>> => ({
+export const startChecks = (
+  nodes: readonly StartingNode[],
+  order: StartOrder,
+  memberWarnings: readonly Verdict[],
+): Readonly<Record<string, Check>> => ({
   reach: (_, options) =>
     toVerdicts(
       'reach',
@@ -101,7 +105,7 @@ export const startChecks = (nodes: readonly StartingNode[], order: StartOrder): 
       'every machine is reachable over SSH, with root access',
     ),
   'last-down': () => toVerdicts('last-down', [...lastDown(nodes, order), ...copyAges(nodes, order)], orderText(order)),
-  members: () => toVerdicts('members', unknownMembers(nodes), 'the members are known'),
+  members: () => toVerdicts('members', memberWarnings, 'the members are known'),
   'stop-cluster': () => toVerdicts('stop-cluster', unfinished(nodes, order), 'no stop-cluster run is unfinished'),
 });
 
@@ -167,15 +171,11 @@ function orderText({ khepri, together, last, source, restored }: StartOrder): st
     : `${last.join(', ')} stopped last and is started first, ${sourceText}`;
 }
 
-/** With Khepri only, no file lists the members, so the nodes would wait indefinitely for a member that was not named. */
-function unknownMembers(nodes: readonly StartingNode[]): readonly RunFinding[] {
-  const areKnown = nodes.some(
-    ({ runs, machine }) => runs || (machine?.members.length ?? 0) > 0 || machine?.record !== undefined,
-  );
-  if (areKnown) return [];
-  const message = `the member list is unknown, so only the named nodes are started. If there are more, list them all in the config file`;
-  return [{ level: 'warning', message }];
-}
+/** Warns that the cluster may have more nodes than the run knows. They keep their state, and the others may wait for them. */
+export const unknownMembersWarning = (action: 'started' | 'stopped'): Verdict => ({
+  ...{ check: 'members', level: 'warning' },
+  message: `the member list is unknown, so only the named nodes are ${action}. If there are more, list them all in the config file`,
+});
 
 function unfinished(nodes: readonly StartingNode[], { record }: StartOrder): readonly RunFinding[] {
   if (record === undefined || record.done) return [];

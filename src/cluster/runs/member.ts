@@ -21,6 +21,8 @@ export interface RunNodes {
   readonly members: readonly Member[];
   /** Joining and leaving nodes, whose membership the run changes. */
   readonly outsiders: readonly Member[];
+  /** No node could list the members, so `members` holds only the configured nodes. */
+  readonly membersUnknown?: boolean;
 }
 
 /** Finds a member or outsider by name. */

@@ -34,7 +34,7 @@ export async function readClusterLock(cluster: Cluster, kind: RunKind): Promise<
     const names = members.map(({ name }) => name);
     return { names, held: lockRecordOf(value, names) };
   }
-  const names = await discoverMembers(cluster);
+  const { names } = await discoverMembers(cluster);
   try {
     const held = lockRecordOf(await getGlobalParameter(cluster.api, lockParameter), names);
     if (kind !== 'start-cluster' || held?.kind !== 'backup') return { names, held };
@@ -60,7 +60,7 @@ async function readLockAroundOutage(cluster: Cluster): Promise<LockSnapshot> {
   } catch (error) {
     if (!mayBeUnreachable(error)) throw error;
     const held = await discoverMembers(cluster)
-      .then(onMachines)
+      .then(({ names }) => onMachines(names))
       .catch((failure: unknown) => {
         // Without access to the machines, the cluster's own failure is the one to report.
         throw failure instanceof CliError ? error : failure;

@@ -15,7 +15,8 @@ import { mayBeUnreachable } from './unreachable.js';
  */
 export async function openRunNodes(cluster: Cluster, options: RunOptions): Promise<RunNodes> {
   if (mayBeStopped(options.kind) || options.kind === 'upgrade-all-at-once') {
-    return { members: await openOutsiders(cluster, await discoverMembers(cluster), options), outsiders: [] };
+    const { names, areKnown } = await discoverMembers(cluster);
+    return { members: await openOutsiders(cluster, names, options), outsiders: [], membersUnknown: !areKnown };
   }
   const members = await openMembers(cluster, options);
   if (!changesMembers(options.kind)) return { members, outsiders: [] };
@@ -61,14 +62,20 @@ function noOtherMemberError(names: readonly string[]): CheckFailed {
   });
 }
 
+interface DiscoveredMembers {
+  readonly names: readonly string[];
+  /** False if the names come only from the configuration. With Khepri, no file of a stopped node lists the members. */
+  readonly areKnown: boolean;
+}
+
 /**
  * Returns the members of a cluster that may be stopped. Sources, in order: the HTTP API; the data of the node that
  * stopped last, found over SSH starting from the configured nodes; the configured nodes. Throws NotPermitted if a node
  * refuses the login.
  */
-export async function discoverMembers(cluster: Cluster): Promise<readonly string[]> {
+export async function discoverMembers(cluster: Cluster): Promise<DiscoveredMembers> {
   try {
-    return await memberNames(cluster.api);
+    return { names: await memberNames(cluster.api), areKnown: true };
   } catch (error) {
     if (!mayBeUnreachable(error)) throw error;
   }
@@ -79,7 +86,7 @@ export async function discoverMembers(cluster: Cluster): Promise<readonly string
   const names = known.map(({ name }) => name);
   const discovered = [...new Set(first.flatMap(namesOf))].filter((name) => !names.includes(name));
   const others = await Promise.all((await cluster.named(discovered)).map(tryReadMachine));
-  return membersOf([...first, ...others], names);
+  return { names: membersOf([...first, ...others], names), areKnown: first.flatMap(namesOf).length > 0 };
 }
 
 /** Prefers the list of the node that stopped last: a node still lists members that were removed while it was down. */

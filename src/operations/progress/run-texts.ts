@@ -114,7 +114,7 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
       'Each node in turn is stopped through its service; its machine and the running nodes must confirm that it is down. The stop order is recorded on every machine. No client can use the cluster until it is started again (start-cluster).',
     question: (plan) =>
       `Stop all ${counted(plan.members.length, 'node')} of ${plan.cluster}? It will be unavailable to clients.`,
-    nothing: (plan) => `every node of ${plan.cluster} is already stopped. ${startText()}`,
+    nothing: (plan) => `${everyNode(plan)} is already stopped. ${startText()}`,
     done: (plan) => ({
       message: `all ${counted(plan.members.length, 'node')} are stopped: ${plan.members.join(', ')}`,
       hint: `${startText()}\n${noForceText}`,
@@ -129,7 +129,7 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
       nodesToDo(plan) === 0
         ? `Finish the restore of ${plan.cluster}?`
         : `Start ${counted(nodesToDo(plan), 'node')} of ${plan.cluster}?`,
-    nothing: (plan) => `every node of ${plan.cluster} is already running`,
+    nothing: (plan) => `${everyNode(plan)} is already running`,
     done: (plan) => ({ message: `${counted(plan.nodes.length, 'node')} running, and each sees all members` }),
   },
   'remove-node': {
@@ -236,3 +236,6 @@ function endText({ kind, featureFlags, khepri, hold }: RunOptions): string {
   ];
   return `Finally, ${parts.join('; ')}.`;
 }
+
+const everyNode = ({ cluster, members, membersUnknown }: Plan): string =>
+  membersUnknown ? `every named node of ${cluster} (${members.join(', ')})` : `every node of ${cluster}`;

@@ -47,6 +47,8 @@ export interface Plan {
   readonly jobsByNode?: true;
   /** Every member's name. */
   readonly members: readonly string[];
+  /** For stop-cluster and start-cluster: `members` holds only the configured nodes, and there may be more. */
+  readonly membersUnknown?: true;
   readonly baseline?: Baseline;
   readonly sharded?: ShardLayout;
   /** For replace-node: the streams with a replica on the leaving node, as `VHOST\0NAME`. */

@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
 import { deleteGlobalParameter } from '../../api/parameters.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
-import { forceBootWarning, startChecks } from '../../checks/preflight/stop-and-start.js';
+import { forceBootWarning, startChecks, unknownMembersWarning } from '../../checks/preflight/stop-and-start.js';
 import { type StartingNode, startOrder, surveyStartingNode } from '../../checks/survey/start-order.js';
 import type { StoppedMachine } from '../../checks/survey/stopped-machine.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
@@ -57,14 +57,15 @@ const startTurn: Turn<StartFacts> = {
 
 /** Starts all stopped nodes: the last to stop first, or all in parallel if they wait for each other. */
 export const startCluster: Procedure = {
-  plan: async (cluster, { members }, options) => {
+  plan: async (cluster, { members, membersUnknown = false }, options) => {
     const starting = await Promise.all(members.map(surveyStartingNode));
     const order = restoredOrder(starting) ?? startOrder(starting);
     const nodes = order.order.flatMap((name) => nodePlan(starting.find((node) => node.name === name)));
     const nothingToDo =
       nodes.every(({ standing }) => standing === 'done') && starting.every(({ problem }) => problem === undefined);
     const survey = { members: [], flags: undefined, queues: undefined, user: undefined, problems: [] };
-    const verdicts = nothingToDo ? [] : await preflight(survey, options, startChecks(starting, order));
+    const warnings = membersUnknown ? [unknownMembersWarning('started')] : [];
+    const verdicts = nothingToDo ? warnings : await preflight(survey, options, startChecks(starting, order, warnings));
     const { record, restored } = order;
     // The baseline is invalid if any part of the cluster has run or was restored since the stop.
     const isAsStopped = starting.every(
@@ -72,6 +73,7 @@ export const startCluster: Procedure = {
     );
     const plan: Plan = {
       ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name), together: order.together },
+      ...(membersUnknown && { membersUnknown }),
       ...(record?.baseline !== undefined && isAsStopped && { baseline: record.baseline }),
       // Restored data contains the lock of its backup, even if every node runs already.
       ...(starting.some(({ machine }) => machine?.copy !== undefined) && { toDo: ['release' as const] }),

@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { stopChecks } from '../../checks/preflight/stop-and-start.js';
+import { stopChecks, unknownMembersWarning } from '../../checks/preflight/stop-and-start.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';
 import type { StopRecord } from '../../checks/survey/stopped-machine.js';
@@ -89,7 +89,7 @@ function ignoreCliError(error: unknown): undefined {
 
 /** Stops all nodes one at a time and records the order on each machine. */
 export const stopCluster: Procedure = {
-  plan: async (cluster, { members }, options) => {
+  plan: async (cluster, { members, membersUnknown }, options) => {
     let surveyed: Survey | undefined;
     const standing = (member: MemberSurvey, _: unknown, survey: Survey) => {
       surveyed = survey;
@@ -107,7 +107,11 @@ export const stopCluster: Procedure = {
     const doubts = (surveyed?.members ?? []).flatMap(({ name, probe }) =>
       probe?.unverified ? [unverifiedBlocker(name, options.commands?.where)] : [],
     );
-    return { plan: { ...plan, nodes: ordered, details }, verdicts: nothingToDo ? [] : [...doubts, ...verdicts] };
+    const warnings = membersUnknown ? [unknownMembersWarning('stopped')] : [];
+    return {
+      plan: { ...plan, nodes: ordered, details, ...(membersUnknown && { membersUnknown }) },
+      verdicts: nothingToDo ? warnings : [...doubts, ...verdicts, ...warnings],
+    };
   },
   before: async (engine) => {
     // A partly stopped cluster gives an incomplete export.
