@@ -53,18 +53,33 @@ export function isSameInstance(one: string, other: string): boolean {
   return Math.abs(Number(started) - Number(otherStarted)) <= 60;
 }
 
+/** The machine has systemd, but systemctl does not answer. */
+export class SystemctlFailed extends Unavailable {}
+
 /** The unit of RabbitMQ's packages. */
 export const brokerUnit = 'rabbitmq-server.service';
 
 /**
  * Controls the broker of one node, such as `rabbit@mq1`, whether it is a systemd service or a standalone process. A
  * standalone broker restarts with its previous environment and arguments, which the stop saves on the machine.
+ * Without an answer from systemctl, a service looks standalone or missing. The probe then fails, unless
+ * `needsSystemctl` is false.
  */
-export function nodeBroker(host: Host, node: string): BrokerService {
+export function nodeBroker(host: Host, node: string, { needsSystemctl = true } = {}): BrokerService {
   const script = (text: string): string[] => ['sh', '-c', text, 'rabbitctl', node];
   return {
     probe: async () => {
       const { stdout, stderr, code } = await runAsRoot(host, script(probeScript), { deadline: 60_000 });
+      const systemctlError = /^SystemctlError=(.*)$/m.exec(stdout)?.[1];
+      if (needsSystemctl && systemctlError !== undefined) {
+        throw new SystemctlFailed(
+          `systemctl does not answer on ${host.name}: ${systemctlError || 'no error message'}`,
+          {
+            node,
+            hint: 'Repair systemd on that machine, then try again.',
+          },
+        );
+      }
       if (code === 0) return parseProbe(stdout);
       // The missing output would read as a machine on which the broker does not run.
       throw new Unavailable(`${host.name} cannot report whether ${node} runs: the check exited with code ${code}`, {

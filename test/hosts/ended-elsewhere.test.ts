@@ -71,17 +71,59 @@ withLab('trixie', 'a restart that is disturbed', (lab) => {
     expect(await operator.run(...restart('resume'))).toMatchObject({ code: 69 });
   });
 
+  const breakSystemctl = (host: LabHost) =>
+    host.run(['sh', '-c', 'cd /usr/local/bin; cat >systemctl; chmod 755 systemctl'], {
+      input: '#!/bin/sh\necho Failed to connect to bus >&2\nexit 1\n',
+    });
+  const repair = async () => {
+    for (const host of [one, two]) await host.run(['rm', '-f', '/usr/local/bin/systemctl']);
+  };
+
   test('pauses while systemctl does not answer, and finishes afterwards', async ({ onTestFinished }) => {
-    const repair = async () => void (await two.run(['rm', '-f', '/usr/local/bin/systemctl']));
     onTestFinished(repair);
-    const mute = '#!/bin/sh\necho Failed to connect to bus >&2\nexit 1\n';
     const argv = restart('--nodes', two.node, '--allow-unavailable-queues', '--yes');
     await runAndAct(operator, argv, { event: 'state', state: 'drain' }, async (child) => child.kill('SIGKILL'));
-    await two.run(['sh', '-c', 'cd /usr/local/bin; cat >systemctl; chmod 755 systemctl'], { input: mute });
+    await breakSystemctl(two);
     const paused = await operator.run(...restart('resume', '--yes', '--state-timeout', 'stop=20'));
     expect(paused.code, toldBy(paused)).toBe(75);
     expect(toldBy(paused)).toContain('systemctl does not answer');
     await repair();
     expectDone(await operator.run(...restart('resume', '--yes', '--state-timeout', 'stop=300')));
+  });
+
+  test('a silent systemctl is named, and blocks only the runs that stop its node', async ({ onTestFinished }) => {
+    onTestFinished(repair);
+    await breakSystemctl(two);
+    const run = async (...argv: readonly string[]) => {
+      const { code, stdout, stderr } = await operator.run('-n', one.node, ...argv);
+      expect(stdout + stderr, argv.join(' ')).toContain('systemctl does not answer');
+      expect(stdout + stderr, argv.join(' ')).not.toMatch(/not managed by systemd|has no broker/);
+      return code;
+    };
+    await operator.awaitUnblocked(...restart('plan', '--nodes', one.node, '--allow-unavailable-queues'));
+    expect(await run('restart-node', 'plan', one.node, '--allow-unavailable-queues')).toBe(0);
+    expect(await run('restart-node', 'plan', two.node, '--allow-unavailable-queues')).toBe(69);
+    expect(await run('stop-cluster', 'plan')).toBe(69);
+    expect(await run('stop-node', two.node, '--yes')).toBe(69);
+    expect(await run('doctor')).not.toBe(0);
+  });
+
+  test('stop-cluster abort keeps the run open while systemctl does not answer', async ({ onTestFinished }) => {
+    onTestFinished(repair);
+    const stop = (...argv: readonly string[]) => operator.run('-n', one.node, 'stop-cluster', ...argv);
+    const argv = ['-n', one.node, 'stop-cluster', '--yes'];
+    await runAndAct(operator, argv, { event: 'state', state: 'prove-down' }, async (child) => child.kill('SIGKILL'));
+    await Promise.all([one, two].map(breakSystemctl));
+    const { nodes } = JSON.parse((await stop('status')).stdout);
+    for (const node of nodes) expect(node.problem).toContain('systemctl does not answer');
+    const refused = await stop('abort', '--yes');
+    expect(refused.code, toldBy(refused)).toBe(69);
+    expect(refused.stdout + refused.stderr).toContain('systemctl does not answer');
+    await repair();
+    const aborted = await stop('abort', '--yes');
+    expect(aborted.events.at(-1), toldBy(aborted)).toMatchObject({
+      outcome: 'aborted',
+      message: expect.stringContaining('every node is in service'),
+    });
   });
 });

@@ -2,7 +2,7 @@ import { commandToType } from '../../advice.js';
 import { tagHint } from '../../api/errors.js';
 import { changesMembers, mayBeStopped } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import type { BrokerProbe } from '../../ssh/broker-service.js';
+import { type BrokerProbe, SystemctlFailed } from '../../ssh/broker-service.js';
 import { errorWithHint } from '../finding.js';
 import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
@@ -32,14 +32,12 @@ const isKnownToBeOut = ({ name }: MemberSurvey, { members }: Survey): boolean =>
     return seen?.running === false || seen?.being_drained === true;
   });
 
-function problemFinding(
-  { name }: MemberSurvey,
-  problem: SurveyProblem<MemberTopic>,
-  { packages }: RunOptions,
-): RunFinding {
+function problemFinding({ name }: MemberSurvey, problem: SurveyProblem<MemberTopic>, options: RunOptions): RunFinding {
   const message = errorWithHint(problem.error);
+  if (problem.error instanceof SystemctlFailed && !isStopped(name, options))
+    return { level: 'warning', node: name, message };
   // Custom commands obtain root themselves. Without root, rabbitctl only skips checking the settings.
-  const onlySettings = packages === 'command' && (problem.what === 'files' || problem.what === 'sudo');
+  const onlySettings = options.packages === 'command' && (problem.what === 'files' || problem.what === 'sudo');
   if (!onlySettings) return { level: 'blocker', node: name, message };
   return { level: 'warning', node: name, message: `its settings and disks are not checked: ${message}` };
 }
