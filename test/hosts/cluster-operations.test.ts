@@ -104,7 +104,14 @@ withLab('trixie', 'one node of a cluster', (lab) => {
       expect(maintenance_status[two.node]).toBe('marked for maintenance');
     }
     expect(outcomeOf(await operator.run('drain-node', two.node, '--yes'))).toBe('0 nothing-to-do');
+    // Statistics lag by seconds. Without the first wait, the drain could first show during a later test.
+    const isListedOnline = async () => {
+      const { online } = (await queue(one, 'GET', 'kept')) as { readonly online: readonly string[] };
+      return online.includes(two.node);
+    };
+    await until('the statistics to show the drained replica', async () => !(await isListedOnline()));
     await two.tool('rabbitmq-upgrade', ['revive']);
+    await until('the statistics to show the revived replica', isListedOnline);
   });
 
   test('remove-node: refuses to lose queues that exist only on that node, and names them', async () => {

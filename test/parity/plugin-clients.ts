@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { compareVersions } from '../../src/cluster/capabilities.js';
 import type { Lab } from '../lab/lab.js';
+import { until } from '../lab/until.js';
 
 export interface PluginClients {
   end(): void;
@@ -11,7 +12,9 @@ export interface PluginClients {
  * subscribers.
  */
 export async function startPluginClients(lab: Lab): Promise<PluginClients> {
-  const sockets = [await mqtt(lab, 'client é'), await mqtt(lab, 'second'), await stomp(lab)];
+  // 3.10.8 answers "server unavailable" for a moment after the plugin is enabled.
+  const first = await until('MQTT to accept a client', () => mqtt(lab, 'client é'));
+  const sockets = [first, await mqtt(lab, 'second'), await stomp(lab)];
   const reading = hasStreams(lab.version) ? await stream(lab) : undefined;
   if (reading !== undefined) sockets.push(reading);
   const alive = setInterval(() => reading?.write(frame(23, Buffer.alloc(0))), 20_000);
