@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Node } from '../cluster/cluster.js';
-import { CliError, Interrupted, Unavailable } from '../errors.js';
+import { CliError, Interrupted } from '../errors.js';
 import { findBroker } from '../ssh/broker-scripts.js';
 import type { BrokerProbe } from '../ssh/broker-service.js';
 import { nodeBroker } from '../ssh/broker-service.js';
@@ -49,12 +49,8 @@ export async function inspectMachine({ host, name }: Node, apiOnly: boolean): Pr
     () => ok('root', 'without a password'),
   );
   if (root.value === undefined) return { items: [login.item, root.item] };
-  const [broker, facts, clock, log] = await Promise.all([
-    attempt(
-      'service',
-      () => nodeBroker(host, name).probe(),
-      () => ok('service', ''),
-    ),
+  const [probe, facts, clock, log] = await Promise.all([
+    unlessFailed(nodeBroker(host, name).probe()),
     unlessFailed(
       runAsRoot(host, ['sh', '-c', factsScript], { deadline: 30_000 }).then(({ stdout }) => parseFacts(stdout)),
     ),
@@ -62,8 +58,8 @@ export async function inspectMachine({ host, name }: Node, apiOnly: boolean): Pr
     unlessFailed(readLogTail({ host, name })),
   ]);
   return {
-    items: [login.item, root.item, ...(broker.error instanceof Unavailable ? [broker.item] : [])],
-    ...(broker.value && { probe: broker.value }),
+    items: [login.item, root.item],
+    ...(probe && { probe }),
     ...(facts && { facts }),
     ...(clock && { clock }),
     ...(log !== undefined && { log }),

@@ -73,6 +73,8 @@ function disk({ facts }: InspectedMachine): Diagnosis {
 }
 
 function service(node: string, { probe }: InspectedMachine): Diagnosis {
+  if (probe?.systemctlFailure !== undefined)
+    return failure('service', probe.systemctlFailure, 'Repair systemd on that machine.');
   const unit = (probe?.unit ?? 'rabbitmq-server').replace(/\.service$/, '');
   const advice = `Start it: ${commandToType('start-node', [node])}\nWhy it did not start: ${commandOnMachine(node, ['journalctl', '-u', unit])}`;
   const others = probe?.others?.length ? `; other brokers there: ${probe.others.join(', ')}` : '';

@@ -67,9 +67,7 @@ runs_alone() {
   done
 }
 
-read_service_facts() {
-  facts=$(systemctl show -p ActiveState -p Result -p MainPID -p FragmentPath "$service" 2>/dev/null) || systemctl_failed=yes
-}
+read_service_facts() { facts=$(systemctl show -p ActiveState -p Result -p MainPID -p FragmentPath "$service" 2>/dev/null); }
 
 # Whether service $1 runs a broker whose open files name another node. Stopping it would stop that node, whatever its settings say.
 runs_other_node() {
@@ -116,7 +114,7 @@ stopped_service() {
 # Sets pid (of a running broker), service, facts (its systemd properties), others (the names of other brokers that run here), and
 # runner: systemd, itself, container, or empty if no process, service or start record matches this node.
 find_broker() {
-  pid='' service='' runner='' facts='' others='' other_pids='' systemctl_failed=''
+  pid='' service='' runner='' facts='' others='' other_pids=''
   for one in $(runtimes); do
     if is_node "$one"; then pid=$one; else others="$others \${open:-$one}" other_pids="$other_pids \${open:+$one}"; fi
   done
@@ -145,8 +143,8 @@ node=$1
 ${findBroker}
 find_broker
 echo "Others="$others
-if [ -n "$systemctl_failed" ] && [ -d /run/systemd/system ]; then
-  echo "SystemctlError=$(systemctl show -p Version 2>&1 >/dev/null | tail -1)"
+if [ -z "$facts" ] && [ -d /run/systemd/system ] && ! error=$(systemctl show -p Version 2>&1 >/dev/null); then
+  printf 'SystemctlError=%s\\n' "$(printf '%s\\n' "$error" | tail -1)"
 fi
 [ -n "$runner" ] || exit 0
 echo "Runner=$runner"

@@ -30,6 +30,8 @@ export interface BrokerProbe {
   readonly registered: boolean;
   /** The broker counts as inactive only because its machine, HTTP and the node tool all say nothing about it. */
   readonly unverified?: boolean;
+  /** The message if systemctl does not answer. A running service then looks standalone, and a stopped one missing. */
+  readonly systemctlFailure?: string;
 }
 
 /** Probes, stops and starts the broker on one machine. */
@@ -53,34 +55,19 @@ export function isSameInstance(one: string, other: string): boolean {
   return Math.abs(Number(started) - Number(otherStarted)) <= 60;
 }
 
-/** The machine has systemd, but systemctl does not answer. */
-export class SystemctlFailed extends Unavailable {}
-
 /** The unit of RabbitMQ's packages. */
 export const brokerUnit = 'rabbitmq-server.service';
 
 /**
  * Controls the broker of one node, such as `rabbit@mq1`, whether it is a systemd service or a standalone process. A
  * standalone broker restarts with its previous environment and arguments, which the stop saves on the machine.
- * Without an answer from systemctl, a service looks standalone or missing. The probe then fails, unless
- * `needsSystemctl` is false.
  */
-export function nodeBroker(host: Host, node: string, { needsSystemctl = true } = {}): BrokerService {
+export function nodeBroker(host: Host, node: string): BrokerService {
   const script = (text: string): string[] => ['sh', '-c', text, 'rabbitctl', node];
   return {
     probe: async () => {
       const { stdout, stderr, code } = await runAsRoot(host, script(probeScript), { deadline: 60_000 });
-      const systemctlError = /^SystemctlError=(.*)$/m.exec(stdout)?.[1];
-      if (needsSystemctl && systemctlError !== undefined) {
-        throw new SystemctlFailed(
-          `systemctl does not answer on ${host.name}: ${systemctlError || 'no error message'}`,
-          {
-            node,
-            hint: 'Repair systemd on that machine, then try again.',
-          },
-        );
-      }
-      if (code === 0) return parseProbe(stdout);
+      if (code === 0) return parseProbe(stdout, host.name);
       // The missing output would read as a machine on which the broker does not run.
       throw new Unavailable(`${host.name} cannot report whether ${node} runs: the check exited with code ${code}`, {
         node,
@@ -92,7 +79,7 @@ export function nodeBroker(host: Host, node: string, { needsSystemctl = true } =
   };
 }
 
-function parseProbe(text: string): BrokerProbe {
+function parseProbe(text: string, machine: string): BrokerProbe {
   const facts: Readonly<Record<string, string | undefined>> = Object.fromEntries(
     text.split('\n').map((line) => line.split(/=(.*)/s).slice(0, 2)),
   );
@@ -109,6 +96,9 @@ function parseProbe(text: string): BrokerProbe {
     startedAt: facts.StartedAt ? Number(facts.StartedAt) : undefined,
     processes: Number(facts.Processes ?? 0),
     registered: facts.Registered === 'yes',
+    ...(facts.SystemctlError !== undefined && {
+      systemctlFailure: `systemctl does not answer on ${machine}: ${facts.SystemctlError || 'no error message'}`,
+    }),
   };
 }
 

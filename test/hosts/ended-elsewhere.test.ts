@@ -101,7 +101,8 @@ withLab('trixie', 'a restart that is disturbed', (lab) => {
       return code;
     };
     await operator.awaitUnblocked(...restart('plan', '--nodes', one.node, '--allow-unavailable-queues'));
-    expect(await run('restart-node', 'plan', one.node, '--allow-unavailable-queues')).toBe(0);
+    await operator.awaitUnblocked('-n', one.node, 'remove-node', 'plan', two.node, '--allow-queue-loss');
+    await operator.awaitUnblocked('-n', one.node, 'start-cluster', 'plan');
     expect(await run('restart-node', 'plan', two.node, '--allow-unavailable-queues')).toBe(69);
     expect(await run('stop-cluster', 'plan')).toBe(69);
     expect(await run('stop-node', two.node, '--yes')).toBe(69);
@@ -115,10 +116,16 @@ withLab('trixie', 'a restart that is disturbed', (lab) => {
     await runAndAct(operator, argv, { event: 'state', state: 'prove-down' }, async (child) => child.kill('SIGKILL'));
     await Promise.all([one, two].map(breakSystemctl));
     const { nodes } = JSON.parse((await stop('status')).stdout);
-    for (const node of nodes) expect(node.problem).toContain('systemctl does not answer');
+    const stopped = nodes.find(({ service }: { service?: string }) => service !== 'active');
+    expect(stopped.problem).toContain('systemctl does not answer');
     const refused = await stop('abort', '--yes');
     expect(refused.code, toldBy(refused)).toBe(69);
     expect(refused.stdout + refused.stderr).toContain('systemctl does not answer');
+    const start = await operator.run('start-node', stopped.name);
+    expect([start.code, start.stdout + start.stderr]).toEqual([
+      69,
+      expect.stringMatching(/systemctl does not answer.*--start-command/s),
+    ]);
     await repair();
     const aborted = await stop('abort', '--yes');
     expect(aborted.events.at(-1), toldBy(aborted)).toMatchObject({

@@ -83,10 +83,12 @@ it.each([
   expect(asked[0]?.at(-1)).toBe('bunny@mq1');
 });
 
-it('a probe fails if systemctl does not answer, unless custom commands control the broker', async () => {
+it('a probe reports a silent systemctl, and still shows the process', async () => {
   const { host } = machine({ stdout: 'SystemctlError=No bus\nRunner=itself\nActiveState=active\nProcesses=1\n' });
-  await expect(nodeBroker(host, 'rabbit@mq1').probe()).rejects.toThrow('systemctl does not answer on mq1: No bus');
-  expect(await nodeBroker(host, 'rabbit@mq1', { needsSystemctl: false }).probe()).toMatchObject({ processes: 1 });
+  expect(await nodeBroker(host, 'rabbit@mq1').probe()).toMatchObject({
+    processes: 1,
+    systemctlFailure: 'systemctl does not answer on mq1: No bus',
+  });
 });
 
 it.each([

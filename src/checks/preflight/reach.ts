@@ -2,7 +2,7 @@ import { commandToType } from '../../advice.js';
 import { tagHint } from '../../api/errors.js';
 import { changesMembers, mayBeStopped } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { type BrokerProbe, SystemctlFailed } from '../../ssh/broker-service.js';
+import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { errorWithHint } from '../finding.js';
 import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
@@ -32,12 +32,14 @@ const isKnownToBeOut = ({ name }: MemberSurvey, { members }: Survey): boolean =>
     return seen?.running === false || seen?.being_drained === true;
   });
 
-function problemFinding({ name }: MemberSurvey, problem: SurveyProblem<MemberTopic>, options: RunOptions): RunFinding {
+function problemFinding(
+  { name }: MemberSurvey,
+  problem: SurveyProblem<MemberTopic>,
+  { packages }: RunOptions,
+): RunFinding {
   const message = errorWithHint(problem.error);
-  if (problem.error instanceof SystemctlFailed && !isStopped(name, options))
-    return { level: 'warning', node: name, message };
   // Custom commands obtain root themselves. Without root, rabbitctl only skips checking the settings.
-  const onlySettings = options.packages === 'command' && (problem.what === 'files' || problem.what === 'sudo');
+  const onlySettings = packages === 'command' && (problem.what === 'files' || problem.what === 'sudo');
   if (!onlySettings) return { level: 'blocker', node: name, message };
   return { level: 'warning', node: name, message: `its settings and disks are not checked: ${message}` };
 }
@@ -102,7 +104,9 @@ export function brokerFindings(
   const finding = (level: RunFinding['level'], message: string): readonly RunFinding[] => [
     { level, node: name, message },
   ];
-  const { others = [] } = probe;
+  const { others = [], systemctlFailure } = probe;
+  if (systemctlFailure !== undefined)
+    return finding('blocker', `${systemctlFailure}\nRepair systemd on that machine, then try again.\n${advice}`.trim());
   if (probe.service === 'unknown') {
     const there = others.length === 0 ? 'No other broker runs there' : `Other brokers there: ${others.join(', ')}`;
     return finding(

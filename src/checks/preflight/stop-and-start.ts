@@ -114,6 +114,9 @@ function startingReach({ name, member, problem, probe }: StartingNode, options: 
   if (problem !== undefined) {
     return [{ level: 'blocker', node: name, message: errorWithHint(problem), override: 'unreached-node' }];
   }
+  // The run needs no systemctl for a broker that is already running.
+  if (probe?.systemctlFailure !== undefined && probe.service === 'active')
+    return [{ level: 'warning', node: name, message: probe.systemctlFailure }];
   return brokerFindings({ name, machine: member.node.host.name, probe }, options);
 }
 

@@ -64,7 +64,7 @@ function machineProbedService(node: Node, peers: readonly Node[], templates: Com
   const { host, name } = node;
   return {
     probe: async () => {
-      const seen = await nodeBroker(host, name, { needsSystemctl: false }).probe();
+      const seen = await nodeBroker(host, name).probe();
       if (seen.service !== 'unknown') return seen;
       const witnesses = [node, ...peers.filter((peer) => peer.name !== name)];
       const answers = await Promise.all(witnesses.map(({ address }) => runsByApi(address, name).catch(noAnswer)));

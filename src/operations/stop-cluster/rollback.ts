@@ -54,9 +54,11 @@ export async function stopEnd(engine: Engine, node: NodePlan): Promise<NodeAfter
 /** Returns a node's status, asking only its machine. */
 export async function stopStatus({ plan, node, member, done }: NodeStatusInput): Promise<NodeStatus> {
   const { name } = node;
+  const fromJournal = (problem: string): NodeStatus => ({ name, standing: done ? 'done' : 'half-way', problem });
   try {
     const probe = await member.service.probe();
-    const { service } = probe;
+    const { service, systemctlFailure } = probe;
+    if (service === 'unknown' && systemctlFailure !== undefined) return fromJournal(systemctlFailure);
     const down = isDown(probe);
     if (plan.options.kind === 'stop-cluster') {
       return { name, standing: down ? 'done' : service === 'deactivating' ? 'half-way' : 'to-do', service };
@@ -65,7 +67,7 @@ export async function stopStatus({ plan, node, member, done }: NodeStatusInput):
     return { name, standing: runs ? 'done' : down ? 'to-do' : 'half-way', service };
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    return { name, standing: done ? 'done' : 'half-way', problem: error.message };
+    return fromJournal(error.message);
   }
 }
 
