@@ -102,11 +102,14 @@ withLab('trixie', 'a restart that is disturbed', (lab) => {
     };
     await operator.awaitUnblocked(...restart('plan', '--nodes', one.node, '--allow-unavailable-queues'));
     await operator.awaitUnblocked('-n', one.node, 'remove-node', 'plan', two.node, '--allow-queue-loss');
-    await operator.awaitUnblocked('-n', one.node, 'start-cluster', 'plan');
+    expect(await operator.run('start-node', two.node)).toMatchObject({ code: 0 });
     expect(await run('restart-node', 'plan', two.node, '--allow-unavailable-queues')).toBe(69);
     expect(await run('stop-cluster', 'plan')).toBe(69);
     expect(await run('stop-node', two.node, '--yes')).toBe(69);
     expect(await run('doctor')).not.toBe(0);
+    await one.stopBroker();
+    onTestFinished(async () => void (await one.startBroker()));
+    expect(await run('start-cluster', 'plan')).toBe(0);
   });
 
   test('stop-cluster abort keeps the run open while systemctl does not answer', async ({ onTestFinished }) => {

@@ -2,7 +2,7 @@ import { commandToType } from '../../advice.js';
 import { tagHint } from '../../api/errors.js';
 import { changesMembers, mayBeStopped } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import type { BrokerProbe } from '../../ssh/broker-service.js';
+import { type BrokerProbe, isKnownDown } from '../../ssh/broker-service.js';
 import { errorWithHint } from '../finding.js';
 import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
@@ -89,6 +89,8 @@ export interface ManagedBroker {
   /** Display name of its machine. */
   readonly machine: string;
   readonly probe: BrokerProbe | undefined;
+  /** Set if the run only starts or only stops the broker, and so skips one that is already in that state. */
+  readonly action?: 'start' | 'stop';
 }
 
 /**
@@ -96,7 +98,7 @@ export interface ManagedBroker {
  * if it cannot.
  */
 export function brokerFindings(
-  { name, machine, probe }: ManagedBroker,
+  { name, machine, probe, action }: ManagedBroker,
   options: RunOptions,
   advice = 'Specify how to stop and start it: --stop-command, --start-command and --version-command',
 ): readonly RunFinding[] {
@@ -105,8 +107,11 @@ export function brokerFindings(
     { level, node: name, message },
   ];
   const { others = [], systemctlFailure } = probe;
-  if (systemctlFailure !== undefined)
+  if (systemctlFailure !== undefined) {
+    const isSkipped = (action === 'start' && probe.service === 'active') || (action === 'stop' && isKnownDown(probe));
+    if (isSkipped) return finding('warning', systemctlFailure);
     return finding('blocker', `${systemctlFailure}\nRepair systemd on that machine, then try again.\n${advice}`.trim());
+  }
   if (probe.service === 'unknown') {
     const there = others.length === 0 ? 'No other broker runs there' : `Other brokers there: ${others.join(', ')}`;
     return finding(

@@ -35,7 +35,8 @@ function machine({ name, member, problems, probe }: MemberSurvey, options: RunOp
   const found = problems
     .filter(({ what }) => what === 'ssh' || what === 'sudo')
     .map(({ error }): RunFinding => ({ level: 'blocker', node: name, message: errorWithHint(error) }));
-  return found.length > 0 ? found : brokerFindings({ name, machine: member.node.host.name, probe }, options);
+  if (found.length > 0) return found;
+  return brokerFindings({ name, machine: member.node.host.name, probe, action: 'stop' }, options);
 }
 
 const http = (member: MemberSurvey): readonly RunFinding[] =>
@@ -114,10 +115,7 @@ function startingReach({ name, member, problem, probe }: StartingNode, options: 
   if (problem !== undefined) {
     return [{ level: 'blocker', node: name, message: errorWithHint(problem), override: 'unreached-node' }];
   }
-  // The run needs no systemctl for a broker that is already running.
-  if (probe?.systemctlFailure !== undefined && probe.service === 'active')
-    return [{ level: 'warning', node: name, message: probe.systemctlFailure }];
-  return brokerFindings({ name, machine: member.node.host.name, probe }, options);
+  return brokerFindings({ name, machine: member.node.host.name, probe, action: 'start' }, options);
 }
 
 /** No node can boot until one of the nodes that stopped last has booted. */

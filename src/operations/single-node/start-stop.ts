@@ -114,7 +114,7 @@ async function findBroker(
   if (held !== undefined && !(action === 'start' && mayStartDuringRun(held, name))) throw lockedBy(held);
   const probe = await member.service.probe();
   const hint = `Specify the command that ${action}s it: ${action === 'start' ? commandToType('start-node', [name], { 'start-command': 'COMMAND' }) : commandToType('stop-node', [name], { 'stop-command': 'COMMAND' })}`;
-  const blocker = brokerFindings({ name, machine: member.node.host.name, probe }, options, hint).find(
+  const blocker = brokerFindings({ name, machine: member.node.host.name, probe, action }, options, hint).find(
     ({ level }) => level === 'blocker',
   );
   if (blocker !== undefined) throw new CheckFailed(`${name}: ${blocker.message.trim()}`, { node: name });
