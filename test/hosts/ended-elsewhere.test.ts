@@ -112,6 +112,25 @@ withLab('trixie', 'a restart that is disturbed', (lab) => {
     expect(await run('start-cluster', 'plan')).toBe(0);
   });
 
+  test('the advised custom commands work while systemctl does not answer', async ({ onTestFinished }) => {
+    onTestFinished(repair);
+    await breakSystemctl(two);
+    // The full path bypasses the broken systemctl.
+    const custom = (action: string) => [`--${action}-command`, `sudo -n /usr/bin/systemctl ${action} rabbitmq-server`];
+    for (const argv of [
+      ['stop-node', two.node, ...custom('stop'), '--allow-unavailable-queues', '--yes'],
+      ['start-node', two.node, ...custom('start')],
+    ]) {
+      const { code, stdout, stderr } = await operator.run(...argv);
+      expect(code, stdout + stderr).toBe(0);
+      expect(stdout).not.toContain('already');
+    }
+    const version = ['--version-command', 'sudo -n rabbitmqctl version'];
+    const argv = ['--nodes', two.node, '--allow-unavailable-queues', ...custom('stop'), ...custom('start'), ...version];
+    await operator.awaitUnblocked(...restart('plan', ...argv));
+    expectDone(await operator.run(...restart(...argv, '--yes')));
+  });
+
   test('stop-cluster abort keeps the run open while systemctl does not answer', async ({ onTestFinished }) => {
     onTestFinished(repair);
     const stop = (...argv: readonly string[]) => operator.run('-n', one.node, 'stop-cluster', ...argv);
