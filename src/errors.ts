@@ -77,6 +77,9 @@ export class CheckFailed extends CliError {
   readonly defaultExitCode = 69;
 }
 
+/** A remote command succeeded, but sudo mixed text into its stdout. */
+export class OutputWithheld extends CheckFailed {}
+
 /** A local file or directory cannot be read, created or written: exit code 66, 73 or 74. */
 export class FileError extends CliError {
   readonly defaultExitCode = 74;

@@ -2,7 +2,7 @@ import type { Node } from '../cluster/cluster.js';
 import { describeVersionRange, hasCommand } from '../cluster/command-versions.js';
 import { isServerError } from '../cluster/fallback.js';
 import type { Settings } from '../config/settings.js';
-import { CliError, DataError, NotOverHttp, NotPermitted, Unavailable } from '../errors.js';
+import { CliError, DataError, NotOverHttp, NotPermitted, OutputWithheld, Unavailable } from '../errors.js';
 import type { PassThroughResult } from '../format/result.js';
 import type { ExecOptions } from '../ssh/host.js';
 import type { CommandClass } from './base-command.js';
@@ -73,12 +73,19 @@ export function forwardToNodeTool(
   const options = stdin === undefined ? [...timeoutOption(seconds, command, forward), ...quietOption] : [];
   // `plugins list` is rabbitmq-plugins' list.
   const words = ['--node', node.name, toolCommand.split(' ').at(-1) ?? toolCommand, ...options, ...forward];
-  return passThroughTool(node, command.tool ?? 'rabbitmqctl', words, {
+  const tool = passThroughTool(node, command.tool ?? 'rabbitmqctl', words, {
     ...{ signal, terminal },
     ...(stdin === undefined ? {} : { input: stdin }),
     // A backstop for a tool that ignores its timeout, or a dead connection.
     ...(seconds === undefined ? {} : { deadline: (seconds + 15) * 1000 }),
   });
+  return { ...tool, start: (sink) => tool.start(sink).catch((error) => successWithoutData(error, name)) };
+}
+
+/** A change or a check has no data, so it keeps exit code 0 if its stdout is withheld. Rethrows any other error. */
+async function successWithoutData(error: unknown, name: string): Promise<number> {
+  if (error instanceof OutputWithheld && (await import('../output/catalogue.js')).hasNoData(name)) return 0;
+  throw error;
 }
 
 /** Forwards a timeout from the environment or config file, which the node tool cannot see. */

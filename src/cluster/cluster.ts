@@ -14,6 +14,8 @@ export interface ToolCallOptions extends ExecOptions {
   readonly quiet?: boolean;
   /** Needed by commands that read stdin: ssh/tool-script.ts recognises them only with --longnames before --node. */
   readonly longnamesFirst?: boolean;
+  /** false if stdout goes to a file unparsed: text that sudo mixed in is then an error. */
+  readonly toleratesText?: boolean;
 }
 
 /** A node: its HTTP API and its machine. Both connect on first use. */

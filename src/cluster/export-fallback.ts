@@ -128,6 +128,7 @@ async function exportViaNodeTool(
     const argv = ['--quiet', 'export_definitions', '--format', 'json', '-'];
     try {
       const { stdout, stderr, code } = await node.tool('rabbitmqctl', argv, {
+        toleratesText: false,
         ...(signal && { signal }),
         ...(deadline !== undefined && { deadline }),
       });

@@ -10,8 +10,8 @@ import type { Host, SshSettings } from '../ssh/host.js';
 
 /** A node's machine: this one, one over SSH, or a container in either. Connects on first use. */
 export function createNodeHost(settings: NodeSettings, options: ProcessContext): Host {
-  const { host, exec } = settings.ssh;
-  return lazyHost(hostName(settings.ssh), options.signal, async () => {
+  const { host, exec, exactOutput } = settings.ssh;
+  const lazy = lazyHost(hostName(settings.ssh), options.signal, async () => {
     if (options.openHost) return options.openHost(settings);
     const machine =
       host.value === undefined
@@ -20,6 +20,7 @@ export function createNodeHost(settings: NodeSettings, options: ProcessContext):
     if (exec.value === undefined) return machine;
     return (await import('../ssh/prefixed-host.js')).prefixedHost(machine, exec.value, options.debug);
   });
+  return { ...lazy, needsExactOutput: exactOutput.value === true };
 }
 
 /** Credentials shared by all nodes of an invocation. */

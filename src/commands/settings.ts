@@ -87,6 +87,7 @@ function nodeRows(settings: NodeSettings): SettingRow[] {
     row('ssh user', ssh.user),
     row('ssh jump', ssh.jump),
     row('ssh sudo', ssh.sudo),
+    row('ssh exact_output', ssh.exactOutput),
     row('ssh identity', ssh.identity),
     row('ssh known_hosts', ssh.knownHosts),
     row('ssh config_file', ssh.configFile),

@@ -160,14 +160,30 @@ function readProxy(section: ConfigSection): string | undefined {
 
 function readSshValues(section: ConfigSection | undefined, owner: string): PartialSettings<SshValues> {
   if (section === undefined) return {};
-  section.allow('host', 'port', 'user', 'jump', 'sudo', 'identity', 'known_hosts', 'config_file', 'exec');
-  const origins: Readonly<Record<string, string>> = { knownHosts: 'known_hosts', configFile: 'config_file' };
+  section.allow(
+    'host',
+    'port',
+    'user',
+    'jump',
+    'sudo',
+    'exact_output',
+    'identity',
+    'known_hosts',
+    'config_file',
+    'exec',
+  );
+  const origins: Readonly<Record<string, string>> = {
+    exactOutput: 'exact_output',
+    knownHosts: 'known_hosts',
+    configFile: 'config_file',
+  };
   return withOrigins((key) => section.origin(origins[key] ?? key, owner), {
     host: readSshArgument(section, 'host'),
     port: section.integer('port', 1, 65_535),
     user: readSshArgument(section, 'user'),
     jump: readSshArgument(section, 'jump'),
     sudo: section.flag('sudo'),
+    exactOutput: section.flag('exact_output'),
     identity: section.paths('identity'),
     knownHosts: section.paths('known_hosts'),
     configFile: section.path('config_file'),

@@ -67,6 +67,7 @@ export interface SshValues {
   readonly user: string;
   readonly jump: string;
   readonly sudo: boolean;
+  readonly exactOutput: boolean;
   readonly identity: readonly string[];
   readonly knownHosts: readonly string[];
   readonly configFile: string;

@@ -42,6 +42,7 @@ export interface NodeSshSettings {
   readonly jump: OptionalSetting<string>;
   /** Undefined means: use sudo if the machine requires it. */
   readonly sudo: OptionalSetting<boolean>;
+  readonly exactOutput: OptionalSetting<boolean>;
   readonly identity: OptionalSetting<readonly string[]>;
   readonly knownHosts: OptionalSetting<readonly string[]>;
   readonly configFile: OptionalSetting<string>;
@@ -115,6 +116,7 @@ function resolveSsh(ssh: readonly PartialSettings<SshValues>[]): Omit<NodeSshSet
     user: firstSetting(ssh, 'user') ?? unset,
     jump: firstSetting(ssh, 'jump') ?? unset,
     sudo: firstSetting(ssh, 'sudo') ?? unset,
+    exactOutput: firstSetting(ssh, 'exactOutput') ?? unset,
     identity: firstSetting(ssh, 'identity') ?? unset,
     knownHosts: firstSetting(ssh, 'knownHosts') ?? unset,
     configFile: firstSetting(ssh, 'configFile') ?? unset,

@@ -79,6 +79,8 @@ export function answerOf(command: string, input: CommandInput): Answer {
   return answer;
 }
 
+export const hasNoData = (command: string): boolean => answers[command.replace(' ', ':')] === done;
+
 export const variantsOf = (command: string): Variants['variants'] => lookUp(command).variants;
 
 function lookUp(command: string): Variants {

@@ -36,6 +36,8 @@ export interface Output {
 export interface Host {
   /** Display name: `mq1`, `ops@mq1:2222`, `this machine`. */
   readonly name: string;
+  /** Refuse a command through sudo if only a sample could separate its output from sudo's text (`exact_output`). */
+  readonly needsExactOutput?: boolean;
   /** argv, never a shell line: quoting happens once, in quote.ts. */
   run(argv: readonly string[], options?: ExecOptions): Promise<Output>;
   /** Opens a tunnel: a TCP connection from that machine. Throws like `run`, and Interrupted if `close` aborts the login. */

@@ -1,11 +1,11 @@
 import { CheckFailed, type CliError, NotPermitted, Unavailable } from '../errors.js';
 import type { PassThroughResult, Sink } from '../format/result.js';
-import type { ExecOptions, Host, Output } from './host.js';
+import type { Host, Output } from './host.js';
 import { commandName } from './redact.js';
-import { runPastSudo } from './sudo-output.js';
+import { runPastSudo, type SudoOptions } from './sudo-output.js';
 import { startErrorPattern, startFailureCode, startFailurePrefix, toolScript } from './tool-script.js';
 
-export interface ToolOptions extends ExecOptions {
+export interface ToolOptions extends SudoOptions {
   /** false: run the tool as the user who logged in. Default true: as the user rabbitmq. */
   readonly sudo?: boolean;
 }
@@ -26,7 +26,7 @@ export async function runTool(
   args: readonly string[],
   { sudo, ...options }: ToolOptions = {},
 ): Promise<Output> {
-  const output = await runPastSudo(host, toolArgv(tool, args, sudo), options);
+  const output = await runPastSudo(host, toolArgv(tool, args, sudo), { toleratesText: true, ...options });
   const startError = findStartError(output.stderr, output.code);
   if (startError !== undefined) throw explainStartError(host.name, tool, startError);
   return output;
@@ -49,7 +49,8 @@ export function passTool(
         await checkStart(host, tool, args, options);
         return (await host.run(toolArgv(tool, args, sudo, 'terminal'), rest)).code;
       }
-      const { code } = await runPastSudo(host, toolArgv(tool, args, sudo), { ...rest, onOutput });
+      const isEndless = args.includes('log_tail_stream') || args.includes('consume_event_stream');
+      const { code } = await runPastSudo(host, toolArgv(tool, args, sudo), { ...rest, onOutput, isEndless });
       const startError = findStartError(held.text, code);
       if (startError !== undefined) throw explainStartError(host.name, tool, startError);
       await held.release();

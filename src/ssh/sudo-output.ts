@@ -1,6 +1,25 @@
+import { NotPermitted, OutputWithheld } from '../errors.js';
 import type { ExecOptions, Host, Output } from './host.js';
 import { MarkedOutput } from './marks.js';
-import { filteringSudo, modulesCode, modulesPrefix, plainSudo, samplePrefix, sudoMarkPrefix } from './sudo-scripts.js';
+import {
+  filteringSudo,
+  modulesCode,
+  modulesPrefix,
+  plainSudo,
+  refusalWord,
+  samplePrefix,
+  sudoMarkPrefix,
+} from './sudo-scripts.js';
+
+/** What the caller does with a program's stdout. */
+interface OutputUse {
+  /** The program may run until it is cancelled, so its output cannot wait for the end of the stream. */
+  readonly isEndless?: boolean | undefined;
+  /** The caller only parses stdout or ignores it, so text that cannot be removed may stay. */
+  readonly toleratesText?: boolean | undefined;
+}
+
+export type SudoOptions = ExecOptions & OutputUse;
 
 const firstLinePrefixes = [sudoMarkPrefix, samplePrefix, modulesPrefix];
 
@@ -8,22 +27,24 @@ const firstLinePrefixes = [sudoMarkPrefix, samplePrefix, modulesPrefix];
 const printingModules = new WeakMap<Host, string>();
 
 /**
- * `host.run` for a script that includes `plainSudo`: stdout has only the program's own output. If PAM's text cannot be
- * told from that output, stderr gets a warning.
+ * `host.run` for a script that includes `plainSudo`: stdout has only the program's own output. The exception is a
+ * machine that allows no check for sudo's text: stderr then gets a warning, unless `host.needsExactOutput` refuses it.
+ * @throws NotPermitted (that refusal), OutputWithheld, and the errors of Host.run
  */
-export async function runPastSudo(host: Host, argv: readonly string[], options: ExecOptions): Promise<Output> {
+export async function runPastSudo(host: Host, argv: readonly string[], options: SudoOptions): Promise<Output> {
+  const exact = host.needsExactOutput ? 'exact=1\n' : '';
+  const using = (functions: string) =>
+    argv.map((word, at) => (at === 2 ? word.replace(plainSudo, () => functions + exact) : word));
   let modules = printingModules.get(host);
   let { deadline } = options;
   if (modules === undefined) {
-    const output = await runFiltered(host, argv, options);
+    const output = await runFiltered(host, exact === '' ? argv : using(plainSudo), options);
     modules = modulesIn(output.stdout, output.code);
     if (modules === undefined) return output;
     printingModules.set(host, modules);
     deadline &&= Math.max(1, Math.round(deadline - output.seconds * 1000));
   }
-  const functions = filteringSudo(modules);
-  const filtering = argv.map((word, at) => (at === 2 ? word.replace(plainSudo, () => functions) : word));
-  return runFiltered(host, filtering, deadline === undefined ? options : { ...options, deadline });
+  return runFiltered(host, using(filteringSudo(modules)), deadline === undefined ? options : { ...options, deadline });
 }
 
 /** The modules that `plainSudo` reports, if it ended the script. */
@@ -31,38 +52,65 @@ const modulesIn = (stdout: string, code: number): string | undefined =>
   code === modulesCode ? new RegExp(`^${modulesPrefix}([\\w,+-]+)$`).exec(stdout)?.[1] : undefined;
 
 /** A report of modules is returned as stdout, also if the output is streamed. */
-async function runFiltered(host: Host, argv: readonly string[], options: ExecOptions): Promise<Output> {
-  const filter = new SudoFilter();
-  const warning = `warning: stdout may contain text from a PAM module of sudo on ${host.name}. To leave it out, log in as rabbitmq or root (ssh.user), or allow sh in the sudoers file.\n`;
+async function runFiltered(host: Host, argv: readonly string[], options: SudoOptions): Promise<Output> {
+  const { isEndless, toleratesText, ...execOptions } = options;
   const { onOutput } = options;
+  const filter = new SudoFilter({ isEndless, toleratesText });
   if (onOutput === undefined) {
-    const output = await host.run(argv, options);
+    const output = await host.run(argv, execOptions);
     if (!firstLinePrefixes.some((prefix) => output.stdout.startsWith(prefix))) return output;
     const stdout = Buffer.concat([filter.take(Buffer.from(output.stdout)), filter.rest()]).toString();
-    // sudo refuses with exit code 1, and callers recognise the refusal by an unchanged stderr.
-    const warns = !filter.isExact && stdout !== '' && output.code !== 1;
-    return { ...output, stdout, stderr: warns ? warning + output.stderr : output.stderr };
+    assertUsable(host, filter.state, output.code);
+    return { ...output, stdout, stderr: warningOf(host, filter.state, output.code) + output.stderr };
   }
   let hasOutput = false;
   let hasWarned = false;
-  const forward = async (bytes: Uint8Array) => {
+  const forward = async (bytes: Uint8Array, code?: number) => {
     hasOutput ||= bytes.length > 0;
-    const warns = hasOutput && !filter.isExact && !hasWarned;
-    hasWarned ||= warns;
+    const warning = hasWarned ? '' : warningOf(host, filter.state, code);
+    hasWarned ||= warning !== '';
     await Promise.all([
-      warns && onOutput('stderr', Buffer.from(warning)),
+      warning !== '' && onOutput('stderr', Buffer.from(warning)),
       bytes.length > 0 && onOutput('stdout', bytes),
     ]);
   };
   const output = await host.run(argv, {
-    ...options,
+    ...execOptions,
     onOutput: (stream, chunk) => (stream === 'stdout' ? forward(filter.take(chunk)) : onOutput(stream, chunk)),
   });
   const rest = filter.rest();
   const stdout = Buffer.from(rest).toString();
   if (!hasOutput && modulesIn(stdout, output.code) !== undefined) return { ...output, stdout };
-  await forward(rest);
+  await forward(rest, output.code);
+  assertUsable(host, filter.state, output.code);
   return output;
+}
+
+/**
+ * - `unchecked`: output has passed that may contain sudo's text.
+ * - `withheld`: the stream differs from the sample, so the filter dropped it.
+ * - `refused`: the script did not run the program.
+ */
+type FilterState = 'exact' | 'unchecked' | 'withheld' | 'refused';
+
+const remedy = 'Log in as rabbitmq or root (ssh.user), or allow sh in the sudoers file.';
+
+function warningOf({ name }: Host, state: FilterState, code: number | undefined): string {
+  // sudo refuses with exit code 1, and callers recognise the refusal by an unchanged stderr.
+  if (code === 1) return '';
+  if (state === 'unchecked') return `warning: stdout may contain text from sudo or PAM on ${name}. ${remedy}\n`;
+  if (state !== 'withheld') return '';
+  return `warning: stdout is withheld, because sudo or PAM on ${name} mixed text into it. ${remedy}\n`;
+}
+
+/** A program that failed keeps its exit code and stderr. One that succeeded must not appear to have printed nothing. */
+function assertUsable({ name }: Host, state: FilterState, code: number): void {
+  if (state === 'refused') {
+    const message = `the command did not run: exact_output is set, and sudo on ${name} could mix text into its output`;
+    throw new NotPermitted(message, { hint: remedy });
+  }
+  if (state !== 'withheld' || code !== 0) return;
+  throw new OutputWithheld(`the command succeeded on ${name}, but its output is withheld`, { hint: remedy });
 }
 
 /** Passes a stream unchanged, unless its first line names a mark or holds a sample. */
@@ -70,9 +118,14 @@ class SudoFilter {
   /** The start of the stream, buffered while it may still be that first line. */
   #head: Buffer | undefined = Buffer.alloc(0);
   #inner: MarkedOutput | SampledOutput | undefined;
+  readonly #use: OutputUse;
 
-  get isExact(): boolean {
-    return !(this.#inner instanceof SampledOutput) || this.#inner.isExact;
+  constructor(use: OutputUse) {
+    this.#use = use;
+  }
+
+  get state(): FilterState {
+    return this.#inner instanceof SampledOutput ? this.#inner.state : 'exact';
   }
 
   take(chunk: Uint8Array): Uint8Array {
@@ -89,7 +142,9 @@ class SudoFilter {
     const line = head.toString('latin1', 0, end);
     // A report of modules has no line end.
     if (line.startsWith(modulesPrefix)) return head;
-    this.#inner = line.startsWith(samplePrefix) ? new SampledOutput(line) : new MarkedOutput(line);
+    this.#inner = line.startsWith(samplePrefix)
+      ? new SampledOutput(line.slice(samplePrefix.length), this.#use)
+      : new MarkedOutput(line);
     return this.take(head.subarray(end + 1));
   }
 
@@ -107,24 +162,33 @@ const changingWord = /([^ \n]*\d[^ \n]*)/;
 /** Bytes by which such words may make the text longer than its sample. */
 const slack = 64;
 
-/** Removes the text that PAM prints before and after a command, given a sample of that text around a harmless command. */
+/** Bytes at the end of a stream that wait for the comparison with the sample's closing text. */
+const heldBytes = 65_536;
+
+/** Removes the text that sudo prints before and after a command, given a sample of that text around a harmless command. */
 class SampledOutput {
-  /** False if there is no sample or the stream differs from it. The text then stays, so that no output is lost. */
-  isExact: boolean;
+  state: FilterState = 'exact';
   readonly #before: string;
   readonly #after: string;
+  readonly #use: OutputUse;
+  readonly #hasSample: boolean;
+  /** False if the stream, or the sample itself, has text that cannot be located. */
+  #matches: boolean;
   /** Buffered bytes, as Latin-1. */
   #held = '';
   #hasBegun = false;
-  #isAtLineStart = true;
+  #lastReleased = '\n';
 
-  /** @param line the line that starts with `samplePrefix` */
-  constructor(line: string) {
-    const sample = Buffer.from(line.slice(samplePrefix.length), 'base64').toString('latin1');
+  constructor(base64Sample: string, use: OutputUse) {
+    if (base64Sample === refusalWord) this.state = 'refused';
+    const sample = Buffer.from(base64Sample, 'base64').toString('latin1');
     const parts = probeOutputs.map((own) => sample.split(own)).find(({ length }) => length === 2);
-    this.isExact = parts !== undefined;
+    // A single word may be a version in a form of its own.
+    this.#hasSample = parts !== undefined || /\s/.test(sample.trimEnd());
+    this.#matches = parts !== undefined || !this.#hasSample;
     this.#before = parts?.[0] ?? '';
     this.#after = parts?.[1] ?? '';
+    this.#use = use;
   }
 
   /** The command's bytes in this chunk. */
@@ -134,33 +198,37 @@ class SampledOutput {
       const start = new RegExp(`^${patternOf(this.#before)}`).exec(this.#held.slice(0, this.#before.length + slack));
       if (start === null && this.#held.length < this.#before.length + slack) return this.#release(0);
       this.#hasBegun = true;
-      this.isExact &&= start !== null;
+      this.#matches &&= start !== null;
       this.#held = this.#held.slice(start?.[0].length);
     }
-    return this.#release(possibleStart(this.#held, this.#after));
+    if (this.#after === '' || !this.#matches) return this.#release(this.#held.length);
+    if (this.#use.isEndless) return this.#release(possibleStart(this.#held, this.#after));
+    return this.#release(Math.max(0, this.#held.length - this.#after.length - heldBytes));
   }
 
   /** Flushes the buffer at the end of the stream. */
   rest(): Uint8Array {
-    const end = this.#held.search(new RegExp(`${patternOf(this.#after)}$`));
-    this.isExact &&= this.#hasBegun && end >= 0;
-    const rest = this.#release(end < 0 ? this.#held.length : end);
+    const from = Math.max(0, this.#held.length - this.#after.length - slack);
+    const found = this.#held.slice(from).search(new RegExp(`${patternOf(this.#after)}$`));
+    const end = from + found;
     // A longer first word would leave its start in the output.
-    if (this.#after.search(changingWord) === 0) this.isExact &&= this.#isAtLineStart;
-    return rest;
+    const isWhole = this.#after.search(changingWord) !== 0 || (this.#held[end - 1] ?? this.#lastReleased) === '\n';
+    this.#matches &&= this.#hasBegun && found >= 0 && isWhole;
+    return this.#release(this.#matches ? end : this.#held.length);
   }
 
   #release(length: number): Uint8Array {
     const released = this.#held.slice(0, length);
     this.#held = this.#held.slice(length);
-    if (released !== '') this.#isAtLineStart = released.endsWith('\n');
-    return Buffer.from(released, 'latin1');
+    this.#lastReleased = released.at(-1) ?? this.#lastReleased;
+    const passes = this.#matches || this.#use.toleratesText;
+    if (released !== '' && !(this.#matches && this.#hasSample)) this.state = passes ? 'unchecked' : 'withheld';
+    return Buffer.from(passes ? released : '', 'latin1');
   }
 }
 
 /** Returns the first offset at which `text` may begin and reach the end of the stream, or `seen.length`. */
 function possibleStart(seen: string, text: string): number {
-  if (text === '') return seen.length;
   const [fixed = ''] = text.split(changingWord);
   const firstLine = new RegExp(`^${patternOf(text.slice(0, text.indexOf('\n') + 1))}`);
   const mayBegin = (tail: string) =>

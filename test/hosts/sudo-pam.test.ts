@@ -74,6 +74,13 @@ function printingPam(lab: () => Lab, hidden: readonly string[]): void {
   const allow = (rules: string) => onHost('cat > /etc/sudoers.d/deploy', `${rules}\n`);
   const nodeName = () => operator.run('-n', host.node, 'eval', 'node().');
 
+  /** Puts a script in place of sudo for one test. No relay can run then. */
+  async function wrapSudo(before = '', after = ''): Promise<void> {
+    const script = `#!/bin/sh\n${before}\n/usr/bin/sudo "$@"; code=$?\n${after}\nexit $code\n`;
+    await onHost('cat > /usr/local/bin/sudo; chmod 755 /usr/local/bin/sudo', script);
+    onTestFinished(async () => void (await onHost('rm /usr/local/bin/sudo')));
+  }
+
   beforeAll(async () => {
     host = lab().hosts.at(-1) as LabHost;
     await ensureAlone(host);
@@ -153,20 +160,62 @@ function printingPam(lab: () => Lab, hidden: readonly string[]): void {
 
   test('no output is lost if sudo logs it and has a wrapper', async () => {
     await allow(`Defaults log_output\n${nodeTools}`);
-    await onHost(
-      'cat > /usr/local/bin/sudo; chmod 755 /usr/local/bin/sudo',
-      '#!/bin/sh\n/usr/bin/sudo "$@"\nexit $?\n',
-    );
-    onTestFinished(async () => void (await onHost('rm /usr/local/bin/sudo')));
+    await wrapSudo();
     expect(await nodeName()).toEqual({ code: 0, stdout: `${host.node}\n`, stderr: '' });
   });
 
-  test.skipIf(hasRelay)('a warning follows if sudo allows nothing that shows the text', async () => {
+  /** Runs `eval`, and tells by a file whether it ran. */
+  async function evalOnce(runner: Operator) {
+    const file = '/var/lib/rabbitmq/evaluated';
+    const finished = await runner.run('-n', host.node, 'eval', `file:write_file("${file}", "").`);
+    return { ...finished, hasRun: (await host.run(['rm', file])).code === 0 };
+  }
+  const succeeded = { code: 0, stdout: 'ok\n', stderr: '', hasRun: true };
+  const refused = { code: 77, stdout: '', stderr: expect.stringContaining('the command did not run'), hasRun: false };
+
+  function exactOperator(): Operator {
+    const exact = new Operator(lab(), { hosts: [host], ssh: { user: 'deploy', exact_output: true } });
+    onTestFinished(() => exact.leave());
+    return exact;
+  }
+
+  test('if the text differs from its sample, stdout stays empty and a change keeps its exit code', async () => {
+    await wrapSudo();
+    await onHost(`mkdir -p /opt/pam/saved; set -- audit${addFortunes}`);
+    onTestFinished(async () => void (await onHost(removeFortunes)));
+    const stderr = expect.stringContaining('withheld');
+    expect(await evalOnce(operator)).toEqual({ code: 69, stdout: '', stderr, hasRun: true });
+    expect(await operator.run('-n', host.node, 'force_gc')).toEqual({ code: 0, stdout: '', stderr });
+  });
+
+  test('exact_output runs a command only with marks or the relay', async () => {
+    const exact = exactOperator();
+    await allow('deploy ALL=(ALL) NOPASSWD: ALL');
+    expect(await evalOnce(exact)).toEqual(succeeded);
+    await allow(onlyEval);
+    expect(await evalOnce(exact)).toEqual(hasRelay ? succeeded : refused);
+    await allow(usualRules);
+    await wrapSudo();
+    expect(await evalOnce(exact)).toEqual(refused);
+  });
+
+  test('with silent modules, exact_output works, and the text of a wrapper is left out', async () => {
+    await onHost('cp /etc/pam.d/sudo /opt/pam/sudo; sed -i "/pam_script/d; /pam_exec/d" /etc/pam.d/sudo');
+    onTestFinished(async () => void (await onHost('mv /opt/pam/sudo /etc/pam.d/')));
+    expect(await evalOnce(exactOperator())).toEqual(hasRelay ? succeeded : refused);
+    await wrapSudo('[ "$2" = -l ] || echo Audit begins', 'echo Audit ends');
+    for (const rules of [usualRules, 'deploy ALL=(ALL) NOPASSWD: ALL']) {
+      await allow(rules);
+      expect(await evalOnce(operator)).toEqual(succeeded);
+    }
+  });
+
+  test.skipIf(hasRelay)('without exact_output, a warning follows if sudo allows no sample', async () => {
     await allow(onlyEval);
     expect(await nodeName()).toMatchObject({
       code: 0,
       stdout: expect.stringContaining(host.node),
-      stderr: expect.stringMatching(/^warning: stdout may contain text from a PAM module/),
+      stderr: expect.stringMatching(/^warning: stdout may contain text from sudo or PAM/),
     });
   });
 

@@ -15,7 +15,8 @@ export function bareMachine() {
 
   const program = (name: string, script: string) => {
     writeFileSync(join(bin, name), `#!/bin/sh\n${script}\n`);
-    chmodSync(join(bin, name), 0o755);
+    // A sudo without the setuid bit counts as a wrapper.
+    chmodSync(join(bin, name), name === 'sudo' ? 0o4755 : 0o755);
   };
 
   /** The login user has uid 1000 by default. */

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -22,18 +22,39 @@ it.each([
   ['no file at all', {}, 'unknown,'],
   ['a circle of includes', { sudo: 'auth include a\nauth optional pam_echo.so', a: 'auth include sudo' }, 'pam_echo,'],
 ])('reports the PAM modules that may print: %s', (_, files, modules) => {
+  expect(reportedModules(files)).toBe(modules);
+});
+
+const exact = 'exact=1';
+
+it.each([
+  ['the sudoers plugins', { 'sudo.conf': 'Plugin sudoers_io /lib/sudoers.so\n# Plugin a a.so' }, ''],
+  ['another plugin', { 'sudo.conf': 'Plugin policy corp_sudoers.so' }, 'plugin,'],
+  ['a wrapper', { wrapper: ':' }, 'wrapper,'],
+  ['nothing, with exact_output', { exact }, 'none,'],
+  ['a module for passwords, with exact_output', { exact, sudo: 'auth required pam_duo.so' }, 'none,pam_duo,'],
+])('reports other parts of sudo that may print: %s', (_, files, modules) => {
+  expect(reportedModules({ sudo: 'session required pam_unix.so', ...files })).toBe(modules);
+});
+
+/** `wrapper` is a script in place of sudo, and `exact` a line of the script. The other entries are files in /etc. */
+function reportedModules({ wrapper, exact = '', ...files }: Record<string, string | undefined>): string {
   const directory = mkdtempSync(join(tmpdir(), 'pam-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), `${text}\n`);
-  const script = `${plainSudo.replaceAll('/etc/pam.d/', `${directory}/`)}sudo_prints; echo plain`;
+  mkdirSync(join(directory, 'bin'));
+  writeFileSync(join(directory, 'bin/sudo'), `#!/bin/sh\n${wrapper ?? ''}\n`);
+  chmodSync(join(directory, 'bin/sudo'), wrapper === undefined ? 0o4755 : 0o755);
+  const functions = plainSudo.replaceAll(/\/etc\/(pam\.d\/|(?=sudo\.conf))/g, `${directory}/`);
+  const script = `PATH=${directory}/bin:$PATH${functions}${exact}\nsudo_prints; echo plain`;
   const { stdout, status } = spawnSync('sh', ['-c', script], { encoding: 'utf8', timeout: 30_000 });
-  expect([stdout.replace('+python', ''), status]).toEqual(
-    modules === '' ? ['plain\n', 0] : [modulesPrefix + modules, modulesCode],
-  );
-});
+  if (stdout === 'plain\n') return '';
+  expect([stdout.startsWith(modulesPrefix), status]).toEqual([true, modulesCode]);
+  return stdout.slice(modulesPrefix.length).replace('+python', '');
+}
 
 it.each([
-  ['silent modules', plainSudo, 6000],
+  ['silent modules', plainSudo, 6300],
   ['Python', filteringSudo('pam_echo,+python'), 8000],
   ['Perl', filteringSudo('pam_echo,'), 8600],
 ])("the command line for a machine with %s leaves room in Dropbear's 9000 bytes", (_, functions, limit) => {

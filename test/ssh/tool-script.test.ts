@@ -29,7 +29,7 @@ describe('the input on stdin', () => {
       '3/rabbitmqctl': rabbitmqctl3,
       'bin/id': '[ "$1" = -un ] && echo joe || echo 1000',
       'bin/hostname': '[ "$1" = -f ] && echo mq1.example.com || echo mq1',
-      // Like sudo, resets the environment. Passing variables requires the SETENV right.
+      // Like sudo, is setuid and resets the environment. Passing variables requires the SETENV right.
       'bin/sudo': `shift 3; unset RABBITMQ_NODENAME RABBITMQ_USE_LONGNAME
         [ "$1" = -- ] && shift && exec "$@"
         [ -n "$SETENV" ] && exec env "$@"
@@ -37,7 +37,7 @@ describe('the input on stdin', () => {
     };
     for (const name of ['3', '4', 'bin', 'etc']) await mkdir(join(directory, name));
     for (const [name, script] of Object.entries(programs)) {
-      await writeFile(join(directory, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+      await writeFile(join(directory, name), `#!/bin/sh\n${script}\n`, { mode: name === 'bin/sudo' ? 0o4755 : 0o755 });
     }
   });
   afterAll(() => rm(directory, { recursive: true, force: true }));
