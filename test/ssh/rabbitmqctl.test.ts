@@ -167,16 +167,15 @@ describe('on a terminal', () => {
   let directory: string;
 
   beforeAll(async () => {
-    // No dash before the random part: the sudo stub below would read -l in a path as an option.
-    directory = await mkdtemp(join(tmpdir(), 'rabbitctl-tool_'));
+    directory = await mkdtemp(join(tmpdir(), 'rabbitctl-tool-'));
     const programs = {
       id: '[ "$1" = -un ] && echo joe || echo 1000',
       rabbitmqctl: 'echo "$0 $*" >>"$LOG"; exit 3',
       // Like sudo 1.9: listing the rights needs no password if only some entries need one.
       sudo: `echo "sudo $*" >>"$LOG"
         refuse() { echo "sudo: a password is required" >&2; exit 1; }
-        case $ALLOWED:$* in all:*) ;; *:*-v) refuse ;; none:* | other:*-l*) refuse ;; password:*-l*) ;; password:*) refuse ;; esac
-        case $* in *-v | *-l*) exit 0 ;; esac
+        case $ALLOWED:$2 in all:* | password:-l) ;; *:-v | none:* | other:-l | password:*) refuse ;; esac
+        case $2 in -v | -l) exit 0 ;; esac
         while [ "$1" != -- ]; do shift; done; shift; exec "$@"`,
     };
     for (const [name, script] of Object.entries(programs)) {
