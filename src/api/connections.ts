@@ -60,11 +60,18 @@ export function checkCloseReason(explanation: string): void {
     throw new NotOverHttp('HTTP cannot send this explanation to the clients unchanged');
 }
 
-/** Closes a connection; returns false if it does not exist. `reason` is sent to the client and must pass `checkCloseReason`. */
-export function closeClientConnection(api: ManagementApi, name: string, reason: string): Promise<boolean> {
-  return isFound(
-    api.request('DELETE', path`connections/${name}`, { query: bypassStatistics, headers: { 'x-reason': reason } }),
-  );
+/**
+ * Closes a connection; returns false if the server does not find it. `reason` is sent to the client and must pass
+ * `checkCloseReason`. Call it through `connectionCloser`, which knows the lookup that works in each version.
+ */
+export function closeClientConnection(
+  api: ManagementApi,
+  name: string,
+  reason: string,
+  { throughStatistics = false } = {},
+): Promise<boolean> {
+  const query = throughStatistics ? {} : bypassStatistics;
+  return isFound(api.request('DELETE', path`connections/${name}`, { query, headers: { 'x-reason': reason } }));
 }
 
 /** Bypasses the statistics, which neither list nor find a connection during its first seconds. */

@@ -83,6 +83,8 @@ export const features = {
   quorum_status_over_http: { since: '3.13.7' },
   // /api/connections without statistics has a new connection at once in 3.10.8 and 4.0.5, after a second or more in 4.3.6.
   connections_listed_at_once: { until: '4.1.0' },
+  // rabbit_connection_tracking calls lookup/2 on other nodes without exporting it.
+  connection_lookup_across_nodes: { not: ['3.11.0', '4.0.3'] },
   // check_if_node_is_quorum_critical: the banner and messages say quorum queues in 3.10.8, queues/streams in 4.0.5.
   quorum_check_of_streams: { since: '4.0.0' },
   // list_channels: refused as an unknown info key in 4.0.5, there in 3.10.8.

@@ -1,20 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  type ClientConnection,
-  type Connection,
-  checkCloseReason,
-  closeClientConnection,
-  listConnections,
-} from '../api/connections.js';
+import { type ClientConnection, type Connection, checkCloseReason, listConnections } from '../api/connections.js';
 import { tagHint } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { listNodes } from '../api/nodes.js';
+import { hasStatisticsDisabled } from '../api/overview.js';
 import { mapNotFound } from '../api/refusals.js';
 import { listStreamClients, type StreamClient } from '../api/streams.js';
 import { getCurrentUser } from '../api/users.js';
 import { Interrupted, NotOverHttp, NotPermitted } from '../errors.js';
 import { hasFeature } from './capabilities.js';
 import type { Cluster } from './cluster.js';
+import { type CloserOptions, connectionCloser } from './connection-closer.js';
 import { withPartialProgress } from './explain-errors.js';
 import { canSeeAllObjects, warnIfFiltered } from './visibility.js';
 
@@ -73,10 +69,8 @@ export async function fetchStreamClients(
   return warnIfFiltered(api, note, found);
 }
 
-export interface CloseConnectionsOptions {
+export interface CloseConnectionsOptions extends CloserOptions {
   readonly list: () => Promise<readonly ClientConnection[]>;
-  /** The reason sent to the clients. */
-  readonly explanation: string;
   readonly signal: AbortSignal;
   /** Delay in ms after each connection. */
   readonly delay?: number;
@@ -87,15 +81,18 @@ export interface CloseConnectionsOptions {
  * the user cannot see all connections or HTTP cannot carry the explanation. Other errors report how many were closed.
  */
 export async function closeConnections(api: ManagementApi, options: CloseConnectionsOptions): Promise<number> {
-  const { list, explanation, signal, delay = 0 } = options;
+  const { list, rabbitmq, explanation, signal, delay = 0 } = options;
   checkCloseReason(explanation);
   const user = await getCurrentUser(api);
   if (!canSeeAllObjects(user)) throw hiddenConnectionsError(user.name);
+  if (await lacksConnectionLookup(api, rabbitmq))
+    throw new NotOverHttp(`HTTP cannot close connections in a RabbitMQ ${rabbitmq} cluster without statistics`);
   const connections = await list();
+  const closeByName = connectionCloser(api, options);
   const batchSize = delay === 0 ? 8 : 1;
   let closed = 0;
   const close = async ({ name = '' }: ClientConnection): Promise<void> => {
-    await closeClientConnection(api, name, explanation);
+    await closeByName(name);
     closed++;
   };
   try {
@@ -112,6 +109,11 @@ export async function closeConnections(api: ManagementApi, options: CloseConnect
       : withPartialProgress(error, `${closed} of ${connections.length} connections were closed.`);
   }
   return closed;
+}
+
+async function lacksConnectionLookup(api: ManagementApi, rabbitmq: string): Promise<boolean> {
+  if (hasFeature(rabbitmq, 'connection_lookup_across_nodes') || !(await hasStatisticsDisabled(api))) return false;
+  return (await listNodes(api, ['name'])).length > 1;
 }
 
 function hiddenConnectionsError(name: string): NotOverHttp {

@@ -42,7 +42,8 @@ export default class CloseAllConnections extends BaseCommand<typeof CloseAllConn
       throw new UsageError('--global applies to one node, but no node was given', {
         hint: 'Specify the node with -n.',
       });
-    if (!hasFeature((await version()).rabbitmq, 'connections_listed_at_once')) {
+    const { rabbitmq } = await version();
+    if (!hasFeature(rabbitmq, 'connections_listed_at_once')) {
       if (!settings.apiOnly.value) throw new NotOverHttp('HTTP does not list new connections immediately');
       note('HTTP does not list connections opened in the last few seconds: they stay open.');
     }
@@ -53,6 +54,7 @@ export default class CloseAllConnections extends BaseCommand<typeof CloseAllConn
         if (target !== undefined) return all.filter(({ node }) => node === target);
         return all.filter(({ vhost }) => vhost === flags.vhost).slice(0, flags.limit || undefined);
       },
+      rabbitmq,
       explanation: args.explanation,
       signal: this.context.signal,
       delay: flags['per-connection-delay'],

@@ -18,10 +18,11 @@ export default class CloseAllUserConnections extends BaseCommand<typeof CloseAll
   }
 
   async run(): Promise<Result> {
-    const { signal } = this.context;
+    const { signal, version } = this.context;
     const { username, explanation } = this.args;
     await closeConnections(this.cluster.api, {
       list: () => mapNotFound(listUserConnections(this.cluster.api, username), unsupportedError),
+      rabbitmq: (await version()).rabbitmq,
       explanation,
       signal,
     });

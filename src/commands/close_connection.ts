@@ -1,7 +1,8 @@
-import { checkCloseReason, closeClientConnection } from '../api/connections.js';
+import { checkCloseReason } from '../api/connections.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
+import { connectionCloser } from '../cluster/connection-closer.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -24,8 +25,9 @@ export default class CloseConnection extends BaseCommand<typeof CloseConnection>
     const { connection_pid: connection, explanation } = this.args;
     if (/^<.*>$/.test(connection)) throw new NotOverHttp('HTTP does not support pids');
     checkCloseReason(explanation);
-    const closed = connection !== '' && closeClientConnection(this.cluster.api, connection, explanation);
-    if (!(await closed))
+    const { rabbitmq } = await this.context.version();
+    const close = connectionCloser(this.cluster.api, { rabbitmq, explanation, signal: this.context.signal });
+    if (connection === '' || !(await close(connection)))
       throw new DataError(`there is no connection "${connection}", and it is not a valid pid`, { exitCode: 69 });
     return nothing;
   }

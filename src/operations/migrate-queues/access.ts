@@ -1,12 +1,7 @@
 // Keeps clients out of a virtual host and lets them in again. Removed permissions stop clients but not rabbitctl's
 // shovels, which have no user. A connection limit of 0 stops everything, so it is set only while no message moves.
 
-import {
-  type ClientConnection,
-  closeClientConnection,
-  listClientConnections,
-  listUserConnections,
-} from '../../api/connections.js';
+import { type ClientConnection, listClientConnections, listUserConnections } from '../../api/connections.js';
 import { listVhostLimits } from '../../api/limits.js';
 import { type ManagementApi, path } from '../../api/management-api.js';
 import { listParameters, type Parameter, putParameter } from '../../api/parameters.js';
@@ -16,6 +11,7 @@ import { asRecord } from '../../api/shapes.js';
 import { getUser } from '../../api/users.js';
 import { getVhost } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/finding.js';
+import { connectionCloser } from '../../cluster/connection-closer.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import type { MigrationRun } from './migration-run.js';
 import { localVhostOf, uriKeys, withPause } from './plan/link-uris.js';
@@ -102,9 +98,16 @@ export async function setConnectionLimit(api: ManagementApi, vhost: string, valu
 
 async function disconnect(run: MigrationRun, vhost: string, selects: (connection: ClientConnection) => boolean) {
   const users = run.record.access?.permissions ?? [];
+  const { clock, signal } = run.engine;
+  const close = connectionCloser(run.api, {
+    rabbitmq: run.version,
+    explanation: 'queues are being migrated',
+    clock,
+    signal,
+  });
   const closeAll = async () => {
     const open = (await connectionsIn(run, vhost, users)).filter(selects);
-    await run.each(open, ({ name = '' }) => closeClientConnection(run.api, name, 'queues are being migrated'));
+    await run.each(open, ({ name = '' }) => close(name));
     return open.length === 0 || `clients are still connected to ${vhost}: ${joinNames(open.map(connectionText))}`;
   };
   // A client that has just passed the access check is listed a moment later.

@@ -1,0 +1,78 @@
+import { closeClientConnection, listClientConnections } from '../api/connections.js';
+import { ApiUnavailable } from '../api/errors.js';
+import type { ManagementApi } from '../api/management-api.js';
+import { hasStatisticsDisabled } from '../api/overview.js';
+import { type Clock, systemClock } from '../clock.js';
+import { DataError, TimedOut } from '../errors.js';
+import { hasFeature } from './capabilities.js';
+
+export interface CloserOptions {
+  /** The version of the node that answers. */
+  readonly rabbitmq: string;
+  /** The reason sent to the clients. */
+  readonly explanation: string;
+  readonly signal?: AbortSignal;
+  readonly clock?: Clock;
+}
+
+const pollMs = 500;
+/** Longer than a `collect_statistics_interval` of one minute, which large clusters use. */
+const statisticsWaitMs = 90_000;
+
+/**
+ * Returns a function that closes a connection by name, and answers false if there is none. Where the server finds a
+ * connection only in its statistics, the function waits until a new one is there, or throws TimedOut.
+ */
+export function connectionCloser(api: ManagementApi, options: CloserOptions): (name: string) => Promise<boolean> {
+  const { rabbitmq, explanation, signal, clock = systemClock } = options;
+  const openNames = sharedListing(api, clock);
+  let throughStatistics = !hasFeature(rabbitmq, 'connection_lookup_across_nodes');
+
+  const closeThroughStatistics = async (name: string): Promise<boolean> => {
+    const deadline = clock.now() + statisticsWaitMs;
+    while (!(await closeClientConnection(api, name, explanation, { throughStatistics: true }))) {
+      if (!(await openNames()).has(name)) return false;
+      if (clock.now() >= deadline)
+        throw new TimedOut(`connection "${name}" is still open: the statistics do not list it`, { hint: byPidHint });
+      await clock.sleep(pollMs, signal);
+    }
+    return true;
+  };
+
+  return async (name) => {
+    try {
+      if (!throughStatistics) return await closeClientConnection(api, name, explanation);
+    } catch (error) {
+      if (!isCrash(error)) throw error;
+      // During an upgrade, the lookup still fails on the older members.
+      throughStatistics = true;
+    }
+    try {
+      return await closeThroughStatistics(name);
+    } catch (cause) {
+      if (!isCrash(cause) || !(await hasStatisticsDisabled(api))) throw cause;
+      const message = `HTTP cannot close connection "${name}": RabbitMQ 3.11 to 4.0.3 needs statistics for that, and they are disabled`;
+      throw new DataError(message, { exitCode: 69, hint: byPidHint, cause });
+    }
+  };
+}
+
+const byPidHint = 'Pass its pid to close_connection. To find the pid: rabbitctl list_connections pid name';
+
+const isCrash = (error: unknown): boolean => error instanceof ApiUnavailable && error.why === 'server';
+
+/** Lists the names of the open connections at most once per poll, however many connections wait. */
+function sharedListing(api: ManagementApi, clock: Clock): () => Promise<ReadonlySet<string | undefined>> {
+  let names: Promise<ReadonlySet<string | undefined>> | undefined;
+  let expires = 0;
+  return () => {
+    if (names !== undefined && clock.now() < expires) return names;
+    expires = Number.POSITIVE_INFINITY;
+    names = listClientConnections(api)
+      .then((connections) => new Set(connections.map(({ name }) => name)))
+      .finally(() => {
+        expires = clock.now() + pollMs;
+      });
+    return names;
+  };
+}

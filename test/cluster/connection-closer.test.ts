@@ -1,0 +1,59 @@
+import { expect, it } from 'vitest';
+import { ApiUnavailable } from '../../src/api/errors.js';
+import { systemClock } from '../../src/clock.js';
+import { connectionCloser } from '../../src/cluster/connection-closer.js';
+import closeAllUserConnections from '../../src/commands/close_all_user_connections.js';
+import { NotFound, NotOverHttp } from '../../src/errors.js';
+import { administrator, fakeApi, runCommand, type Seen } from '../commands/fakes.js';
+
+/** A cluster whose lookup crashes, with one connection that reaches the statistics after `listedAfter` ms. */
+function cluster(rabbitmq: string, { listedAfter = 0, statistics = true } = {}) {
+  const state = { now: 0, crashes: 0, closed: false };
+  const api = fakeApi({
+    'GET overview': { disable_stats: !statistics },
+    'GET connections': [{ name: 'client' }],
+    'DELETE connections/client': ({ query }: Seen) => {
+      if (query?.disable_stats || !statistics) {
+        state.crashes++;
+        throw new ApiUnavailable('server', 'HTTP 500', { reached: true });
+      }
+      if (state.now < listedAfter) throw new NotFound('Not Found');
+      state.closed = true;
+    },
+  });
+  const sleep = async (ms: number) => {
+    state.now += ms;
+  };
+  const clock = { ...systemClock, now: () => state.now, sleep };
+  return { state, close: connectionCloser(api, { rabbitmq, explanation: 'x', clock }) };
+}
+
+it.each(['3.11.0', '3.13.7', '4.0.3'])('closes a new connection on %s without a crash report', async (version) => {
+  const { close, state } = cluster(version, { listedAfter: 5000 });
+  expect([await close('client'), state]).toEqual([true, { now: 5000, crashes: 0, closed: true }]);
+});
+
+it('does not wait for a connection that is gone', async () => {
+  const { close, state } = cluster('3.13.7');
+  expect([await close('gone'), state.now]).toEqual([false, 0]);
+});
+
+it('fails if an open connection never reaches the statistics', async () => {
+  await expect(cluster('3.13.7', { listedAfter: Infinity }).close('client')).rejects.toThrow('is still open');
+});
+
+it('uses the statistics after the first crash in a cluster of mixed versions', async () => {
+  const { close, state } = cluster('4.2.5');
+  expect([await close('client'), await close('client'), state.crashes]).toEqual([true, true, 1]);
+});
+
+it('explains the crash if statistics are disabled', async () => {
+  await expect(cluster('3.13.7', { statistics: false }).close('client')).rejects.toThrow('they are disabled');
+});
+
+it('leaves the connections of a 3.13 cluster without statistics to the node tool', async () => {
+  const answers = { ...administrator, 'GET overview': { disable_stats: true }, 'GET nodes': [{}, {}] };
+  const given = { args: { username: 'ann', explanation: 'x' }, answers, rabbitmq: '3.13.7' };
+  const { error } = await runCommand(closeAllUserConnections, given);
+  expect([error, error?.message]).toEqual([expect.any(NotOverHttp), expect.stringContaining('statistics')]);
+});
