@@ -9,7 +9,7 @@ export default class CountReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], errors: readonly unknown[], reason: TestRunEndReason): void {
     let passed = 0;
     let failed = errors.length;
-    let skipped = 0;
+    const skipped: string[] = [];
     const rows: string[] = [];
     const failures = errors.map((error) => `outside of tests: ${(error as Error).message}`);
     const differences = new Set<number>();
@@ -25,7 +25,7 @@ export default class CountReporter implements Reporter {
         else if (state === 'failed') {
           failed++;
           failures.push(`${module.relativeModuleId}: ${test.fullName}: ${thrown[0]?.message}`);
-        } else skipped++;
+        } else skipped.push(test.fullName);
       }
     }
     // A failed setup produces no failed test to count.
@@ -35,11 +35,19 @@ export default class CountReporter implements Reporter {
       for (const line of failures) process.stdout.write(`failed: ${line.replace(/\s+/g, ' ').slice(0, 600)}\n`);
       if (modules.length > 10) process.stdout.write(`\n${slowestFiles(modules)}\n`);
       if (rows.length > 0) process.stdout.write(`\nparity: ${parityLine(rows, differences.size)}\n`);
-      if (skipped > 0) process.stdout.write(`\n${skipped} skipped\n`);
+      if (skipped.length > 0) process.stdout.write(`\n${skippedLines(skipped)}\n`);
       process.stdout.write(`\n${wallTimeLine()}\n`);
       process.stdout.write(`\n${passed} passed, ${failed} failed\n`);
     });
   }
+}
+
+/** Counts the skipped tests, also by the reason that `withLab` and `withOwnLab` put into their names. */
+function skippedLines(names: readonly string[]): string {
+  const reasons = names.flatMap((name) => /: skipped, (this machine .*?)(?: > |$)/.exec(name)?.[1] ?? []);
+  const count = (reason: string) => reasons.filter((other) => other === reason).length;
+  const lines = [...new Set(reasons)].map((reason) => `  ${count(reason)} because ${reason}`);
+  return [`${names.length} skipped`, ...lines].join('\n');
 }
 
 /** For a whole tier, `.ci/run` or `test/run.mjs` gives the start time, in seconds since 1970. */

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeOnce } from './cache.js';
 import { run, tryRun } from './child-process.js';
 import { calm } from './erlang-options.js';
-import { withLock } from './lock.js';
 import { labRoot } from './places.js';
+import { debianRelease, isRepacked, repackedPackages, repackRecipe, repackUnavailable } from './repacked.js';
 import { type Report, stopwatch } from './report.js';
 
 /** The packages of every host. */
@@ -37,28 +38,47 @@ export interface BaseSystem {
 
 export const loginUsers: readonly string[] = users.map(({ name }) => name);
 
-/** No reachable mirror has this suite. */
+/** No reachable mirror has this suite, or this machine cannot repack it. */
 export class SuiteUnavailable extends Error {}
 
 /** Builds a Debian root with RabbitMQ once and caches it. It stays read-only: each host mounts an overlay on it. */
 export async function baseSystem(suite: string, report: Report): Promise<BaseSystem> {
-  const directory = join(labRoot, 'base', `${suite}-${recipe}`);
-  // Different suites may be built concurrently, but only one process builds each.
-  await withLock(join(labRoot, 'base', `${suite}.lock`), async () => {
-    if (existsSync(directory)) return;
+  const reason = repackUnavailable(suite);
+  if (reason) throw new SuiteUnavailable(`no hosts with RabbitMQ ${suite}: this machine ${reason}`);
+  const directory = join(labRoot, 'base', `${suite}-${recipe}${isRepacked(suite) ? repackRecipe : ''}`);
+  await makeOnce(directory, async (root) => {
     const seconds = stopwatch();
     report(`${suite}: making a base system`);
-    const unfinished = join(labRoot, 'base', `${suite}.unfinished`);
-    rmSync(unfinished, { recursive: true, force: true });
-    await debootstrap(suite, unfinished, ['--variant=apt', `--include=${packages.join(',')}`]);
-    await addUsers(unfinished);
-    for (const unit of masked) symlinkSync('/dev/null', join(unfinished, 'etc/systemd/system', unit));
-    calmBrokers(unfinished);
-    forgetIdentity(unfinished);
-    renameSync(unfinished, directory);
+    await (isRepacked(suite) ? installRepacked(suite, root, report) : installDebian(suite, root));
+    forgetIdentity(root);
     report(`${suite}: base system ready (${seconds()})`);
   });
   return { directory, version: rabbitVersion(directory) };
+}
+
+async function installDebian(suite: string, root: string): Promise<void> {
+  await debootstrap(suite, root, ['--variant=apt', `--include=${packages.join(',')}`]);
+  await addUsers(root);
+  for (const unit of masked) symlinkSync('/dev/null', join(root, 'etc/systemd/system', unit));
+  calmBrokers(root);
+}
+
+/** Copies Debian's base system and replaces its RabbitMQ and Erlang. */
+async function installRepacked(suite: string, root: string, report: Report): Promise<void> {
+  const [debian, files] = await Promise.all([
+    baseSystem(debianRelease(suite), report),
+    repackedPackages(suite, report),
+  ]);
+  await run(['cp', '-aT', debian.directory, root]);
+  await run(['cp', ...files, join(root, 'tmp')]);
+  const replace = `printf '#!/bin/sh\\nexit 101\\n' > /usr/sbin/policy-rc.d
+chmod +x /usr/sbin/policy-rc.d
+dpkg --purge rabbitmq-server $(dpkg-query -W -f '\${Package} ' 'erlang*')
+rm -rf /etc/rabbitmq /var/lib/rabbitmq /var/log/rabbitmq
+dpkg --force-unsafe-io --install /tmp/*.deb
+rm /tmp/*.deb /usr/sbin/policy-rc.d`;
+  // In their own pid namespace, the packages' scripts cannot stop a process of this machine.
+  await run(['unshare', '--pid', '--net', '--fork', 'env', '-u', 'TMPDIR', 'chroot', root, 'sh', '-ec', replace]);
 }
 
 /** Throws SuiteUnavailable if no mirror has the suite. */

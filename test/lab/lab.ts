@@ -16,7 +16,7 @@ import { endWithThisProcess } from './watcher.js';
 import { raiseInotifyLimit } from './watches.js';
 
 export interface LabOptions {
-  /** A Debian release: bullseye, bookworm, trixie, forky. */
+  /** A Debian release (bullseye, bookworm, trixie, forky) or a repacked series (3.12, 3.13, 4.1, 4.2). */
   readonly suite: string;
   /** The number of hosts; 3 by default. */
   readonly hosts?: number;

@@ -10,13 +10,15 @@ import { allRecords, isLeftBehind, readRecord } from './lab-record.js';
 import { clearBrokers } from './local-broker-processes.js';
 import { startLocalBrokers } from './local-brokers.js';
 import { packagesOf, patchedPackages } from './packages.js';
+import { repackUnavailable } from './repacked.js';
 import { reportToStderr } from './report.js';
 import { processToEnd } from './watcher.js';
 
 const usage = `npm run lab -- COMMAND
 
   up SUITE [N] [--prefix P] [--tls] [--different-cookies] [--bare]
-                      starts N hosts (3) of bullseye, bookworm, trixie or forky
+                      starts N hosts (3) of bullseye, bookworm, trixie or forky,
+                      or with RabbitMQ 3.12, 3.13, 4.1 or 4.2, which need micromamba
   down [P | --all]    ends the hosts of one lab
   prepare             builds the base systems and packages that the tests of CI need
   status              the labs that are up
@@ -68,7 +70,8 @@ async function prepare(): Promise<void> {
   if (labUnavailable()) return;
   await installMissing(['mmdebstrap'], reportToStderr);
   const others = ['bookworm', 'bullseye', 'forky'].map((suite) => baseSystem(suite, reportToStderr));
-  await Promise.all([patchedPackages('trixie'), packagesOf('trixie', 'forky'), ...others]);
+  const repacked = repackUnavailable('3.13') ? [] : [baseSystem('3.13', reportToStderr), packagesOf('3.13', '4.2')];
+  await Promise.all([patchedPackages('trixie'), packagesOf('trixie', 'forky'), ...others, ...repacked]);
 }
 
 async function up(argv: readonly string[]): Promise<void> {

@@ -11,6 +11,7 @@ export function neededLabs(sources: readonly string[]): string {
     bookworm: runsTier('all') ? ['3:b', '3:bx'] : ['3:b'],
     bullseye: ['1:l'],
     forky: ['1:f'],
+    ...(runsTier('all') && { '3.12': ['1:ca'], '3.13': ['3:cb'], '4.1': ['1:cc'], '4.2': ['3:cd'] }),
   };
   return Object.entries(available)
     .flatMap(([suite, labs]) => {
@@ -23,7 +24,7 @@ export function neededLabs(sources: readonly string[]): string {
 function needsSuite(source: string, suite: string): boolean {
   const isInTier = suite === 'trixie' || runsTier('ci');
   if (source.includes('describeRows(')) return isInTier;
-  return [...source.matchAll(/\bwithLab\(\s*(?:'(\w+)')?/g)].some(([, literal]) => {
+  return [...source.matchAll(/\bwithLab\(\s*(?:'([\w.]+)')?/g)].some(([, literal]) => {
     const named = process.env.RABBITCTL_SUITE ?? literal;
     return named === undefined ? isInTier && source.includes(`'${suite}'`) : named === suite;
   });

@@ -1,13 +1,15 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type BaseSystem, baseSystem, machineMirror } from './base-system.js';
-import { run, tryRun } from './child-process.js';
+import { makeOnce, packagesIn } from './cache.js';
+import { run } from './child-process.js';
 import { installMissing } from './debian-packages.js';
-import { withLock } from './lock.js';
+import { debianRelease, isRepacked, repackedPackages } from './repacked.js';
 import { type Report, reportToStderr } from './report.js';
 
 /** Returns cached .deb files of the RabbitMQ and Erlang packages on a suite's hosts. A rollback needs them. */
 export function presentPackages(suite: string, report: Report = reportToStderr): Promise<readonly string[]> {
+  if (isRepacked(suite)) return repackedPackages(suite, report);
   return cachedPackages(suite, 'present', report, async (base, directory) => {
     await installMissing(['dpkg-dev', 'dpkg-repack', 'fakeroot'], report);
     for (const name of brokerPackages(base)) {
@@ -49,6 +51,7 @@ export function patchedPackages(suite: string, report: Report = reportToStderr):
 
 /** Downloads the RabbitMQ of a later suite, with the dependencies that this suite's hosts lack. */
 export function packagesOf(suite: string, later: string, report: Report = reportToStderr): Promise<readonly string[]> {
+  if (isRepacked(later)) return repackedPackages(later, report);
   return cachedPackages(suite, later, report, (base, directory) =>
     download(base, later, ['rabbitmq-server'], directory),
   );
@@ -57,7 +60,9 @@ export function packagesOf(suite: string, later: string, report: Report = report
 /** Returns dnf and the tools that build RPMs, with their dependencies. */
 export function dnfToolPackages(suite: string, report: Report = reportToStderr): Promise<readonly string[]> {
   const names = ['dnf', 'dnf-plugins-core', 'rpm', 'createrepo-c'];
-  return cachedPackages(suite, 'dnf', report, (base, directory) => download(base, suite, names, directory));
+  return cachedPackages(suite, 'dnf', report, (base, directory) =>
+    download(base, debianRelease(suite), names, directory),
+  );
 }
 
 /** Downloads packages of a suite, with the dependencies that the base system lacks. */
@@ -94,7 +99,7 @@ function brokerPackages({ directory }: BaseSystem): readonly string[] {
     .flatMap((entry) => /^Package: ((?:erlang|rabbitmq-server).*)$/m.exec(entry)?.[1] ?? []);
 }
 
-/** Builds the packages once per base system. The directory gets its final name only when it is complete. */
+/** Builds the packages once per base system. */
 async function cachedPackages(
   suite: string,
   what: string,
@@ -103,16 +108,9 @@ async function cachedPackages(
 ): Promise<readonly string[]> {
   const base = await baseSystem(suite, report);
   const directory = `${base.directory}.packages/${what}`;
-  await withLock(`${base.directory}.${what}.lock`, async () => {
-    if (existsSync(directory)) return;
+  await makeOnce(directory, (unfinished) => {
     report(`${suite}: making packages (${what})`);
-    const unfinished = `${directory}.unfinished`;
-    await tryRun(['rm', '-rf', unfinished]);
-    mkdirSync(unfinished, { recursive: true });
-    await make(base, unfinished);
-    renameSync(unfinished, directory);
+    return make(base, unfinished);
   });
-  return readdirSync(directory)
-    .filter((name) => name.endsWith('.deb'))
-    .map((name) => join(directory, name));
+  return packagesIn(directory);
 }

@@ -4,6 +4,7 @@ import { loginUsers } from './base-system.js';
 import { run } from './child-process.js';
 import type { HostRecord, LabRecord } from './lab-record.js';
 import { hostPlaces, labPlaces } from './places.js';
+import { isRepacked } from './repacked.js';
 
 /** Writes the host name, /etc/hosts, SSH keys and broker files to a host's root. */
 export async function provision(lab: LabRecord, host: HostRecord): Promise<void> {
@@ -27,8 +28,10 @@ export function writeBrokerFiles(lab: LabRecord, host: HostRecord): void {
   const { root } = hostPlaces(lab.prefix, host.name);
   const owner = userOf(root, 'rabbitmq');
   const write = (file: string, text: string, mode: number) => writeOwned(join(root, file), text, mode, owner);
-  write('etc/rabbitmq/enabled_plugins', '[rabbitmq_management].\n', 0o644);
-  write('etc/rabbitmq/rabbitmq.conf', brokerSettings(lab, host), 0o644);
+  // With Team RabbitMQ's packages, only root can write to /etc/rabbitmq.
+  const editor = isRepacked(lab.suite) ? { ...owner, uid: 0 } : owner;
+  writeOwned(join(root, 'etc/rabbitmq/enabled_plugins'), '[rabbitmq_management].\n', 0o644, editor);
+  writeOwned(join(root, 'etc/rabbitmq/rabbitmq.conf'), brokerSettings(lab, host), 0o644, editor);
   write('var/lib/rabbitmq/.erlang.cookie', host.cookie, 0o400);
   if (!lab.tls) return;
   for (const name of ['ca.pem', `${host.name}.pem`, `${host.name}.key`]) {

@@ -11,8 +11,6 @@ import { type Report, reportToStderr, stopwatch } from './report.js';
 export interface SharedLabs {
   /** Prefixes by suite. */
   readonly prefixes: Readonly<Record<string, readonly string[]>>;
-  /** Why a suite has no labs. */
-  readonly reason: string;
 }
 
 declare module 'vitest' {
@@ -45,7 +43,7 @@ async function startShared(project: TestProject, labs: string): Promise<() => Pr
   const reason = labUnavailable();
   if (reason) {
     reportToStderr(`tests with hosts are skipped: this machine ${reason}`);
-    project.provide('sharedLabs', { prefixes: {}, reason });
+    project.provide('sharedLabs', { prefixes: {} });
     return async () => {};
   }
   const seconds = stopwatch();
@@ -67,7 +65,7 @@ async function startShared(project: TestProject, labs: string): Promise<() => Pr
       started.filter(({ lab }) => lab.suite === suite).map(({ lab }) => lab.prefix),
     ]),
   );
-  project.provide('sharedLabs', { prefixes, reason: 'has no such hosts' });
+  project.provide('sharedLabs', { prefixes });
   return down;
 }
 

@@ -1,9 +1,11 @@
 import { afterAll, beforeAll, describe, inject } from 'vitest';
+import { labUnavailable } from './debian-packages.js';
 import type { Lab } from './lab.js';
+import { repackUnavailable } from './repacked.js';
 import type {} from './shared-labs.js';
 import { type TakenLab, takeLab } from './take-lab.js';
 
-const { prefixes, reason } = inject('sharedLabs');
+const { prefixes } = inject('sharedLabs');
 
 /**
  * Describes tests that get exclusive use of a suite's shared lab. Skips them if the suite has no lab.
@@ -13,7 +15,7 @@ const { prefixes, reason } = inject('sharedLabs');
 export function withLab(usual: string, name: string, tests: (lab: () => Lab) => void): void {
   const suite = process.env.RABBITCTL_SUITE ?? usual;
   const labs = sharedLabs(suite);
-  const title = `${name} (${suite})${labs.length > 0 ? '' : `: skipped, this machine ${reason}`}`;
+  const title = `${name} (${suite})${labs.length > 0 ? '' : `: skipped, this machine ${lacksHosts(suite)}`}`;
   describe.skipIf(labs.length === 0)(title, () => {
     let taken: TakenLab | undefined;
     beforeAll(async () => {
@@ -32,4 +34,5 @@ export function withLab(usual: string, name: string, tests: (lab: () => Lab) => 
 export const sharedLabs = (suite: string): readonly string[] => prefixes[suite] ?? [];
 
 /** Why there are no hosts of a suite. */
-export const lacksHosts = reason;
+export const lacksHosts = (suite: string): string =>
+  labUnavailable() ?? repackUnavailable(suite) ?? 'has no such hosts';

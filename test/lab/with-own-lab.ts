@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe } from 'vitest';
 import { labUnavailable } from './debian-packages.js';
 import type { Lab } from './lab.js';
+import { repackUnavailable } from './repacked.js';
 import { reportToStderr } from './report.js';
 import { type Started, startLab, type Wanted } from './shared-labs.js';
 
@@ -9,7 +10,7 @@ import { type Started, startLab, type Wanted } from './shared-labs.js';
  * with this prefix. `lab()` may be called inside tests and hooks only.
  */
 export function withOwnLab(wanted: Wanted, name: string, tests: (lab: () => Lab) => void): void {
-  const reason = labUnavailable();
+  const reason = labUnavailable() ?? repackUnavailable(wanted.suite);
   const title = `${name} (${wanted.suite})${reason ? `: skipped, this machine ${reason}` : ''}`;
   describe.skipIf(reason)(title, () => {
     let started: Started | undefined;

@@ -44,13 +44,13 @@ export function paritySuites(allVersions: boolean): readonly Suite[] {
     const shared = chosen ? 3 : (lab?.hosts.length ?? 0);
     const own = ownHosts(name);
     if (lab === undefined)
-      return { name, reason: lacksHosts, version: canStart() && known ? known : undefined, shared, open: own };
+      return { name, reason: lacksHosts(name), version: canStart() && known ? known : undefined, shared, open: own };
     const open: Suite['open'] = async (hosts) => {
       if (lab.hosts.length < hosts && canStart()) return own(hosts);
       const taken = await takeLab(prefixes);
       return { lab: taken.lab, isOwn: false, end: taken.release };
     };
-    return { name, reason: lacksHosts, version: known || lab.version, shared, open };
+    return { name, reason: lacksHosts(name), version: known || lab.version, shared, open };
   });
 }
 

@@ -1,0 +1,2 @@
+#!/bin/sh
+[ "$1" != remove ] || deb-systemd-invoke stop rabbitmq-server.service || true
