@@ -3,7 +3,13 @@ import type { PassThroughResult, Sink } from '../format/result.js';
 import type { Host, Output } from './host.js';
 import { commandName } from './redact.js';
 import { runPastSudo, type SudoOptions } from './sudo-output.js';
-import { startErrorPattern, startFailureCode, startFailurePrefix, toolScript } from './tool-script.js';
+import {
+  pluginChangeScript,
+  startErrorPattern,
+  startFailureCode,
+  startFailurePrefix,
+  toolScript,
+} from './tool-script.js';
 
 export interface ToolOptions extends SudoOptions {
   /** false: run the tool as the user who logged in. Default true: as the user rabbitmq. */
@@ -13,8 +19,19 @@ export interface ToolOptions extends SudoOptions {
 /** Returns the argv that runs a node tool on its machine in one round trip. */
 export function toolArgv(tool: string, args: readonly string[], sudo = true, use?: 'check' | 'terminal'): string[] {
   const mode = sudo ? 'sudo' : 'plain';
-  return ['sh', '-c', toolScript, 'rabbitctl', use === undefined ? mode : `${use} ${mode}`, tool, ...args];
+  const script = changesPlugins(tool, args) ? pluginChangeScript : toolScript;
+  return ['sh', '-c', script, 'rabbitctl', use === undefined ? mode : `${use} ${mode}`, tool, ...args];
 }
+
+const changesPlugins = (tool: string, args: readonly string[]): boolean =>
+  tool === 'rabbitmq-plugins' && /^(enable|disable|set)$/.test(args.find((word) => pluginCommands.test(word)) ?? '');
+
+const pluginCommands = /^(enable|disable|set|list|is_enabled|directories|help)$/;
+
+const pluginFileHint = (host: string): string =>
+  `The user that ran the tool on ${host} cannot write to the directory of that file. With RabbitMQ's own packages, only root can.
+Log in as root (ssh.user), or allow it in /etc/sudoers.d on the host: USER ALL=(ALL) NOPASSWD: ALL
+`;
 
 /**
  * Runs a node tool (`rabbitmqctl`, `rabbitmq-diagnostics`…) and returns its exit code unchanged.
@@ -44,7 +61,12 @@ export function passTool(
     async start(sink) {
       const { sudo, ...rest } = options;
       const held = new StartErrorBuffer(sink);
-      const onOutput: Sink = (stream, chunk) => held.take(stream, chunk);
+      const isPluginChange = changesPlugins(tool, args);
+      let pluginErrors = '';
+      const onOutput: Sink = (stream, chunk) => {
+        if (isPluginChange && stream === 'stderr') pluginErrors += Buffer.from(chunk);
+        return held.take(stream, chunk);
+      };
       if (rest.terminal) {
         await checkStart(host, tool, args, options);
         return (await host.run(toolArgv(tool, args, sudo, 'terminal'), rest)).code;
@@ -54,6 +76,8 @@ export function passTool(
       const startError = findStartError(held.text, code);
       if (startError !== undefined) throw explainStartError(host.name, tool, startError);
       await held.release();
+      if (/enabled.plugins.file.*eacces/i.test(pluginErrors))
+        await sink('stderr', Buffer.from(pluginFileHint(host.name)));
       return code;
     },
   };

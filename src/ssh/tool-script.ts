@@ -17,14 +17,13 @@ export const startFailureCode = 69;
  * - LANG is set before sudo, which keeps it. rabbitctl parses sudo's messages, so they must be in English.
  * - Since 4.0, Debian's tools look for plugins in the wrong directory. Its wrapper fixes only rabbitmq-plugins, so the
  * others lack plugin commands. The script gives all tools `--plugins-dir`, which sudo lets through.
- * - Since 4.0, add_user and similar commands read stdin only if they have no options. The node name and long names then
- * come from the tool's defaults or from variables, which sudo passes only with SETENV.
+ * Like the broker's default, it includes the directory of community plugins. A path in rabbitmq-env.conf wins.
  * - sudo copies the arguments to SUDO_COMMAND, and the 3.8 tools crash on a variable with a character beyond Latin-1.
  * For such arguments, `env` removes the variable, provided that sudo allows both the tool and `env`.
  * - Links to rabbitctl with a tool's name are skipped to avoid endless recursion. If a wrapper starts rabbitctl anyway,
  * it sees RABBITCTL_ASKS and refuses to run (main.ts).
  */
-export const toolScript = `${becomeRabbitmq}${plainSudo}
+const scriptWith = (prepare: string): string => `${becomeRabbitmq}${plainSudo}
 mode=$1 tool=$2; shift 2
 check=; [ "$mode" = "\${mode#check }" ] || check=1; mode=\${mode#check }
 [ "$mode" = "\${mode#terminal }" ] || unfiltered=1; mode=\${mode#terminal }
@@ -53,26 +52,11 @@ if [ ! -x "$path" ] || is_rabbitctl "$path"; then
   mode=plain packaged=
 fi
 plugins=; [ -z "$packaged" ] || plugins=$(readlink -f "$(dirname "$(readlink -f "$path")")/../plugins")
-[ -z "$PLUGINS_DIR" ] && [ -d "$plugins" ] || plugins=
-first=; [ "$1" != --longnames ] || { first=$1; shift; }
-node= long=
-if [ "$tool$1" = rabbitmqctl--node ] && grep -q maybe_noinput "$path"; then
-  case $3:$#:$4 in
-  add_user:4:* | add_user:5:--pre-hashed-password | change_password:4:* | authenticate_user:4:* | eval:3: | hash_password:3: | import_definitions:3:)
-    node=$2 long=$first first=; shift 2 ;;
-  add_user:*:-*) cannot no-password-beside-options ;;
-  esac
-fi
-set -- $first "$@"
-if [ -n "$plugins" ] && [ -z "$node" ]; then set -- --plugins-dir "$plugins" "$@"; fi
-if [ -n "$node" ] && [ -n "$packaged" ]; then
-  conf=/etc/rabbitmq/rabbitmq-env.conf host=$(hostname -s)
-  [ -n "$long" ] && grep -qs '^[^#]*USE_LONGNAME=.*true' $conf && long= host=$(hostname -f 2>/dev/null)
-  grep -qsx "[^#]*NODENAME=[\\"']*$node[\\"']*" $conf && node=
-  [ "$node" = "rabbit@$host" ] && ! grep -qs '^[^#]*NODENAME=' $conf && node=
-fi
-[ -z "$node" ] || { RABBITMQ_NODENAME=$node; export RABBITMQ_NODENAME; }
-[ -z "$long" ] || { RABBITMQ_USE_LONGNAME=true; export RABBITMQ_USE_LONGNAME; }
+conf=/etc/rabbitmq/rabbitmq-env.conf node= long=
+[ -z "$PLUGINS_DIR" ] && [ -d "$plugins" ] && ! grep -qs '^[^#]*PLUGINS_DIR=' $conf || plugins=
+[ -z "$plugins" ] || [ -z "$(ls /usr/lib/rabbitmq/plugins 2>/dev/null)" ] || plugins=/usr/lib/rabbitmq/plugins:$plugins
+${prepare}
+[ -z "$plugins" ] || set -- --plugins-dir "$plugins" "$@"
 [ "$mode" = plain ] || [ "$(id -un)" = rabbitmq ] && start "$path" "$@"
 if [ "$(id -u)" = 0 ]; then
   [ -z "$check" ] || exit 0
@@ -92,6 +76,57 @@ if printf %s "$*" | LC_ALL=C grep -q "$(printf '[\\304-\\364]')" && readlink -f 
 fi
 exec_sudo -u rabbitmq -- "$path" "$@"
 `;
+
+/**
+ * The script for all commands that do not change plugins.
+ * Since 4.0, add_user and similar commands read stdin only if they have no options. The node name and long names then
+ * come from the tool's defaults or from variables, which sudo passes only with SETENV.
+ */
+export const toolScript = scriptWith(`
+first=; [ "$1" != --longnames ] || { first=$1; shift; }
+if [ "$tool$1" = rabbitmqctl--node ] && grep -q maybe_noinput "$path"; then
+  case $3:$#:$4 in
+  add_user:4:* | add_user:5:--pre-hashed-password | change_password:4:* | authenticate_user:4:* | eval:3: | hash_password:3: | import_definitions:3:)
+    node=$2 long=$first first=; shift 2 ;;
+  add_user:*:-*) cannot no-password-beside-options ;;
+  esac
+fi
+set -- $first "$@"
+[ -z "$node" ] || plugins=
+if [ -n "$node" ] && [ -n "$packaged" ]; then
+  host=$(hostname -s)
+  [ -n "$long" ] && grep -qs '^[^#]*USE_LONGNAME=.*true' $conf && long= host=$(hostname -f 2>/dev/null)
+  grep -qsx "[^#]*NODENAME=[\\"']*$node[\\"']*" $conf && node=
+  [ "$node" = "rabbit@$host" ] && ! grep -qs '^[^#]*NODENAME=' $conf && node=
+fi
+[ -z "$node" ] || { RABBITMQ_NODENAME=$node; export RABBITMQ_NODENAME; }
+[ -z "$long" ] || { RABBITMQ_USE_LONGNAME=true; export RABBITMQ_USE_LONGNAME; }`);
+
+/**
+ * Runs rabbitmq-plugins as root with the broker's cookie, and leaves a file that the broker can read. Erlang creates a
+ * missing cookie, so rabbitmq then runs the tool first: the broker could not read a cookie of root.
+ */
+const pluginsAsRoot = `HOME=~rabbitmq; export HOME; umask 022
+[ -e "$HOME/.erlang.cookie" ] || su -s /bin/sh -c "$1 list" rabbitmq </dev/null >/dev/null 2>&1
+[ -e "$HOME/.erlang.cookie" ] || HOME=~root
+exec "$@"`;
+
+/**
+ * The script for `rabbitmq-plugins enable`, `disable` and `set`, which replace the file enabled_plugins. RabbitMQ's own
+ * packages give its directory to root, and their wrapper runs this tool as root. So does this script, if rabbitmq cannot
+ * write there and sudo allows it. Otherwise rabbitmq tries: an ACL or the service's environment may let it succeed.
+ */
+export const pluginChangeScript = scriptWith(`
+file=$(sed -n 's/^[^#]*ENABLED_PLUGINS_FILE=[^/$]*//p' $conf 2>/dev/null | tail -n 1)
+closed=$(find -H "$(dirname "\${file:-$conf}")" -prune ! -user rabbitmq ! -perm -002 ! \\( -group rabbitmq -perm -020 \\) 2>/dev/null)
+if [ -n "$closed" ] && [ "$mode" = sudo ] && { [ "$(id -u)" = 0 ] || { sudo -n -l -- sh && sudo -n -- sh -c :; }; } </dev/null >/dev/null 2>&1; then
+  [ -z "$check" ] || exit 0
+  set -- sh -c '${pluginsAsRoot}' sh "$path" \${plugins:+--plugins-dir "$plugins"} "$@"
+  [ "$(id -u)" = 0 ] && exec "$@"
+  sudo_prints && sudo_marked root "$@"
+  prepare_sudo root
+  exec_sudo -- "$@"
+fi`);
 
 /** Matches a message from sudo or `toolScript`, never from the tool. */
 export const startErrorPattern = new RegExp(

@@ -54,12 +54,14 @@ function reportedModules({ wrapper, exact = '', ...files }: Record<string, strin
 }
 
 it.each([
-  ['silent modules', plainSudo, 6300],
+  ['silent modules', plainSudo, 6500],
   ['Python', filteringSudo('pam_echo,+python'), 8000],
   ['Perl', filteringSudo('pam_echo,'), 8600],
 ])("the command line for a machine with %s leaves room in Dropbear's 9000 bytes", (_, functions, limit) => {
-  const argv = toolArgv('rabbitmqctl', ['status']).map((word) => word.replace(plainSudo, () => functions));
-  expect(commandLine(markedArgv(argv, 'm'.repeat(40))).length).toBeLessThan(limit);
+  for (const plain of [toolArgv('rabbitmqctl', ['status']), toolArgv('rabbitmq-plugins', ['set'])]) {
+    const argv = plain.map((word) => word.replace(plainSudo, () => functions));
+    expect.soft(commandLine(markedArgv(argv, 'm'.repeat(40))).length).toBeLessThan(limit);
+  }
 });
 
 /** A host that gives these answers in turn, and records whether each script had the relay. */
