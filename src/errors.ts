@@ -2,6 +2,8 @@
 export interface ErrorFacts {
   /** What the reader can do next: one or more short lines. */
   readonly hint?: string;
+  /** The words that should replace an option, which is named without dashes. The error then shows the whole line. */
+  readonly correction?: { readonly option: string; readonly words: readonly string[] };
   /** The node that the error concerns. */
   readonly node?: string;
   /** Overrides the default exit code where the node tool uses a different one. */
@@ -21,6 +23,7 @@ export interface ErrorFacts {
 export abstract class CliError extends Error {
   abstract readonly defaultExitCode: number;
   readonly hint: string | undefined;
+  readonly correction: ErrorFacts['correction'];
   readonly node: string | undefined;
   readonly details: Readonly<Record<string, unknown>>;
   readonly sameInJson: boolean;
@@ -30,6 +33,7 @@ export abstract class CliError extends Error {
     super(message, facts.cause === undefined ? undefined : { cause: facts.cause });
     this.name = new.target.name;
     this.hint = facts.hint;
+    this.correction = facts.correction;
     this.node = facts.node;
     this.details = facts.details ?? {};
     this.sameInJson = facts.sameInJson === true;

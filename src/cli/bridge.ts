@@ -91,13 +91,16 @@ export function forOclif(argv: readonly string[], flags: Flags, verbatim = false
         const isFlag = ![undefined, 'output'].includes(findFlagName(value ?? '', flags));
         const isOption = inline === undefined && !flags[name]?.dashed && isFlag;
         if (value === undefined || isOption) lacksValue ??= `--${name}`;
-        else options.set(name, `--${name}=${value.replace(/^-/, '\0-')}`);
+        else options.set(name, spellOption(name, value, flags, options.get(name)));
       }
     }
   }
   if (lacksValue !== undefined) return { options: [lacksValue], args: [], unknown: [...unknown] };
   return { options: [...options.values()], args: [...args, ...rest], unknown: [...unknown] };
 }
+
+const spellOption = (name: string, value: string, flags: Flags, earlier: string | undefined): string =>
+  flags[name]?.accumulates && earlier !== undefined ? `${earlier},${value}` : `--${name}=${value.replace(/^-/, '\0-')}`;
 
 /**
  * Removes the NUL that the bridge prepends to stop oclif from reading the value `-name` as option `-n`. Real arguments

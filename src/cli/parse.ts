@@ -110,13 +110,17 @@ function argumentCountProblem(command: CommandClass, words: readonly string[]): 
 function buildForwardedArgs(
   command: CommandClass,
   specs: Flags,
-  { flags, raw }: Interfaces.ParserOutput,
+  { args: values, flags, raw }: Interfaces.ParserOutput,
   words: readonly string[],
 ) {
   const args = Object.values(command.args);
-  const publicArgs = words.filter((_, index) => !args[index]?.secret);
+  const names = Object.keys(command.args);
+  const publicArgs = words
+    .map((word, index) => (args[index]?.forwardsParsed ? String(values[names[index] ?? '']) : word))
+    .filter((_, index) => !args[index]?.secret);
   const options = raw.flatMap((token) => {
     if (token.type === 'arg' || token.flag === 'formatter' || specs[token.flag]?.rabbitctlOnly) return [];
+    if (specs[token.flag]?.forwardsParsed) return toolOption(token.flag, String(flags[token.flag]));
     return specs[token.flag]?.type === 'option' ? toolOption(token.flag, unescapeValue(token.input)) : [token.input];
   });
   const formatter = requestedFormatter({ ...flags, json: specs.json?.rabbitctlOnly === true && flags.json });

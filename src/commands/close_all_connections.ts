@@ -1,6 +1,6 @@
 import { listClientConnections } from '../api/connections.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { flag, integer, text, vhost } from '../cli/flags/input.js';
+import { flag, integer, milliseconds, text, vhost } from '../cli/flags/input.js';
 import { okValue } from '../cli/ok-value.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { closeConnections } from '../cluster/client-connections.js';
@@ -16,7 +16,7 @@ export default class CloseAllConnections extends BaseCommand<typeof CloseAllConn
     vhost,
     global: flag('close connections to the node in all virtual hosts'),
     limit: integer('maximum to close in the virtual host; 0 means all', 0),
-    'per-connection-delay': integer('milliseconds to wait after each connection', 0),
+    'per-connection-delay': milliseconds('milliseconds to wait after each connection', 0),
   };
   static override examples = ['rabbitctl close_all_connections -p shop --limit 100 "moving to another cluster"'];
 

@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { integer, option } from '../cli/flags/input.js';
+import { option, seconds } from '../cli/flags/input.js';
 import type { Result } from '../format/result.js';
 
 export default class ConsumeEventStream extends NodeToolCommand<typeof ConsumeEventStream> {
@@ -9,7 +9,7 @@ export default class ConsumeEventStream extends NodeToolCommand<typeof ConsumeEv
   static override readonly target = 'node';
   static override allNodes = true;
   static override flags = {
-    duration: integer('seconds to stream for', undefined, 'd'),
+    duration: seconds('seconds to stream for', undefined, 'd'),
     pattern: option('regular expression for event types'),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 consume_event_stream'];

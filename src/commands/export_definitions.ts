@@ -8,6 +8,7 @@ import { selectionFlags, someOf } from '../cli/flags/queues.js';
 import type { Transformation } from '../cluster/definitions/transform.js';
 import { DataError, NotOverHttp, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { plainVersion } from '../quantities.js';
 
 const transformations: readonly Transformation[] = [
   'convert_to_quorum_queues',
@@ -109,6 +110,6 @@ function parseFormat(word: string): 'json' | 'erlang' {
 }
 
 function parseVersion(word: string, name: string): string {
-  if (/^\d+\.\d+(\.\d+)?$/.test(word)) return word;
+  if (/^\d+\.\d+(\.\d+)?$/.test(plainVersion(word))) return plainVersion(word);
   throw new UsageError(`--${name} takes a version such as 4.2.0, not "${word}"`);
 }

@@ -1,7 +1,7 @@
 import { ackModes, getMessages, type Message } from '../api/messages.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
+import { byteSize, integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { DataError, UsageError } from '../errors.js';
 import { AmqpTable, type Properties } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
@@ -15,7 +15,7 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
     vhost,
     count: rabbitctlOnly(integer('maximum number of messages', 1)),
     'ack-mode': rabbitctlOnly(oneOf('acknowledgement mode', ackModes, 'ack_requeue_true')),
-    truncate: rabbitctlOnly(integer('maximum bytes to show of each payload', undefined)),
+    truncate: rabbitctlOnly(byteSize('maximum bytes to show of each payload')),
   };
   static override examples = [
     "rabbitctl get_messages orders -p shop --count 10 -o json | jq '.[].payload'",

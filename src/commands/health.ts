@@ -7,6 +7,7 @@ import {
   parsedOption,
   parsePositiveInteger,
   rabbitctlOnly,
+  suggestValue,
   type Values,
   vhost,
 } from '../cli/flags/input.js';
@@ -16,10 +17,12 @@ import {
   type ThresholdName,
   type ThresholdValues,
   thresholdNames,
+  thresholdSyntax,
   thresholds,
 } from '../config/health-thresholds.js';
 import { CliError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { likelyMeaning } from '../quantities.js';
 
 /** The options for named queues and repeated checks. */
 const monitorFlags = {
@@ -82,13 +85,15 @@ function thresholdFlag(name: ThresholdName): OptionFlag<ThresholdValues | undefi
   return parsedOption(
     `${description}: warning ${worse === 'more' ? 'above' : 'below'} this value, critical at an optional second; or off; default ${defaults.join(',')}`,
     (word) => {
-      const value = parseThreshold(word);
-      if (value === undefined) {
-        throw new UsageError(`--${name} takes a number, two comma-separated numbers, or off, not "${word}"`);
-      }
-      const problem = findThresholdProblem(name, value);
-      if (problem !== undefined) throw new UsageError(problem);
-      return value;
+      const value = parseThreshold(name, word);
+      const problem = value ? findThresholdProblem(name, value) : `--${name} ${thresholdSyntax(name, word)}`;
+      if (problem === undefined) return value;
+      // `95,80` is two values in the wrong order, but `2,500` is more likely one.
+      const isSwapped = value?.length === 2 && !/^\d\d?,\d{3}$/.test(word);
+      const meant = isSwapped ? word.split(',').toReversed().join(',') : likelyMeaning(word);
+      const values = parseThreshold(name, meant);
+      const isValid = values?.length === (isSwapped ? 2 : 1);
+      throw new UsageError(problem, isValid ? suggestValue(name, meant) : {});
     },
   );
 }

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { columnsOf, flag, integer, vhost } from '../cli/flags/input.js';
+import { columnsOf, flag, seconds, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { pickColumns } from '../cli/rows-over-http.js';
 import { NotOverHttp } from '../errors.js';
@@ -19,7 +19,7 @@ export default class ListUnresponsiveQueues extends BaseCommand<typeof ListUnres
   static override args = { columns: columnsOf(Object.keys(columns), ['name']) };
   static override flags = {
     vhost,
-    'queue-timeout': integer('seconds to wait for each queue', undefined),
+    'queue-timeout': seconds('seconds to wait for each queue', undefined),
     local: flag('only queues whose leader runs on the target node'),
     ...allVhosts,
   };

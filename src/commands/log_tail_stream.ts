@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { integer } from '../cli/flags/input.js';
+import { seconds } from '../cli/flags/input.js';
 import type { Result } from '../format/result.js';
 
 export default class LogTailStream extends NodeToolCommand<typeof LogTailStream> {
@@ -8,7 +8,7 @@ export default class LogTailStream extends NodeToolCommand<typeof LogTailStream>
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly target = 'node';
   static override allNodes = true;
-  static override flags = { duration: integer('seconds to stream for', undefined, 'd') };
+  static override flags = { duration: seconds('seconds to stream for', undefined, 'd') };
   static override examples = ['rabbitctl -n rabbit@mq2 log_tail_stream --duration 60'];
 
   // A timeout from the environment or the config file does not apply to an endless command.

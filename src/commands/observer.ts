@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { integer } from '../cli/flags/input.js';
+import { seconds } from '../cli/flags/input.js';
 import type { Result } from '../format/result.js';
 
 export default class Observer extends NodeToolCommand<typeof Observer> {
@@ -7,7 +7,7 @@ export default class Observer extends NodeToolCommand<typeof Observer> {
   static override summary = 'Shows live runtime activity of the node; press q to quit';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly target = 'node';
-  static override flags = { interval: integer('seconds between updates', undefined, 'i') };
+  static override flags = { interval: seconds('seconds between updates', undefined, 'i') };
   static override examples = ['rabbitctl -n rabbit@mq1 observer'];
 
   override async run(): Promise<Result> {

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { argument, integer, oneOf, option, optional, rabbitctlOnly } from '../cli/flags/input.js';
+import { argument, oneOf, option, optional, rabbitctlOnly, seconds } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -23,7 +23,7 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
     type: rabbitctlOnly(oneOf('queue type to rebalance', ['all', 'quorum', 'stream', 'classic'], 'all')),
     'vhost-pattern': rabbitctlOnly(option('only in virtual hosts that match this regular expression')),
     'queue-pattern': rabbitctlOnly(option('only queues that match')),
-    wait: rabbitctlOnly(integer('seconds to wait for the leaders to settle', 600)),
+    wait: rabbitctlOnly(seconds('seconds to wait for the leaders to settle', 600)),
   };
   static override readonly formatter = 'table';
   static override examples = [

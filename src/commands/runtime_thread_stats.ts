@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { integer } from '../cli/flags/input.js';
+import { seconds } from '../cli/flags/input.js';
 
 export default class RuntimeThreadStats extends NodeToolCommand<typeof RuntimeThreadStats> {
   static override readonly section = 'observability_and_health_checks';
@@ -8,6 +8,6 @@ export default class RuntimeThreadStats extends NodeToolCommand<typeof RuntimeTh
   static override readonly toolFormatter = 'msacc';
   static override readonly target = 'node';
   static override allNodes = true;
-  static override flags = { 'sample-interval': integer('seconds to measure for', undefined, 'i') };
+  static override flags = { 'sample-interval': seconds('seconds to measure for', undefined, 'i') };
   static override examples = ['rabbitctl -n rabbit@mq1 runtime_thread_stats'];
 }

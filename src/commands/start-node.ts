@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { integer, rabbitctlOnly, text } from '../cli/flags/input.js';
+import { rabbitctlOnly, seconds, text } from '../cli/flags/input.js';
 import { customCommandFlags } from '../cli/flags/operations.js';
 import type { Result } from '../format/result.js';
 
@@ -9,7 +9,7 @@ export default class StartNode extends BaseCommand<typeof StartNode> {
     'Starts the broker of one node, clustered or not: the service or process with exactly that node name';
   static override args = { node: text('node name, such as rabbit@mq2') };
   static override flags = {
-    wait: rabbitctlOnly(integer('seconds to wait for the node to start', 600)),
+    wait: rabbitctlOnly(seconds('seconds to wait for the node to start', 600)),
     'start-command': customCommandFlags['start-command'],
     'commands-on': customCommandFlags['commands-on'],
   };

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { flag, integer, rabbitctlOnly, text } from '../cli/flags/input.js';
+import { flag, rabbitctlOnly, seconds, text } from '../cli/flags/input.js';
 import { customCommandFlags } from '../cli/flags/operations.js';
 import type { Result } from '../format/result.js';
 
@@ -8,7 +8,7 @@ export default class StopNode extends BaseCommand<typeof StopNode> {
   static override summary = 'Stops the broker of one node, clustered or not; other brokers on its machine keep running';
   static override args = { node: text('node name, such as rabbit@mq2') };
   static override flags = {
-    wait: rabbitctlOnly(integer('seconds to wait for the node to stop', 600)),
+    wait: rabbitctlOnly(seconds('seconds to wait for the node to stop', 600)),
     'allow-unavailable-queues': rabbitctlOnly(flag('continue even if queues become unavailable without this node')),
     'stop-command': customCommandFlags['stop-command'],
     'commands-on': customCommandFlags['commands-on'],

@@ -3,7 +3,7 @@ import { nearest } from '../nearest.js';
 import { isFullName, passwordIn, splitUrl } from './addresses.js';
 import type { ClusterEntry, Config } from './config-file.js';
 import { ConfigSection, passwordKeys, readPasswordSource, readTokenSource, tokenKeys } from './config-section.js';
-import { findThresholdProblem, thresholdNames } from './health-thresholds.js';
+import { findThresholdProblem, parseThreshold, thresholdNames, thresholdSyntax } from './health-thresholds.js';
 import {
   type ApiValues,
   emptyLayer,
@@ -107,7 +107,7 @@ function readLayer(section: ConfigSection, name: string): Layer {
       ...withOrigins(origin, { acceptNewHostKeys: section.flag('accept_new_host_keys') }),
     },
     general: withOrigins(origin, {
-      timeout: section.integer('timeout', 1, maxTimeoutSeconds),
+      timeout: section.seconds('timeout', 1, maxTimeoutSeconds),
       apiOnly: section.flag('api_only'),
       longnames: section.flag('longnames'),
     }),
@@ -205,9 +205,14 @@ function readHealthValues(section: ConfigSection | undefined, owner: string): Pa
   section.allow(...thresholdNames.map(toConfigKey), 'skip');
   const values = Object.fromEntries(
     thresholdNames.map((name) => {
-      const numbers = section.numbers(toConfigKey(name));
+      const key = toConfigKey(name);
+      const numbers = section.numbers(key, (text) => {
+        const parsed = parseThreshold(name, text);
+        if (parsed === undefined) throw section.error(key, `${key} ${thresholdSyntax(name, text)}`);
+        return parsed;
+      });
       const problem = numbers && findThresholdProblem(name, numbers);
-      if (problem !== undefined) throw section.error(toConfigKey(name), problem);
+      if (problem !== undefined) throw section.error(key, problem);
       return [name, numbers];
     }),
   );

@@ -1,6 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import { ConfigError } from '../errors.js';
 import { nearest } from '../nearest.js';
+import { parseDuration } from '../quantities.js';
 import type { OAuthClient, PasswordSource, SecretSource, TokenSource } from './layer.js';
 import { isTable, type Table } from './toml.js';
 import { expandHome } from './user-files.js';
@@ -91,11 +92,21 @@ export class ConfigSection {
     return value;
   }
 
-  /** Reads a number or a list of numbers; `false` gives an empty list. */
-  numbers(key: string): readonly number[] | undefined {
+  /** Reads whole seconds from an integer, or from a duration such as "5m". */
+  seconds(key: string, from: number, to: number): number | undefined {
+    const text = this.#table[key];
+    if (typeof text !== 'string') return this.integer(key, from, to);
+    const value = parseDuration(text, 'second');
+    if (value !== undefined && Number.isInteger(value) && value >= from && value <= to) return value;
+    throw this.error(key, `${key} must be ${from} to ${to} whole seconds, such as 30 or "5m", not '${text}'`);
+  }
+
+  /** Reads a number or a list of numbers; `false` gives an empty list. `parse` reads a string among them. */
+  numbers(key: string, parse: (text: string) => readonly number[]): readonly number[] | undefined {
     const value = this.#table[key];
     if (value === undefined) return undefined;
-    const numbers = value === false ? [] : Array.isArray(value) ? value : [value];
+    const items: readonly unknown[] = value === false ? [] : Array.isArray(value) ? value : [value];
+    const numbers = items.flatMap<unknown>((item) => (typeof item === 'string' ? parse(item) : [item]));
     const isNumber = (item: unknown): item is number => typeof item === 'number' && item >= 0;
     if (!numbers.every(isNumber)) throw this.#wrongType(key, 'one or two non-negative numbers, or false');
     return numbers;

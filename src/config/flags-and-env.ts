@@ -1,5 +1,6 @@
 import { type TlsVersion, tlsVersions } from '../api/api-settings.js';
 import { ConfigError, UsageError } from '../errors.js';
+import { parseDuration } from '../quantities.js';
 import { variableText } from '../text-lines.js';
 import { parseSshTarget, passwordIn, splitUrl } from './addresses.js';
 import {
@@ -164,11 +165,12 @@ function readBoolean(env: Environment, name: string): boolean | undefined {
 function readSeconds(env: Environment, name: string): number | undefined {
   const text = readVariable(env, name);
   if (text === undefined) return undefined;
+  const seconds = parseDuration(text, 'second') ?? 0;
   // 0 would mean no timeout over HTTP, but an immediate timeout for the node tool.
-  if (!/^0*[1-9]\d*$/.test(text))
+  if (seconds < 1 || !Number.isInteger(seconds))
     throw new ConfigError(`${name} must be a number of seconds, 1 or more, not '${text}'`);
-  if (Number(text) > maxTimeoutSeconds) throw new ConfigError(timeoutTooLongMessage(name, Number(text)));
-  return Number(text);
+  if (seconds > maxTimeoutSeconds) throw new ConfigError(timeoutTooLongMessage(name, seconds));
+  return seconds;
 }
 
 const timeoutTooLongMessage = (name: string, seconds: number): string =>

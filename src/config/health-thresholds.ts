@@ -1,3 +1,5 @@
+import { parseDuration, parseNumber, parsePercentage, parseSize } from '../quantities.js';
+
 /** The values at which a finding becomes a warning or critical; undefined means never. */
 export interface Threshold {
   readonly warning: number | undefined;
@@ -33,12 +35,29 @@ export const thresholdNames = Object.keys(thresholds) as readonly ThresholdName[
 /** A configured threshold: `[80]`, `[80, 95]`, or `[]` for off. */
 export type ThresholdValues = readonly number[];
 
-/** Parses `80`, `80,95` or `off`. Returns undefined for invalid text. */
-export function parseThreshold(text: string): ThresholdValues | undefined {
+/** How the values of each unit are read, and what an error says about them. */
+const notations = {
+  '%': { parse: parsePercentage, expected: 'a percentage such as 80%' },
+  MB: { parse: (text: string) => parseSize(text, 1e6), expected: 'a size such as 2GB or 500 (MB)' },
+  days: { parse: (text: string) => parseDuration(text, 'day'), expected: 'a duration such as 4w or 30 (days)' },
+  s: { parse: (text: string) => parseDuration(text, 'second'), expected: 'a duration such as 500ms or 2 (seconds)' },
+  '/s': { parse: (text: string) => parseNumber(text.replace(/\/s$/, '')), expected: 'a rate such as 100/s' },
+  '': { parse: parseNumber, expected: 'a number' },
+};
+
+/** Parses `80`, `80%,95%`, `2GB` or `off` to numbers in the metric's unit. Returns undefined for invalid or ambiguous text. */
+export function parseThreshold(name: ThresholdName, text: string): ThresholdValues | undefined {
   if (text === 'off') return [];
-  const numbers = text.split(',').map((part) => part.trim());
-  return numbers.every((part) => /^\d+(\.\d+)?$/.test(part)) ? numbers.map(Number) : undefined;
+  const { unit } = thresholds[name];
+  // `5,000` and `1,5GB` may each be one number, and the `3m` of a certificate may be months.
+  if (/\d,0\d\d|^\d+,\d+ ?[a-z]/i.test(text) || (unit === 'days' && /\d ?m\b/.test(text))) return undefined;
+  const numbers = text.split(',').map((part) => notations[unit].parse(part.trim()));
+  return numbers.every((number) => number !== undefined) ? numbers : undefined;
 }
+
+/** The message for text that `parseThreshold` refuses, without its subject. */
+export const thresholdSyntax = (name: ThresholdName, text: string): string =>
+  `takes ${notations[thresholds[name].unit].expected}, two of them with a comma, or off, not "${text}"`;
 
 /** Returns why a threshold is invalid, or undefined if it is valid. */
 export function findThresholdProblem(

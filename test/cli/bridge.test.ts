@@ -54,7 +54,7 @@ describe('rabbitmqctl syntax that oclif lacks', () => {
     ['list_users -n', 64, 'Flag --node expects a value'],
     ['list_users --toString', 64, 'invalid options for this command: --toString'],
     ['list_users --help=false', 64, 'invalid options for this command: --no-help'],
-    ['list_users -t soon', 64, '--timeout takes a whole number, not "soon"'],
+    ['list_users -t soon', 64, '--timeout takes a duration such as 90, 90s, 15m or 1h, not "soon"'],
     ['export_definitions - --format xml', 65, '--format takes json or erlang, not "xml"'],
     ['list_qeues', 64, "Did you mean 'list_queues'?"],
   ])('%s ends with %i and a plain message', async (line, code, message) => {

@@ -150,7 +150,7 @@ describe('refused with 64', () => {
     [['--priority', 'high'], '--priority takes a whole number, not "high"'],
     [['--priority', '1.5'], '--priority takes a whole number, not "1.5"'],
     [['--priority', ''], '--priority takes a whole number, not ""'],
-    [['--timeout', '1e3'], '--timeout takes a whole number, not "1e3"'],
+    [['--timeout', '1e3'], '--timeout takes a duration such as 90, 90s, 15m or 1h, not "1e3"'],
     [['--unit', 'stone'], '--unit takes one of gb, mb, not "stone"'],
     [['--vhost'], 'Flag --vhost expects a value'],
     [['--vhost', '--offline'], 'Flag --vhost expects a value'],

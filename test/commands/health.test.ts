@@ -143,7 +143,7 @@ test('prints the same finding on several nodes as one line', async () => {
 });
 
 test.each([
-  ['--memory', 'much', '--memory takes a number, two comma-separated numbers, or off, not "much"'],
+  ['--memory', 'much', '--memory takes a percentage such as 80%, two of them with a comma, or off, not "much"'],
   ['--memory', '90,80', 'the warning value of memory (90) must not be above the critical value (80)'],
   ['--disk', '10,20', 'the warning value of disk (10) must not be below the critical value (20)'],
   ['--clock', '1,2,3', 'clock takes at most two values'],

@@ -35,7 +35,7 @@ const errors: Readonly<Record<string, readonly [text: string, says: string]>> = 
     '[defaults]\napi = { username = 5 }',
     'c.toml:2: username must be a string, not a number',
   ],
-  'a number that is a text': ['[clusters.a]\ntimeout = "5"', 'c.toml:2: timeout must be an integer, not a string'],
+  'a number that is a text': ['[clusters.a]\napi.port = "5"', 'c.toml:2: port must be an integer, not a string'],
   'a number with a fraction': ['[clusters.a]\ntimeout = 1.5', 'c.toml:2: timeout must be an integer'],
   'a number out of range': ['[defaults]\nssh = { port = 70000 }', 'c.toml:2: port must be from 1 to 65535, not 70000'],
   'a switch that is a text': ['[defaults]\napi_only = "yes"', 'c.toml:2: api_only must be true or false, not a string'],

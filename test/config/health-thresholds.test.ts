@@ -10,9 +10,9 @@ test.each([
   ['off', []],
   ['', undefined],
   ['-1', undefined],
-  ['80%', undefined],
+  ['80%', [80]],
 ])('%j as a threshold', (text, given) => {
-  expect(parseThreshold(text)).toEqual(given);
+  expect(parseThreshold('memory', text)).toEqual(given);
 });
 
 test('missing thresholds get defaults; the warning never passes the critical value', () => {
@@ -51,7 +51,7 @@ health = { queue_length = false, skip = ["clock"] }
 });
 
 test.each([
-  ['memory = "80"', 'memory must be one or two non-negative numbers, or false, not a string'],
+  ['memory = "much"', 'memory takes a percentage such as 80%'],
   ['memory = [90, 80]', 'the warning value of memory (90) must not be above the critical value (80)'],
   ['memroy = 80', "unknown key 'memroy'"],
 ])('%s is refused', async (line, says) => {

@@ -3,7 +3,8 @@ import { compareVersions } from '../../cluster/capabilities.js';
 import { type BalancerProtocol, protocolNames } from '../../cluster/load-balancer.js';
 import { UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
-import { oneOf, option, parsedOption, parsePositiveInteger, rabbitctlOnly, withDefault } from './input.js';
+import { parseSize, plainVersion } from '../../quantities.js';
+import { accumulates, oneOf, option, parsedOption, parsePositiveInteger, rabbitctlOnly, withDefault } from './input.js';
 
 type Ports = Readonly<Record<string, number>>;
 
@@ -26,9 +27,11 @@ export const balancerFlags = {
   ),
   port: rabbitctlOnly(
     withDefault(
-      parsedOption(
-        'balancer ports, if different from the node ports: amqp=5673,mqtt=1884',
-        (word, name): Ports => Object.fromEntries(word.split(',').map((pair) => parsePortMapping(pair.trim(), name))),
+      accumulates(
+        parsedOption(
+          'balancer ports, if different from the node ports: amqp=5673,mqtt=1884',
+          (word, name): Ports => Object.fromEntries(word.split(',').map((pair) => parsePortMapping(pair.trim(), name))),
+        ),
       ),
       {},
     ),
@@ -58,9 +61,10 @@ function checked<D extends string | undefined>(
   rule: Pick<RegExp, 'test'>,
   expected: string,
   value: D,
+  respell = (word: string) => word,
 ) {
   const parse = (word: string, name: string): string => {
-    if (word.length <= 255 && rule.test(word)) return word;
+    if (word.length <= 255 && rule.test(respell(word))) return respell(word);
     throw new UsageError(`--${name} takes ${expected}, not "${word.slice(0, 255)}"`);
   };
   const text = value === undefined ? description : `${description}; default ${value}`;
@@ -87,6 +91,7 @@ const newClusterFlags = {
     { test: isSupported },
     'a version from 3.10 on, such as 4.1 or 4.1.8',
     '4.3',
+    plainVersion,
   ),
   name: checked(
     'name of the cluster',
@@ -125,7 +130,11 @@ export const composeFlags = {
 };
 
 const bytes = (description: string, value: string) =>
-  checked(description, /^(?=.*[1-9])\d+(\.\d+)?[MGT]i?$/, 'an amount such as 512Mi or 4Gi', value);
+  checked(description, /^(?=.*[1-9])\d+(\.\d+)?[MGT]i?$/, 'an amount such as 512Mi or 4Gi', value, asQuantity);
+
+/** Kubernetes writes 2GB as 2G, and 2GiB as 2Gi. Its `m` means a thousandth, so a size without B stays as it is. */
+const asQuantity = (word: string): string =>
+  /b$/i.test(word) && parseSize(word) !== undefined ? word.toUpperCase().replace(/[ B]/g, '').replace('I', 'i') : word;
 
 export const kubernetesFlags = {
   ...newClusterFlags,

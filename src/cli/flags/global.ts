@@ -1,12 +1,12 @@
 import {
   duration,
   flag,
-  integer,
   type OptionFlag,
   oneOf,
   option,
   optionalFlag,
   rabbitctlOnly,
+  seconds,
   type Values,
 } from './input.js';
 
@@ -21,7 +21,7 @@ const { default: _, ...outputFormat } = oneOf('output with stable keys and types
  */
 export const globalFlags = {
   node: rabbitctlOnly(option('target node, such as rabbit@mq1', 'n')),
-  timeout: integer('timeout in seconds', undefined, 't'),
+  timeout: seconds('timeout in seconds', undefined, 't'),
   vhost: { ...option('virtual host', 'p'), hidden: true },
   quiet: flag('no banner', 'q'),
   silent: flag('no banner and no table header', 's'),

@@ -1,5 +1,7 @@
 import { Args, type Command, Flags, type Interfaces } from '@oclif/core';
-import { DataError, UsageError } from '../../errors.js';
+import { commandHere } from '../../advice.js';
+import { DataError, type ErrorFacts, UsageError } from '../../errors.js';
+import { likelyMeaning, parseDuration, parseSize, plainVersion, rounded } from '../../quantities.js';
 
 // oclif arguments and flags with the defaults and error texts that all commands share.
 
@@ -15,6 +17,8 @@ export type Argument = Command.Arg & {
   readonly verbatim?: boolean;
   /** Never shown and never forwarded in argv: the node tool reads it from stdin. */
   readonly secret?: boolean;
+  /** The node tool gets the parsed value instead of the typed text. */
+  readonly forwardsParsed?: boolean;
 };
 
 /** An oclif flag with the properties that rabbitctl adds. */
@@ -24,6 +28,10 @@ export type Flag = Command.Flag & {
   readonly dashed?: boolean;
   /** The node tool lacks this option, so it is never forwarded. */
   readonly rabbitctlOnly?: boolean;
+  /** The node tool gets the parsed value instead of the typed text: 300 for `5m`. */
+  readonly forwardsParsed?: boolean;
+  /** Takes comma-separated pairs, and a repetition adds to them. Of other options, the last one wins. */
+  readonly accumulates?: boolean;
 };
 
 /** The parsed values of `static args` or `static flags`. */
@@ -104,7 +112,16 @@ export const withDefault = <T, const D extends T | undefined>(base: OptionFlag<T
 /** Unlike `Flags.integer` it takes `+5`, as rabbitmqctl does. */
 export function parseInteger(word: string, name: string): number {
   if (/^[+-]?\d+$/.test(word)) return Number(word);
-  throw new UsageError(`--${name} takes a whole number, not "${word}"`);
+  throw new UsageError(`--${name} takes a whole number, not "${word}"`, suggestInteger(word, name));
+}
+
+const suggestInteger = (word: string, name: string): ErrorFacts =>
+  /^[1-9]\d{0,14}$/.test(likelyMeaning(word)) ? suggestValue(name, likelyMeaning(word)) : {};
+
+/** The facts of an error that proposes another value for an option. */
+export function suggestValue(option: string, value: string): ErrorFacts {
+  const words = [`--${option}`, value];
+  return { hint: `Did you mean ${commandHere(words)}?`, correction: { option, words } };
 }
 
 export const integer = <D extends number | undefined>(description: string, value: D, char?: Letter) =>
@@ -127,6 +144,10 @@ export function oneOf<const T extends string>(
 /** Marks an option that only rabbitctl has. */
 export const rabbitctlOnly = <F extends Flag>(spec: F): F => ({ ...spec, rabbitctlOnly: true });
 
+export const forwardsParsed = <S extends Flag | Argument>(spec: S): S => ({ ...spec, forwardsParsed: true });
+
+export const accumulates = <F extends Flag>(spec: F): F => ({ ...spec, accumulates: true });
+
 export const vhost = Flags.string({ description: 'virtual host', char: 'p', default: '/' });
 
 /** For the lists of plugins. */
@@ -137,17 +158,65 @@ export function duration<T extends number | undefined>(description: string, defa
   return rabbitctlOnly(
     withDefault(
       parsedOption(description, (word: string, name: string): number => {
-        const [, number, unit = 's'] = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)?$/.exec(word) ?? [];
-        const ms = Number(number) * (msPerUnit[unit] ?? 0);
-        if (number !== undefined && ms > 0) return ms;
-        throw new UsageError(`--${name} takes a duration such as 90, 90s, 15m or 1h, not "${word}"`);
+        const ms = rounded((parseDuration(word, 'second') ?? 0) * 1000);
+        if (ms) return ms;
+        const meant = likelyMeaning(word);
+        throw notADuration(word, name, parseDuration(meant, 'second') ? meant : undefined);
       }),
       defaultMs,
     ),
   );
 }
 
-const msPerUnit: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+const notADuration = (word: string, name: string, meant: string | undefined): UsageError =>
+  new UsageError(
+    `--${name} takes a duration such as 90, 90s, 15m or 1h, not "${word}"`,
+    meant === undefined ? {} : suggestValue(name, meant),
+  );
+
+/** Parses a duration to a whole number of `unit`. A bare number may have a sign, as in rabbitmqctl. Throws UsageError. */
+export function parseWholeDuration(word: string, name: string, unit: 'second' | 'millisecond' = 'second'): number {
+  const value = /^[+-]\d+$/.test(word) ? Number(word) : parseDuration(word, unit);
+  if (value === undefined) {
+    const meant = likelyMeaning(word);
+    throw notADuration(word, name, Number.isInteger(parseDuration(meant, unit)) ? meant : undefined);
+  }
+  if (Number.isInteger(value)) return value;
+  throw new UsageError(`--${name} takes whole ${unit}s, not "${word}"`, suggestValue(name, String(Math.ceil(value))));
+}
+
+/** A duration option, parsed to whole seconds. */
+export const seconds = <D extends number | undefined>(description: string, value: D, char?: Letter) =>
+  forwardsParsed(
+    withDefault<number | undefined, D>(
+      { ...parsedOption(description, parseWholeDuration), ...(char && { char }) },
+      value,
+    ),
+  );
+
+/** A duration option, parsed to whole milliseconds, which is also the unit of a bare number. */
+export const milliseconds = (description: string, value: number) =>
+  forwardsParsed(
+    withDefault(
+      parsedOption(description, (word, name) => parseWholeDuration(word, name, 'millisecond')),
+      value,
+    ),
+  );
+
+/** A size option, parsed to bytes. */
+export const byteSize = (description: string) =>
+  parsedOption(description, (word, name) => {
+    const bytes = /^[+-]\d+$/.test(word) ? Number(word) : parseSize(word);
+    if (bytes !== undefined && Number.isInteger(bytes)) return bytes;
+    const meant = likelyMeaning(word);
+    throw new UsageError(
+      `--${name} takes a size such as 500, 64KiB or 2MB, not "${word}"`,
+      Number.isInteger(parseSize(meant)) ? suggestValue(name, meant) : {},
+    );
+  });
+
+/** The version of a release or a package. */
+export const versionOption = (description: string) => parsedOption(description, plainVersion);
 
 /**
  * JSON text from the command line. `parse` throws DataError with the node tool's exit code 69, pointing at the bad
@@ -205,7 +274,7 @@ function pointAtFault(text: string, at: number): string {
 /** Parses a positive integer. Throws UsageError. */
 export function parsePositiveInteger(word: string, name: string): number {
   if (/^[1-9]\d{0,14}$/.test(word)) return Number(word);
-  throw new UsageError(`--${name} takes a positive integer, not "${word}"`);
+  throw new UsageError(`--${name} takes a positive integer, not "${word}"`, suggestInteger(word, name));
 }
 
 /** True for an integer with an optional unit. Units vary by version, so only those unknown to all versions are rejected. */

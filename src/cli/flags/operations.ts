@@ -1,4 +1,4 @@
-import { flag, oneOf, option, rabbitctlOnly, words } from './input.js';
+import { flag, oneOf, option, rabbitctlOnly, versionOption, words } from './input.js';
 import { rollingArguments, rollingFlags } from './rolling.js';
 
 /** `drain-node NODE`, `drain-node plan NODE`, `drain-node status`. */
@@ -51,7 +51,9 @@ export const addNodeFlags = {
 /** Options of `create-cluster`. */
 export const createClusterFlags = {
   install: rabbitctlOnly(flag('install RabbitMQ on bare Debian machines, and create the user that you log in with')),
-  'install-version': rabbitctlOnly(option('RabbitMQ or package version for --install; default: the choice of apt')),
+  'install-version': rabbitctlOnly(
+    versionOption('RabbitMQ or package version for --install; default: the choice of apt'),
+  ),
   'sync-cookie': syncCookie,
   name: rabbitctlOnly(option('name of the new cluster')),
   definitions: rabbitctlOnly(option('local definitions file to import')),

@@ -1,6 +1,8 @@
 import { UsageError } from '../../errors.js';
+import { likelyMeaning, parseDuration } from '../../quantities.js';
 import {
   type Arg,
+  accumulates,
   argument,
   flag,
   type OptionFlag,
@@ -9,8 +11,11 @@ import {
   optional,
   parsedOption,
   parseInteger,
+  parseWholeDuration,
   rabbitctlOnly,
+  suggestValue,
   text,
+  versionOption,
   withDefault,
 } from './input.js';
 
@@ -32,9 +37,9 @@ const nameListOption = (description: string): OptionFlag<readonly string[] | und
       .filter((name) => name !== ''),
   );
 
-const integerOption = (description: string, minimum: number): OptionFlag<number | undefined> =>
+const integerOption = (description: string, minimum: number, parse = parseInteger): OptionFlag<number | undefined> =>
   parsedOption(description, (word, name) => {
-    const value = parseInteger(word, name);
+    const value = parse(word, name);
     if (value < minimum) throw new UsageError(`--${name} must be at least ${minimum}, not ${word}`);
     return value;
   });
@@ -47,7 +52,7 @@ const commandOption = (description: string): OptionFlag<readonly string[] | unde
 export const rollingFlags = {
   nodes: rabbitctlOnly(nameListOption('only these nodes, comma-separated')),
   canary: rabbitctlOnly(integerOption('ask for confirmation after this many nodes', 1)),
-  soak: rabbitctlOnly(integerOption('seconds to watch each node before the next', 0)),
+  soak: rabbitctlOnly(integerOption('seconds to watch each node before the next', 0, parseWholeDuration)),
   'backup-dir': rabbitctlOnly(option('directory for saved definitions and --cold-backup data')),
   'cold-backup': rabbitctlOnly(flag("also back up each stopped node's data directory")),
   'hook-before': rabbitctlOnly(
@@ -60,7 +65,7 @@ export const rollingFlags = {
   ),
   'detailed-exit-codes': rabbitctlOnly(flag('exit with 2 if there was nothing to do')),
   'take-over': rabbitctlOnly(flag("with resume or abort: take over another machine's abandoned run")),
-  'state-timeout': rabbitctlOnly(stateTimeouts()),
+  'state-timeout': rabbitctlOnly(accumulates(stateTimeouts())),
   'stop-command': rabbitctlOnly(commandOption('command to stop {node} if rabbitctl cannot, as in a container')),
   'start-command': rabbitctlOnly(commandOption('command to start {node}')),
   'version-command': rabbitctlOnly(commandOption('command to print the installed version')),
@@ -78,7 +83,7 @@ export const rollingFlags = {
 
 /** Options specific to `rolling-upgrade`. */
 export const upgradeFlags = {
-  to: rabbitctlOnly(option("RabbitMQ version, or the package's exact version; omit it to list the versions")),
+  to: rabbitctlOnly(versionOption("RabbitMQ version, or the package's exact version; omit it to list the versions")),
   'all-at-once': rabbitctlOnly(flag('stop all nodes, upgrade them and start them: one outage, no mixed versions')),
   'drain-queues': rabbitctlOnly(flag('with --all-at-once: first block publishers and wait until the queues are empty')),
   trial: rabbitctlOnly(flag('with plan: also boot the target version in isolation on each node, as a run does')),
@@ -118,15 +123,25 @@ function actionArgument(): Arg<OperationAction> {
   );
 }
 
-/** Parses `install=900,await-boot=1800`. The operation validates the state names. */
+/** Parses `install=900,await-boot=30m`. The operation validates the state names. */
 function stateTimeouts(): OptionFlag<Readonly<Record<string, number>>> {
   return withDefault(
     parsedOption('timeouts in seconds per state: install=900,await-boot=1800', (word, name) =>
       Object.fromEntries(
         word.split(',').map((pair) => {
-          const [state = '', seconds = ''] = pair.split('=');
-          if (!/^\d+$/.test(seconds)) throw new UsageError(`--${name} takes STATE=SECONDS, not "${pair}"`);
-          return [state.trim(), Number(seconds)];
+          const [, state = '', time = ''] = /^([^=]*)=(.*)$/.exec(pair) ?? [];
+          const seconds = parseDuration(time, 'second');
+          if (seconds !== undefined && Number.isInteger(seconds)) return [state.trim(), seconds];
+          const meant = likelyMeaning(time);
+          throw new UsageError(
+            `--${name} takes STATE=SECONDS, such as install=900 or install=15m, not "${pair}"`,
+            Number.isInteger(parseDuration(meant, 'second'))
+              ? suggestValue(
+                  name,
+                  word.replace(pair, () => `${state}=${meant}`),
+                )
+              : {},
+          );
         }),
       ),
     ),

@@ -1,14 +1,31 @@
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import { BaseCommand } from '../../cli/base-command.js';
-import { flag, oneOf, parsedOption, parsePositiveInteger, rabbitctlOnly, withDefault } from '../../cli/flags/input.js';
+import {
+  flag,
+  oneOf,
+  parsedOption,
+  parsePositiveInteger,
+  parseWholeDuration,
+  rabbitctlOnly,
+  withDefault,
+} from '../../cli/flags/input.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { UsageError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
 import { visible } from '../../format/visible.js';
 import { fileResult } from '../../generate/file-text.js';
+import { parseSize } from '../../quantities.js';
 
 const numberOption = <T extends number | undefined>(description: string, defaultValue: T) =>
   rabbitctlOnly(withDefault(parsedOption(description, parsePositiveInteger), defaultValue));
+
+const timeOption = (description: string, seconds: number) =>
+  rabbitctlOnly(
+    withDefault(
+      parsedOption(description, (word, name) => parsePositiveInteger(String(parseWholeDuration(word, name)), name)),
+      seconds,
+    ),
+  );
 
 export default class GenerateSystemdOverride extends BaseCommand<typeof GenerateSystemdOverride> {
   static override readonly section = 'whole_cluster';
@@ -23,13 +40,16 @@ export default class GenerateSystemdOverride extends BaseCommand<typeof Generate
         'MemoryMax: 12G, 90%; default none. The kernel kills a broker that exceeds it',
         (word: string, name: string): string | undefined => {
           if (/^([1-9]\d*[KMGT]?|[1-9]\d?%|infinity)$/.test(word)) return word;
+          // systemd lacks the units GB and GiB.
+          const bytes = /[bi]$/i.test(word) ? parseSize(word) : undefined;
+          if (bytes) return String(bytes);
           throw new UsageError(`--${name} takes an amount of memory such as 12G, 90% or infinity, not "${word}"`);
         },
       ),
     ),
     tasks: numberOption('TasksMax; default set by systemd', undefined),
-    'start-seconds': numberOption('TimeoutStartSec; default 3600, because a node may wait for its peers', 3600),
-    'stop-seconds': numberOption('TimeoutStopSec; default 600, because a node first writes its data to disk', 600),
+    'start-seconds': timeOption('TimeoutStartSec; default 3600, because a node may wait for its peers', 3600),
+    'stop-seconds': timeOption('TimeoutStopSec; default 600, because a node first writes its data to disk', 600),
     restart: rabbitctlOnly(oneOf('Restart', ['on-failure', 'always', 'no'], 'on-failure')),
     'core-dumps': rabbitctlOnly(flag('LimitCORE=infinity')),
   };
@@ -77,10 +97,9 @@ async function runOverride({ cluster, flags, note }: SystemdOverrideContext): Pr
   return fileResult(text);
 }
 
-/** Parses a size such as `12G`. Returns undefined for a percentage, because the machine's memory is unknown. */
+/** For systemd, `12G` is 12 GiB. Returns undefined for a percentage, because the machine's memory is unknown. */
 function parseBytes(amount: string | undefined): number | undefined {
-  const [, number, unit = ''] = /^(\d+)([KMGT]?)$/.exec(amount ?? '') ?? [];
-  return number === undefined ? undefined : Number(number) * 1024 ** ' KMGT'.indexOf(unit || ' ');
+  return parseSize(amount?.replace(/[KMGT]$/, '$&i') ?? '');
 }
 
 interface OverrideOptions {

@@ -60,7 +60,7 @@ const refusals: Readonly<Record<string, Refusal>> = {
     says: 'RABBITCTL_TUNNEL must be true or false',
   },
   'a timeout that is no number': {
-    env: { RABBITCTL_TIMEOUT: '10s' },
+    env: { RABBITCTL_TIMEOUT: 'soon' },
     error: ConfigError,
     says: 'RABBITCTL_TIMEOUT must be a number',
   },
