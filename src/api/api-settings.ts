@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { ConfigError } from '../errors.js';
+import { hideLogin } from '../hide-secrets.js';
 
 /** Connection settings for a node or a token server. */
 export interface HttpConnectionSettings {
@@ -90,13 +91,7 @@ export function hostAndPort(endpoint: Endpoint): string {
 }
 
 function invalidUrlError(text: string): ConfigError {
-  return new ConfigError(`"${redactUrlCredentials(text)}" is not the URL of a Management HTTP API`, {
+  return new ConfigError(`"${hideLogin(text)}" is not the URL of a Management HTTP API`, {
     hint: 'use a URL such as https://mq1:15671 or http://mq1:15672',
   });
 }
-
-/**
- * Redacts user and password from a URL. The input may be malformed, with `/` or `@` in the password, so this cuts at
- * the last `@`.
- */
-export const redactUrlCredentials = (url: string): string => url.replace(/^([a-z][a-z0-9+.-]*:\/\/)?.*@/is, '$1…@');

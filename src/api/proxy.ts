@@ -1,5 +1,6 @@
 import { ConfigError } from '../errors.js';
-import { type Endpoint, endpointFromUrl, hostAndPort, redactUrlCredentials } from './api-settings.js';
+import { hideLogin } from '../hide-secrets.js';
+import { type Endpoint, endpointFromUrl, hostAndPort } from './api-settings.js';
 import { basicAuthHeader } from './authorization.js';
 import { ApiUnavailable } from './errors.js';
 
@@ -16,7 +17,7 @@ export function parseProxy(text: string): HttpProxy {
   // With an unescaped / in the password, the text before it would parse as host and port, and the rest as a path.
   const hasUnescapedDelimiter = /[/?#].*@/s.test(text.replace(/^[a-z][a-z0-9+.-]*:\/\//i, ''));
   if (url === undefined || hasUnescapedDelimiter || (url.protocol !== 'http:' && url.protocol !== 'https:')) {
-    throw new ConfigError(`"${redactUrlCredentials(text)}" is not the URL of an HTTP proxy`, {
+    throw new ConfigError(`"${hideLogin(text)}" is not the URL of an HTTP proxy`, {
       hint: hasUnescapedDelimiter
         ? 'in the user name and password, write / as %2F, ? as %3F and # as %23'
         : 'use a URL such as http://proxy:3128; SOCKS is not supported, but --tunnel connects through SSH',

@@ -1,5 +1,6 @@
 import { commandOnMachine } from '../advice.js';
 import { DataError, NotFound, NotOverHttp, NotPermitted } from '../errors.js';
+import { hideSecrets } from '../hide-secrets.js';
 import {
   AccessRefused,
   ApiRefused,
@@ -204,7 +205,7 @@ function parseErrorBody(text: string): ErrorBody | undefined {
 
 function extractReason(answer: ErrorBody | undefined): string | undefined {
   const reason = answer?.reason ?? answer?.error;
-  return reason === undefined || reason === null ? undefined : decodeReason(reason);
+  return reason === undefined || reason === null ? undefined : hideSecrets(decodeReason(reason));
 }
 
 /** RabbitMQ escapes its reasons for HTML, and writes Erlang tuples as lists and Erlang strings as lists of codes. */

@@ -4,6 +4,7 @@ import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import { Interrupted } from '../errors.js';
 import type { PassThroughResult, Result } from '../format/result.js';
+import { hideSecrets } from '../hide-secrets.js';
 import type { Arguments, Flags } from './command-syntax.js';
 import { adviceRoute, connect } from './connect.js';
 import type { Context, NodeToolOptions } from './context.js';
@@ -178,7 +179,7 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
     const error = await withRequiredTag(hinted, this.#name, this.#class);
     const onStdout = this.#input && (await this.failureOnStdout?.(error));
     if (onStdout !== undefined) {
-      proc.stdout.write(`${onStdout.line}\n`);
+      proc.stdout.write(`${hideSecrets(onStdout.line)}\n`);
       return onStdout.exitCode;
     }
     const node = this.#run && this.settings.nodeGiven ? this.settings.nodes[0].name.value : undefined;

@@ -1,6 +1,7 @@
 import type { Writable } from 'node:stream';
 import { DataError, Interrupted, UsageError } from '../errors.js';
 import type { OutStream } from '../format/outlet.js';
+import { hideSecrets } from '../hide-secrets.js';
 import { onAbort } from '../on-abort.js';
 import { decodeLines } from '../text-lines.js';
 import type { Screen } from './context.js';
@@ -37,7 +38,7 @@ export class Terminal {
   }
 
   note(line: string): void {
-    if (this.#bufferedNotes === undefined) this.#proc.stderr.write(`${line}\n`);
+    if (this.#bufferedNotes === undefined) this.#proc.stderr.write(`${hideSecrets(line)}\n`);
     // Limit the buffer: --debug writes lines continuously.
     else if (this.#bufferedNotes.push(line) > 1000) this.#bufferedNotes.shift();
   }

@@ -7,6 +7,7 @@ import { asRecord } from '../api/shapes.js';
 import { sameArguments } from '../api/topology.js';
 import { CheckFailed, CliError, DataError } from '../errors.js';
 import type { PassThroughResult } from '../format/result.js';
+import { hideArgumentDump, hideInBrokerOutput, hideInJson } from '../hide-secrets.js';
 
 const kinds = {
   shovel: { component: 'shovel', plugin: 'rabbitmq_shovel' },
@@ -56,20 +57,7 @@ export async function declareLink(api: ManagementApi, link: Link, replace: boole
 
 // The URIs of shovels and upstreams contain passwords. Banners, JSON errors and the server's refusals would repeat them.
 
-/** Returns a parameter's JSON text with `***` for each password. Text without a password stays unchanged. */
-export function hidePasswords(json: string): string {
-  // In invalid JSON, nothing tells where a password ends.
-  if (!isJson(json)) return /@|:\\?\/|password|secret|token/i.test(json) ? '***' : json;
-  let key = '';
-  return json.replace(/("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?/g, (token, literal: string, colon?: string) => {
-    const text: string = JSON.parse(literal);
-    const hidden = colon === undefined ? hideInValue(text, key) : hideInValue(text, '');
-    if (colon !== undefined) key = text;
-    return hidden === text ? token : `${JSON.stringify(hidden)}${colon ?? ''}`;
-  });
-}
-
-export const hasPassword = (json: string): boolean => hidePasswords(json) !== json;
+export const hasPassword = (json: string): boolean => hideInJson(json) !== json;
 
 /** Parses a parameter's value. Throws DataError (69), which quotes the text only if it has no password. */
 export function parseParameterValue(value: JsonCommandArgument): unknown {
@@ -91,14 +79,14 @@ export async function withoutPasswords<T>(json: string, request: Promise<T>): Pr
   } catch (thrown) {
     if (!hasPassword(json)) throw thrown;
     for (let error = thrown; error instanceof Error; error = error.cause) {
-      const message = hideInRefusal(error.message);
+      const message = hideInBrokerOutput(error.message);
       Object.assign(error, { stack: error.stack?.replace(error.message, () => message), message });
     }
     throw thrown;
   }
 }
 
-/** Holds back the output of the node tool's set_parameter until it ends, and prints it without passwords. */
+/** Holds back the output of a node tool that sets a parameter until it ends, and prints it without passwords. */
 export function hideInToolOutput(tool: PassThroughResult, banner: string): PassThroughResult {
   return {
     ...tool,
@@ -108,63 +96,16 @@ export function hideInToolOutput(tool: PassThroughResult, banner: string): PassT
         .start((stream, chunk) => void output[stream].push(chunk))
         .catch((error: unknown) => {
           // With --retry, the tool's message about a stopped application arrives as a hint.
-          if (error instanceof CliError) Object.assign(error, { hint: error.hint?.replace(argumentDump, omission) });
+          if (error instanceof CliError) Object.assign(error, { hint: error.hint && hideArgumentDump(error.hint) });
           throw error;
         });
       for (const stream of ['stdout', 'stderr'] as const) {
         const text = Buffer.concat(output[stream]).toString();
-        const parts = text.split(/Setting runtime parameter ".*" in vhost ".*?" \.\.\./s);
-        const shown = parts.map((part) => hideInRefusal(part.replace(argumentDump, omission))).join(banner);
+        const parts = text.split(/Setting (?:global )?runtime parameter ".*" (?:in vhost|to) ".*?" \.\.\./s);
+        const shown = parts.map((part) => hideInBrokerOutput(hideArgumentDump(part))).join(banner);
         if (shown !== '') await sink(stream, Buffer.from(shown));
       }
       return code;
     },
   };
-}
-
-/** Usage errors and crashes repeat the arguments, in any encoding and cut off at any place. */
-const argumentDump = /(Arguments given:|Stack trace:|\*\* \(|^\{:(?!no_such_vhost)|^\{\{|SUDO_COMMAND).*/ms;
-const omission = 'The rest of the output is not shown, because it may contain a password.\n';
-
-/**
- * The server repeats a URI as raw text, as an Erlang string, as a list of bytes, and in pieces within a stack trace. A
- * search for the password would miss most of these forms, so this removes the parts that can hold one.
- */
-function hideInRefusal(reason: string): string {
-  return reason
-    .replace(
-      /^".*?" not a valid URI: \W*(\w+).*?(?=\n\S|\n?(?!.))/gms,
-      (_, problem: string) => `a URI is not valid: ${problem.replaceAll('_', ' ')}`,
-    )
-    .replace(/(<<|\[)\d+(,\s*\d+)+/g, '$1***')
-    .replace(/((?:password|secret|token)[\w-]*">>\s*(?:,|=>)\s*<<)"[^"\\]*(?:\\.[^"\\]*)*"/gi, '$1"***"')
-    .replace(/"([^"\\]*(?:\\.[^"\\]*)*)"|\b[a-z]+:\/\/.*/gi, (whole, quoted?: string) =>
-      quoted === undefined ? hideInUri(whole) : `"${hideInUri(quoted)}"`,
-    );
-}
-
-function hideInValue(text: string, key: string): string {
-  if (/password|secret|token/i.test(key)) return '***';
-  return /ur[il]/i.test(key) || text.includes('://') ? hideInUri(text) : text;
-}
-
-/** A password may contain any character, so it extends to the last `@`. `?password=` unlocks a TLS key. */
-export function hideInUri(uri: string): string {
-  const afterScheme = /^[^:]*:\/\//.exec(uri)?.[0].length ?? 0;
-  const start = uri.indexOf(':', afterScheme) + 1;
-  const end = uri.lastIndexOf('@');
-  const query = /[?&]password=/i.exec(uri);
-  const shown = query === null ? uri : `${uri.slice(0, query.index)}${query[0]}***`;
-  if (start === 0 || end <= start) return shown;
-  if (query !== null && query.index < end) return `${uri.slice(0, Math.min(start, query.index))}***`;
-  return `${shown.slice(0, start)}***${shown.slice(end)}`;
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }

@@ -1,9 +1,10 @@
-import { parseJson } from '../api/json.js';
 import { putGlobalParameter } from '../api/parameters.js';
 import { withRefusalExitCode } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { json, text } from '../cli/flags/input.js';
+import { hasPassword, hideInToolOutput, parseParameterValue } from '../cluster/links.js';
 import { nothing, type Result } from '../format/result.js';
+import { hideInJson } from '../hide-secrets.js';
 
 export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalParameter> {
   static override readonly section = 'parameters';
@@ -12,13 +13,17 @@ export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalPara
   static override args = { name: text('name of the parameter'), value: json('its value, as JSON') };
   static override examples = ['rabbitctl set_global_parameter cluster_tags \'{"region":"eu-west"}\''];
 
-  override banner(): Banner {
-    return `Setting global runtime parameter "${this.args.name}" to "${this.args.value.text}" ...`;
+  override banner(): string {
+    return `Setting global runtime parameter "${this.args.name}" to "${hideInJson(this.args.value.text)}" ...`;
   }
 
   async run(): Promise<Result> {
-    const value = this.args.value.parse((typed) => parseJson(typed, true));
+    const value = parseParameterValue(this.args.value);
     await withRefusalExitCode(putGlobalParameter(this.cluster.api, this.args.name, value));
     return nothing;
+  }
+
+  override fallback(): Result {
+    return hasPassword(this.args.value.text) ? hideInToolOutput(this.nodeTool(), this.banner()) : this.nodeTool();
   }
 }

@@ -5,15 +5,10 @@ import { erlangBinary, evaluateOnAnyNode } from '../cli/evaluate.js';
 import { json, jsonText, text, vhost } from '../cli/flags/input.js';
 import { fallbackReason } from '../cli/node-tool.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import {
-  hasPassword,
-  hideInToolOutput,
-  hidePasswords,
-  parseParameterValue,
-  withoutPasswords,
-} from '../cluster/links.js';
+import { hasPassword, hideInToolOutput, parseParameterValue, withoutPasswords } from '../cluster/links.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { hideInJson } from '../hide-secrets.js';
 import { readText } from '../text-lines.js';
 
 export default class SetParameter extends BaseCommand<typeof SetParameter> {
@@ -33,7 +28,7 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
 
   override banner(): string {
     const { args, flags } = this;
-    const value = args.value.text === '-' ? 'the value on stdin' : `"${hidePasswords(args.value.text)}"`;
+    const value = args.value.text === '-' ? 'the value on stdin' : `"${hideInJson(args.value.text)}"`;
     return `Setting runtime parameter "${args.name}" for component "${args.component_name}" to ${value} in vhost "${flags.vhost}" ...`;
   }
 

@@ -1,10 +1,10 @@
-import { redactUrlCredentials } from '../api/api-settings.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { option, rabbitctlOnly } from '../cli/flags/input.js';
 import type { PasswordSource, Setting, TokenSource } from '../config/layer.js';
 import type { NodeSettings } from '../config/node-settings.js';
 import type { Settings as ResolvedSettings } from '../config/settings.js';
 import { type Result, value } from '../format/result.js';
+import { hideLogin } from '../hide-secrets.js';
 
 export default class Settings extends BaseCommand<typeof Settings> {
   static override readonly section = 'help';
@@ -80,7 +80,7 @@ function nodeRows(settings: NodeSettings): SettingRow[] {
     row('key', api.key),
     row('server_name', api.serverName),
     row('tls_min_version', api.tlsMinVersion),
-    row('proxy', { value: api.proxy.value && redactUrlCredentials(api.proxy.value), origin: api.proxy.origin }),
+    row('proxy', { value: api.proxy.value && hideLogin(api.proxy.value), origin: api.proxy.origin }),
     row('tunnel', api.tunnel),
     row('ssh host', { value: ssh.host.value ?? 'this machine', origin: ssh.host.origin }),
     row('ssh port', ssh.port),

@@ -1,4 +1,5 @@
 import { ConfigError } from '../errors.js';
+import { hideInBrokenToml } from '../hide-secrets.js';
 
 export type Table = Readonly<Record<string, unknown>>;
 
@@ -81,7 +82,7 @@ export interface Place {
 export function syntaxError(text: string, { file, line, column }: Place, reason: string): ConfigError {
   const content = text.split('\n')[line - 1] ?? '';
   const start = Math.max(0, column - 50);
-  const shown = maskSecrets(content)
+  const shown = hideInBrokenToml(content)
     .slice(start, start + 70)
     .replaceAll('\t', ' ')
     .replace(/[\p{C}\p{Zl}\p{Zp}]/gu, '?');
@@ -90,16 +91,6 @@ export function syntaxError(text: string, { file, line, column }: Place, reason:
   return new ConfigError(`${file}:${line}:${column}: ${reason}`, {
     hint: [...hint, ...(fix ? [fix[1]] : [])].join('\n'),
   });
-}
-
-/** A broken line has no reliable end of a value, so everything after the start of a secret is masked. */
-function maskSecrets(line: string): string {
-  // A line without a key may continue a secret, or belong to a file that is not a config file at all.
-  const isRecognised = /^\s*(\[[a-z]|[a-z_.]+\s*[=:]\s*[^=\s])/.test(line);
-  const secret = /(pas|pw|secret|token|cookie|command|exec)([a-z_]{0,20}\s*[=:]\s?)?|(ur[li]|proxy)\s*[=:]\s?|:\/\//gi;
-  const found = [...line.matchAll(secret)].find(([, word]) => word !== undefined || line.includes('@'));
-  const visible = !isRecognised ? 0 : found ? found.index + found[0].length : line.length;
-  return line.slice(0, visible).padEnd(line.length, '*');
 }
 
 const commonMistakes: readonly (readonly [RegExp, string])[] = [

@@ -9,6 +9,7 @@ import { type Paint, painter, type StreamColours } from '../format/colours.js';
 import { folded } from '../format/prose.js';
 import type { Result } from '../format/result.js';
 import { visible, visibleJson } from '../format/visible.js';
+import { hideInReport } from '../hide-secrets.js';
 
 /** The part of the command context that `doctor` uses. */
 export interface DoctorContext {
@@ -25,7 +26,7 @@ export function runDoctor({ cluster, settings, args, outputFormat, colour }: Doc
     kind: 'passed',
     verbatim: true,
     start: async (sink) => {
-      const nodes = await examine(cluster, settings, args.nodes);
+      const nodes = hideInReport(await examine(cluster, settings, args.nodes));
       const json = () => visibleJson(JSON.stringify({ version: 1, nodes: nodes.map(nodeJson) }, null, 2));
       await sink('stdout', Buffer.from(`${outputFormat === 'json' ? json() : treeText(nodes, colour.stdout)}\n`));
       return nodes.some((node) => firstFailure(node) !== undefined) ? 69 : 0;

@@ -1,4 +1,5 @@
 import { CliError } from '../errors.js';
+import { hideInReport } from '../hide-secrets.js';
 import { type Paint, painter } from './colours.js';
 import type { Properties } from './erlang/term.js';
 import { jsonText } from './json-value.js';
@@ -39,16 +40,17 @@ export function errorFields(error: unknown, options: ErrorTextOptions): ErrorFie
   const isCliError = error instanceof CliError;
   const node = (isCliError ? error.node : undefined) ?? options.node;
   const hint = isCliError ? error.hint : bugHint(options);
-  return {
+  return hideInReport({
     ...(node === undefined ? {} : { node }),
     message: error instanceof Error ? error.message : String(error),
     ...(hint === undefined ? {} : { hint }),
     ...(options.stack ? { stack: stackOf(error) } : {}),
-  };
+  });
 }
 
 /** Returns the error fields that appear only in JSON. */
-const detailsOf = (error: unknown): Properties => (error instanceof CliError ? (error.details as Properties) : {});
+const detailsOf = (error: unknown): Properties =>
+  error instanceof CliError ? hideInReport(error.details as Properties) : {};
 
 const bugHint = ({ stack }: ErrorTextOptions): string =>
   `This is a bug in rabbitctl${stack ? '' : '; --print-stacktrace shows the stack trace'}`;

@@ -1,3 +1,4 @@
+import { hideSecrets } from '../hide-secrets.js';
 import { painter, type StreamColours } from './colours.js';
 import type { Term } from './erlang/term.js';
 import { type FormatOptions, type Formatter, isJson, isMachineReadable, loadFormatter } from './formatter.js';
@@ -37,7 +38,7 @@ export function print(result: Result, options: PrintOptions, streams: Streams): 
 export async function printBanner(options: PrintOptions, streams: Streams): Promise<void> {
   if (options.quiet || options.silent || isMachineReadable(options.formatter)) return;
   const stdout = outlet(streams.stdout);
-  const text = (options.banner ?? []).map((line) => `${line}\n`).join('');
+  const text = (options.banner ?? []).map((line) => `${hideSecrets(line)}\n`).join('');
   await stdout.write(stdout.terminal ? visibleLines(text) : text);
 }
 

@@ -23,6 +23,7 @@ import {
 } from '../cluster/runs/lock-record.js';
 import { commandOf, type RunKind } from '../cluster/runs/run-kind.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
+import { hideInReport } from '../hide-secrets.js';
 
 /** The result of `health`. The JSON output has the same fields in snake_case. */
 export interface HealthReport {
@@ -80,8 +81,8 @@ export function healthReport({
 }): HealthReport {
   const counts = ({ check }: { readonly check: string }) => !skipped.includes(check);
   const rank = { critical: 0, warning: 1 } as const;
-  const findings = found.filter(counts).toSorted((a, b) => rank[a.level] - rank[b.level]);
-  const left = notChecked.filter(counts);
+  const findings = hideInReport(found.filter(counts)).toSorted((a, b) => rank[a.level] - rank[b.level]);
+  const left = hideInReport(notChecked.filter(counts));
   const known = new Set([...findings, ...left].map(({ check }) => check));
   return {
     ...{ cluster, level: worstOf(findings), nodes, totals: totalsOf(first), findings, notChecked: left },

@@ -10,6 +10,7 @@ import type { StreamColours } from '../format/colours.js';
 import { shorten } from '../format/prose.js';
 import type { Result, Sink } from '../format/result.js';
 import { visible, visibleLines } from '../format/visible.js';
+import { hideInReport, hideSecrets } from '../hide-secrets.js';
 import { currentUpgradeKind } from './all-at-once/procedure.js';
 import type { RunConsole } from './engine/engine.js';
 import { readMachine } from './install/machine.js';
@@ -144,8 +145,8 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
         status: commandToType(commandOf[kind], ['status'], { node }),
       },
     },
-    print: json ? (text) => progress?.(text) : (text) => write('stdout')(visibleLines(text)),
-    printJson: (value) => write('stdout')(`${JSON.stringify(value)}\n`),
+    print: json ? (text) => progress?.(hideSecrets(text)) : (text) => write('stdout')(visibleLines(hideSecrets(text))),
+    printJson: (value) => write('stdout')(`${JSON.stringify(hideInReport(value))}\n`),
     detailedExitCodes: flags['detailed-exit-codes'],
   };
 }

@@ -5,6 +5,7 @@ import { errorFields, errorText, exitCodeOf } from '../format/error-text.js';
 import { mapConcurrently } from '../format/per-node.js';
 import type { PassThroughResult, PerNode, Result, Sink } from '../format/result.js';
 import { visibleJson, visibleLines } from '../format/visible.js';
+import { hideInReport } from '../hide-secrets.js';
 import { type Reader, readResult } from './read-result.js';
 import { type Answer, convert, type Reading, type Shape } from './shapes/shape.js';
 import { type Data, type DataObject, isList, isObject, toData } from './shapes/terms.js';
@@ -118,7 +119,7 @@ function errorData(error: unknown, options: ErrorOptions): DataObject {
     hint = null,
     stack = null,
   } = errorFields(error, { ...options, json: true, colour: false });
-  const details = error instanceof CliError ? toData(error.details as Term) : {};
+  const details = error instanceof CliError ? toData(hideInReport(error.details) as Term) : {};
   return { result: 'error', code: exitCodeOf(error), node, message, hint, details, stack };
 }
 

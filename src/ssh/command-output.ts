@@ -1,7 +1,7 @@
 import { type Readable, Transform, type TransformCallback } from 'node:stream';
 import { Unavailable } from '../errors.js';
+import { hideSecrets } from '../hide-secrets.js';
 import { MarkedOutput, markedArgv, newMark, type ProcessIds } from './marks.js';
-import { redactText } from './redact.js';
 
 /** stdout and stderr of one command, without what a login shell, its files, PAM or a container engine print around them. */
 export class CommandOutputFilter {
@@ -12,7 +12,7 @@ export class CommandOutputFilter {
   /** `debug` receives the discarded text. */
   constructor(hostName: string, debug?: (line: string) => void) {
     const report = (stream: string) => (when: string, text: string) =>
-      debug?.(`${hostName}: discarded ${stream} from ${when}: ${JSON.stringify(redactText(text))}`);
+      debug?.(`${hostName}: discarded ${stream} from ${when}: ${JSON.stringify(hideSecrets(text))}`);
     this.stdout = new MarkedStream(this.#mark, report('stdout'));
     this.stderr = new MarkedStream(this.#mark, report('stderr'));
   }

@@ -1,11 +1,9 @@
+import { hideInArgument, isSecretKey } from '../hide-secrets.js';
 import { markScript } from './marks.js';
 
-const secretOption =
-  /^(?!--pre-hashed-password$)(--?[\w-]*(?:password|passphrase|passwd|secret|token|cookie)[\w-]*)(=|$)/i;
 /** Commands that take a key as an option's value, and these options. */
 const keyCommand = /^add_(signing|uaa)_key$/;
 const keyOption = /^(--(?:json|pem))(=|$)/;
-const secretAssignment = /^([A-Z_]*(?:PASSWORD|PASSPHRASE|SECRET|TOKEN|COOKIE)[A-Z_]*=).+/s;
 /** Number of non-secret arguments after each command: 1 for `add_user NAME PASSWORD`. */
 const publicArgumentCounts: Readonly<Record<string, number>> = {
   add_user: 1,
@@ -57,7 +55,7 @@ function redactArguments(argv: readonly string[]): string[] {
   const hasKey = argv.some((word) => keyCommand.test(word));
   return argv.map((word) => {
     const hidden = hideNext;
-    const option = optionsEnded ? null : (secretOption.exec(word) ?? (hasKey ? keyOption.exec(word) : null));
+    const option = optionsEnded ? null : (secretOption(word) ?? (hasKey ? keyOption.exec(word) : null));
     hideNext = option !== null && option[2] !== '=';
     if (hidden) return '***';
     if (option !== null) return option[2] === '=' ? `${option[1]}=***` : word;
@@ -68,9 +66,9 @@ function redactArguments(argv: readonly string[]): string[] {
     if (publicLeft === undefined) {
       publicLeft = startOfSecrets(word, inTool);
       inTool ||= toolPattern.test(word);
-      return redactText(word);
+      return hideInArgument(word);
     }
-    if (!optionsEnded && word.startsWith('-')) return harmlessOption.test(word) ? redactText(word) : '***';
+    if (!optionsEnded && word.startsWith('-')) return harmlessOption.test(word) ? hideInArgument(word) : '***';
     return publicLeft-- > 0 && !word.startsWith('-') ? word : '***';
   });
 }
@@ -84,14 +82,7 @@ function startOfSecrets(word: string, inTool: boolean): number | undefined {
   return publicArgumentCounts[word];
 }
 
-/**
- * Masks passwords in URIs, JSON and assignments. A URI password may contain `@` and `/`, so it extends to the last `@`
- * in the quoted string or before whitespace.
- */
-export function redactText(text: string): string {
-  return text
-    .replace(/("[a-z][a-z0-9+.-]*:(?:\\?\/){2}[^\s:"]*:)(?:[^"\\]|\\.)*@/gi, '$1***@')
-    .replace(/((?<!")\b[a-z][a-z0-9+.-]*:\/\/[^\s:]*:)\S*@/gi, '$1***@')
-    .replace(/("[\w-]*(?:password|secret|token)[\w-]*"\s*:\s*)"(?:[^"\\]|\\.)*"/gi, '$1"***"')
-    .replace(secretAssignment, '$1***');
+function secretOption(word: string): RegExpExecArray | null {
+  const option = /^(?!--pre-hashed-password$)(--?[\w-]+)(=|$)/.exec(word);
+  return option !== null && isSecretKey(option[0]) ? option : null;
 }

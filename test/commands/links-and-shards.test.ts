@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { jsonText } from '../../src/cli/flags/input.js';
 import { parseUris, urisWithPasswords } from '../../src/cli/flags/links.js';
-import { hideInToolOutput, hidePasswords } from '../../src/cluster/links.js';
+import { hideInToolOutput } from '../../src/cluster/links.js';
 import { groupQueues, parseShardName, shardName } from '../../src/cluster/shards.js';
 import declareShovel from '../../src/commands/declare_shovel.js';
 import declareUpstream from '../../src/commands/declare_upstream.js';
@@ -10,6 +10,7 @@ import deleteSharded from '../../src/commands/delete-sharded-queue.js';
 import setParameter from '../../src/commands/set_parameter.js';
 import { DataError, NotOverHttp } from '../../src/errors.js';
 import { errorText } from '../../src/format/error-text.js';
+import { hideInJson } from '../../src/hide-secrets.js';
 import { deleteShardedQueue } from '../../src/operations/sharded-queue/delete.js';
 import { redactedLine } from '../../src/ssh/redact.js';
 import { run } from '../cli/world.js';
@@ -28,7 +29,7 @@ describe('for any password', () => {
     for (const text of texts) {
       const json = JSON.stringify({ uri: [`amqp://u:${text}@h/v`], password: text, key: `amqps://h?password=${text}` });
       for (const form of [json, json.replaceAll('/', '\\/'), json.slice(0, rng.whole(0, json.length))])
-        expect(hidePasswords(form)).not.toMatch(/SEC|RET/);
+        expect(hideInJson(form)).not.toMatch(/SEC|RET/);
     }
   });
 
@@ -50,7 +51,7 @@ describe('for any password', () => {
 
 it('the banner keeps everything but the password', () => {
   const json = '{ "uri": ["amqp://u@h:5672", "amqp://u:pw@h/v"], "queue": "a:b@c", "n": 1.0 }';
-  expect(hidePasswords(json)).toBe(json.replace('pw', '***'));
+  expect(hideInJson(json)).toBe(json.replace('pw', '***'));
 });
 
 it('an error about invalid JSON does not quote a password', async () => {

@@ -89,7 +89,15 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The files that every folder may import. advice.ts uses the quoting code of SSH. */
-const forAll = ['account.ts', 'advice.ts', 'on-abort.ts', 'quantities.ts', 'text-input.ts', 'text-lines.ts'];
+const forAll = [
+  'account.ts',
+  'advice.ts',
+  'hide-secrets.ts',
+  'on-abort.ts',
+  'quantities.ts',
+  'text-input.ts',
+  'text-lines.ts',
+];
 
 /** The operations that neither use another operation nor serve one. */
 const standAlone = ['migrate-queues', 'sharded-queue', 'rebalance-leaders', 'single-node'];

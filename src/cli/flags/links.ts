@@ -1,6 +1,6 @@
-import { hideInUri } from '../../cluster/links.js';
 import { readSecretFile } from '../../config/secrets.js';
 import { DataError, UsageError } from '../../errors.js';
+import { hideInUri } from '../../hide-secrets.js';
 import { decodeLines } from '../../text-lines.js';
 import { duration, flag, oneOf, option, parsedOption, vhost } from './input.js';
 import { ifNotExists } from './scripts.js';

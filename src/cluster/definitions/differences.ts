@@ -1,7 +1,7 @@
 import { type ObjectKind, objectKinds } from '../../api/definitions.js';
 import { parseJson, printJson } from '../../api/json.js';
 import { visible } from '../../format/visible.js';
-import { redactText } from '../../ssh/redact.js';
+import { hideInJson } from '../../hide-secrets.js';
 import { canonicalJson, type DefinedObject, type DefinedObjects } from './defined-objects.js';
 import { kindSpecs, vhostKinds } from './document.js';
 import { LazyList } from './lazy-list.js';
@@ -113,7 +113,8 @@ export function fieldsText(fields: readonly FieldDifference[]): string {
   ].join(', ');
 }
 
-const fieldText = ({ field, from, to }: FieldDifference): string => `${field} ${shortText(from)} → ${shortText(to)}`;
+const fieldText = ({ field, from, to }: FieldDifference): string =>
+  `${field} ${shortText(from, field)} → ${shortText(to, field)}`;
 
 function splitByKey({ field, from, to }: FieldDifference): readonly FieldDifference[] {
   if (!isPlainObject(from) || !isPlainObject(to)) return [{ field, from, to }];
@@ -127,9 +128,9 @@ function splitByKey({ field, from, to }: FieldDifference): readonly FieldDiffere
 const isPlainObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 
-function shortText(value: unknown): string {
+function shortText(value: unknown, field: string): string {
   if (value === undefined || value === null) return 'none';
-  const text = redactText(printJson(value));
+  const text = hideInJson(printJson(value), field);
   return text.length <= 120 ? text : `${text.slice(0, 119)}…`;
 }
 
@@ -144,8 +145,8 @@ export function differenceJson({ object, change, fields }: Difference): object {
 
 function fieldJson({ field, from, to }: FieldDifference): readonly [string, object] {
   if (isPassword(field)) return [field, { secret: true }];
-  return [field, { from: withoutSecrets(from), to: withoutSecrets(to) }];
+  return [field, { from: withoutSecrets(from, field), to: withoutSecrets(to, field) }];
 }
 
-const withoutSecrets = (value: unknown): unknown =>
-  value === undefined ? null : parseJson(redactText(printJson(value)));
+const withoutSecrets = (value: unknown, field: string): unknown =>
+  value === undefined ? null : parseJson(hideInJson(printJson(value), field));

@@ -4,7 +4,7 @@ import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { CheckFailed, CliError, DataError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
 import { visible } from '../../format/visible.js';
-import { redactText } from '../../ssh/redact.js';
+import { hideInBrokerOutput } from '../../hide-secrets.js';
 import { isServerError } from '../fallback.js';
 import type { DefinedObjects } from './defined-objects.js';
 import { objectText } from './differences.js';
@@ -56,7 +56,7 @@ export async function explainFailedImport(error: unknown, run: FinishedImport): 
   const hasEnded = error instanceof DataError || isServerError(error);
   if (!hasEnded && !(error instanceof TimedOut) && !(error instanceof Unavailable && error.reached)) return error;
   const explained = (lines: readonly string[], details = {}) =>
-    new DataError(redactText(error.message), {
+    new DataError(hideInBrokerOutput(error.message), {
       exitCode: error.exitCode,
       hint: [...(error.hint === undefined ? [] : [error.hint]), ...lines].join('\n'),
       details: { ...error.details, ...details },

@@ -1,5 +1,6 @@
 import { DataError } from '../../errors.js';
 import { visible } from '../../format/visible.js';
+import { mayHoldSecret } from '../../hide-secrets.js';
 
 /** Receives the members of the top-level object. A list arrives item by item. */
 export interface MemberListener {
@@ -164,7 +165,7 @@ export class JsonScanner {
     const [text, at] = [this.#text, this.#at];
     const surroundings = (this.#capture?.head ?? '') + text.slice(Math.max(0, at - 300), at + 30);
     // Broken JSON does not show where a secret ends, so only the punctuation is shown near one.
-    const hides = /^users$|parameters$/.test(this.#key) || /passw|secret|token|:\\?\//i.test(surroundings);
+    const hides = /^users$|parameters$/.test(this.#key) || mayHoldSecret(surroundings);
     const shown = (part: string) =>
       visible((hides ? part.replace(/[^\s{}[\]:,"]/g, '*') : part).replace(/[\t\r]/g, ' '));
     const before = shown(text.slice(Math.max(this.#lineStart, at - 40), at));

@@ -4,6 +4,7 @@ import { thisOwner } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import { mayBeStopped } from '../../cluster/runs/run-kind.js';
 import { CliError, FileError } from '../../errors.js';
+import { hideInReport } from '../../hide-secrets.js';
 import { OutageLock } from '../lock/outage-lock.js';
 import { isRestoredLock, lockOnceInstalled, lockWhileUp } from '../lock/part-time-lock.js';
 import { RunLock } from '../lock/run-lock.js';
@@ -30,7 +31,7 @@ export function openEngine(console: RunConsole, run: string, plan: Plan, { membe
   };
   const display = new Display(openRenderer(console.renderer, console.screen, clock, console.look));
   const emit = (body: RunEventBody) => {
-    const event: RunEvent = { version: 1, time: new Date(clock.now()).toISOString(), run, ...body };
+    const event: RunEvent = { version: 1, time: new Date(clock.now()).toISOString(), run, ...hideInReport(body) };
     if (event.event !== 'waiting') {
       const warning = writeOrWarn(() => journal().write(event), event);
       if (warning !== undefined) display.show({ ...event, event: 'warning', message: warning });

@@ -4,6 +4,7 @@ import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
+import { hideInReport } from '../../hide-secrets.js';
 import { type Manifest, readManifest } from '../backup-files/backup-directory.js';
 import { listPreviousData, replaceNodeData } from '../backup-files/node-data.js';
 import type { RunConsole } from '../engine/engine.js';
@@ -85,7 +86,7 @@ async function restoreNodes(
   const startedAt = clock.now();
   const progressByNode = new Map(plan.nodes.map(({ name, standing }) => [name, standing]));
   const emit = (body: RunEventBody) => {
-    const event: RunEvent = { version: 1, time: new Date(clock.now()).toISOString(), run, ...body };
+    const event: RunEvent = { version: 1, time: new Date(clock.now()).toISOString(), run, ...hideInReport(body) };
     journal.write(event);
     if (console.renderer === 'ndjson') console.printJson(event);
   };

@@ -1,5 +1,5 @@
 import { settingsOfConf, settingsOfTerms } from '../../checks/tables/config-settings.js';
-import { redactText } from '../../ssh/redact.js';
+import { hideInBrokerOutput, isSecretSetting } from '../../hide-secrets.js';
 
 /** A configuration file that the trial's broker read. It may hold secrets. */
 export interface ConfigFile {
@@ -30,9 +30,6 @@ export const placedSettings = (files: readonly ConfigFile[]): readonly PlacedSet
     });
   });
 
-export const isSecret = (name: string): boolean =>
-  /(pass|password|passphrase|passcode|secret|(secret|access|api)_key|token|cookie|_bind)$/i.test(name);
-
 /** Lists the strings of a JSON value, each with its nearest key. */
 function stringsOf(value: unknown, name = ''): readonly { name: string; value: string }[] {
   if (typeof value === 'string') return [{ name, value }];
@@ -48,19 +45,9 @@ export function secretHider(
 ): (text: string) => string {
   const expand = (value: string) => value.replace(/\$\((\w+)\)/g, (all, name: string) => environment[name] ?? all);
   const secrets = [...placedSettings(files), ...stringsOf([environment, parameters])]
-    .filter(({ name }) => isSecret(name))
+    .filter(({ name }) => isSecretSetting(name))
     // The broker splits a value at a colon, and prints the strings of a term separately.
     .flatMap(({ value }) => [value, ...expand(value).split(/[:"]/)])
-    .filter((secret) => /[\p{L}\d]/u.test(secret) && !/^(encrypted|true|false|none)$/.test(secret))
-    .toSorted((one, other) => other.length - one.length)
-    .map((secret) => new RegExp(`(?<!\\w)${secret.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')}(?!\\w)`, 'g'));
-  return (text) =>
-    redactText(secrets.reduce((rest, secret) => rest.replace(secret, '***'), text))
-      .replace(/((?:password|secret|token)\w*(?:">>)?\s*(?:,|=>)\s*(?:<<)?)"(?:[^"\\]|\\.)*"/gi, '$1"***"')
-      .replace(/([?&]\w*(?:password|secret|token)=)[^\s&"]+/gi, '$1***')
-      // Erlang cuts long values short, so a URI may end inside its password.
-      .replace(/(:\/\/[^\s:"]*:)[^"@]*(?="\.\.\.)/g, '$1***')
-      // In a file with wrong syntax, nothing shows which string is a secret.
-      .replace(/(syntax error before: |unterminated \w+ starting with )(?:"|'(?=\w)).*/g, '$1***')
-      .replace(/<<\d+(?:,\s*\d+)+/g, '<<***');
+    .filter((secret) => /[\p{L}\d]/u.test(secret) && !/^(encrypted|true|false|none)$/.test(secret));
+  return (text) => hideInBrokerOutput(text, secrets);
 }

@@ -2,9 +2,9 @@ import { stripVTControlCharacters } from 'node:util';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { counted } from '../../format/prose.js';
-import { redactText } from '../../ssh/redact.js';
+import { hideSecrets, isSecretSetting } from '../../hide-secrets.js';
 import { type AgentEvent, type Definition, type DefinitionStep, describeObject } from './agent.js';
-import { type ConfigFile, isSecret, type PlacedSetting, placedSettings, secretHider } from './config-files.js';
+import { type ConfigFile, type PlacedSetting, placedSettings, secretHider } from './config-files.js';
 
 export interface TrialResult {
   /** Undefined if the trial was inconclusive. */
@@ -29,7 +29,7 @@ export interface TrialRecord {
   readonly seconds: number;
 }
 
-const untried = (reason: string): RunFinding => ({ level: 'warning', message: `not tried: ${redactText(reason)}` });
+const untried = (reason: string): RunFinding => ({ level: 'warning', message: `not tried: ${hideSecrets(reason)}` });
 
 /** The result of a trial that says nothing about the broker. */
 export const notTried = (reason: string): TrialResult => ({ boots: undefined, findings: [untried(reason)] });
@@ -225,7 +225,7 @@ function remedyFor({ name, value }: PlacedSetting, text: string): string | undef
   if (text.includes('MaxSizeAuth =< MaxMsgSize') && /(max_message_size|max_packet_size_authenticated)$/.test(name)) {
     return 'lets MQTT packets exceed the message size. Set mqtt.max_packet_size_authenticated to at most max_message_size.';
   }
-  if (/decrypt|passphrase/.test(text) && isSecret(name) && value.includes(':')) {
+  if (/decrypt|passphrase/.test(text) && isSecretSetting(name) && value.includes(':')) {
     return 'has a colon, so the broker tries to decrypt it. Choose a value without a colon, or configure the passphrase.';
   }
   const port = /listen|\.port$/.test(name) ? /\d+$/.exec(value)?.[0] : undefined;

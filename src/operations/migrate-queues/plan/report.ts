@@ -7,6 +7,7 @@ import { counted, folded } from '../../../format/prose.js';
 import type { Result } from '../../../format/result.js';
 import { duration } from '../../../format/time-text.js';
 import { visibleJson, visibleLines } from '../../../format/visible.js';
+import { hideInReport, hideSecrets } from '../../../hide-secrets.js';
 import { verdictsText } from '../../progress/plan-text.js';
 import { type MigrationPlan, planMigration } from './migration-plan.js';
 import type { Speed } from './speed.js';
@@ -27,7 +28,9 @@ export async function showMigrationPlan(input: PlanInput): Promise<Result> {
   if (flags.measure) input.note('Measuring the speed with test messages in a temporary virtual host ...');
   const plan = await planMigration(cluster, flags, { measure: flags.measure ? { signal } : undefined });
   const text =
-    outputFormat === 'json' ? visibleJson(printJson(migrationJson(plan))) : folded(visibleLines(migrationText(plan)));
+    outputFormat === 'json'
+      ? visibleJson(printJson(hideInReport(migrationJson(plan))))
+      : folded(visibleLines(hideSecrets(migrationText(plan))));
   return {
     kind: 'passed',
     verbatim: true,

@@ -1,0 +1,112 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { Terminal } from '../src/cli/terminal.js';
+import { fieldsText } from '../src/cluster/definitions/differences.js';
+import { DataError } from '../src/errors.js';
+import { errorText } from '../src/format/error-text.js';
+import { hideInArgument, hideInJson, hideInReport, hideInUri, hideSecrets } from '../src/hide-secrets.js';
+import { errorLine } from '../src/output/print-output.js';
+import { run } from './cli/world.js';
+
+const leak = /SEC|RET|83,69,67/;
+const pieces = [...'a1:@/?#%&"\'\\ ,$é€{}[]=+!', '://', '%40', '?password='];
+
+/** URIs whose password is typed as it is, or encoded. It has none of the `excluded` characters. */
+function uris(excluded = '', schemes = ['amqp://', 'amqps://', 'AMQP://', 'https://', 'rabbitmq-stream+tls://']) {
+  const typed = fc
+    .array(fc.constantFrom(...pieces.filter((piece) => !excluded.includes(piece))), { maxLength: 8 })
+    .map((middle) => `SEC${middle.join('')}RET`);
+  return fc
+    .tuple(
+      fc.constantFrom(...schemes),
+      fc.constantFrom('ops:', ':', 'ops@example.com:', 'DOMAIN\\ops:', 'köln:'),
+      fc.oneof(typed, typed.map(encodeURIComponent), fc.constantFrom('2031/SECRET', '2031#SECRET')),
+      fc.constantFrom('@mq1', '@mq1.example.com:5671', '@[::1]:5672', '@10.0.0.1', '@'),
+      fc.constantFrom('', '/', '/%2F', '/shop?heartbeat=5', '?verify=verify_peer&password=SECRET'),
+    )
+    .map((parts) => parts.join(''));
+}
+
+const forAll = (values: fc.Arbitrary<string>, check: (uri: string) => void) =>
+  fc.assert(fc.property(values, check), { seed: 7, numRuns: 1000 });
+
+describe('a URI as people write it', () => {
+  it.each<[string, (uri: string) => string]>([
+    ['alone', hideInUri],
+    ['in JSON', (uri) => hideInJson(JSON.stringify({ uri: [uri, uri] }))],
+    ['in an argument', (uri) => hideInArgument(JSON.stringify({ uri }))],
+    ['in a difference', (uri) => fieldsText([{ field: 'value', from: { uri }, to: { uri: [uri], password: 'SEC' } }])],
+    ['in a refusal', (uri) => hideSecrets(refusalOf(uri))],
+    ['in a logged refusal', (uri) => hideSecrets(`[error] <<${JSON.stringify(refusalOf(uri))}>>`)],
+  ])('shows no part of its password %s, even with a wrong scheme', (_, show) => {
+    forAll(fc.oneof(uris(), uris('', ['', 'amqp:/', ' amqp://'])), (uri) => {
+      expect(show(uri)).not.toMatch(leak);
+    });
+  });
+
+  // In prose, a password that has `@` and then the end of a URI cannot be told from a complete URI.
+  it.each<[string, string, (uri: string) => string]>([
+    ['a sentence', ' ', (uri) => `cannot reach ${uri} from rabbit@mq2`],
+    ['single quotes', "'", (uri) => `invalid name '${uri}': try rabbit@mq2`],
+    ['JSON', '"', (uri) => JSON.stringify({ uri, node: 'rabbit@mq2' }).replaceAll('/', '\\/')],
+    ['an Erlang term', '"', (uri) => `{<<${JSON.stringify(uri)}>>,rabbit@mq2}`],
+    ['a list of bytes', '', (uri) => `{<<${Buffer.from(uri).join()}>>,rabbit@mq2}`],
+  ])('loses its password in %s, and the rest stays', (_, end, embed) => {
+    forAll(fc.oneof(uris(end), uris('@')), (uri) => {
+      const shown = hideSecrets(embed(uri));
+      expect(shown).not.toMatch(leak);
+      expect(shown).toContain('rabbit@mq2');
+    });
+  });
+});
+
+const refusalOf = (uri: string): string =>
+  `Validation failed\n\n"${uri}" not a valid URI: {{unable_to_parse_uri,\n      ["SEC"]},\n    ${JSON.stringify(uri)}}\n (//shovel/x)`;
+
+it('keeps the problem and the object of a refusal', () => {
+  expect(hideSecrets(refusalOf('amqp://u:SEC#@h'))).toBe(
+    'Validation failed\n\na URI is not valid: unable to parse uri\n (//shovel/x)',
+  );
+});
+
+it.each([
+  '{"client_secret": "SEC\\"RET"}',
+  '{default_pass,<<"SECRET">>}',
+  '#{<<"password">> => <<"SECRET">>}',
+  "env RABBITMQ_ERLANG_COOKIE='SEC RET' rabbitmq-server",
+])('hides the value in %s', (text) => expect(hideSecrets(text)).not.toMatch(leak));
+
+it.each([
+  'rabbitctl --url http://mq1:15672/prefix -n rabbit@mq1 health',
+  '"http://mq1:15672 answers as rabbit@mq2"',
+  'http://[::1]:15672 is rabbit@mq1, https://mq2: rabbit@mq2',
+  '{"url":"http://mq1:15672","node":"rabbit@mq1"}',
+  'amqp://ops@mq1:5672/shop on rabbit@mq1',
+  'http://USER:PASSWORD@PROXY:PORT or http://HOST:PORT for rabbit@mq1',
+  'queues "tokens", "orders" have the priorities [1,2]',
+  'RABBITCTL_PASSWORD_FILE=/run/password',
+])('leaves %s unchanged', (text) => expect(hideSecrets(text)).toBe(text));
+
+describe('a caller that forgets a secret shows none', () => {
+  const uri = 'amqp://ops:SECRET@mq1';
+
+  it('in an error', () => {
+    const error = new DataError(uri, { hint: uri, details: { reason: uri }, cause: new Error(uri) });
+    for (const json of [true, false]) expect(errorText(error, { json, colour: false, stack: true })).not.toMatch(leak);
+    expect(errorLine(error, { stack: true })).not.toMatch(leak);
+  });
+
+  it('in a note', () => {
+    const written: string[] = [];
+    new Terminal({ stderr: { write: (text: string) => written.push(text) } } as never).note(uri);
+    expect(written).toEqual(['amqp://ops:***@mq1\n']);
+  });
+
+  it('in a banner', async () => {
+    expect((await run(['set_cluster_name', uri, '--dry-run'])).stdout).toContain('amqp://ops:***@mq1');
+  });
+
+  it('in a report, whose names stay', () => {
+    expect(hideInReport([{ message: uri, name: uri }])).toEqual([{ message: 'amqp://ops:***@mq1', name: uri }]);
+  });
+});
