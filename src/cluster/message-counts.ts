@@ -1,0 +1,89 @@
+import type { ManagementApi } from '../api/management-api.js';
+import { listEveryQueue, type Queue } from '../api/queues.js';
+import { CliError, Interrupted } from '../errors.js';
+import { askQueues, type ToolNode } from './ask-queues.js';
+import { isServing } from './shards.js';
+
+export interface CountRequest {
+  /** The default is every virtual host that the user can see. */
+  readonly vhost?: string;
+  readonly only?: (queue: Queue) => boolean;
+  /** A running node. Its tool asks the quorum queues and streams, which HTTP cannot do. */
+  readonly node?: ToolNode | undefined;
+  /** If the node tool cannot be used, allows a wait until the quorum queues have published their counts again. */
+  readonly sleep?: (ms: number) => Promise<void>;
+  /** Also counts the consumers of classic and quorum queues. Needs the node tool. */
+  readonly withConsumers?: boolean;
+}
+
+export interface CountedQueue extends Pick<Queue, 'type' | 'state' | 'arguments' | 'exclusive'> {
+  readonly name: string;
+  readonly vhost: string;
+  /** Ready and unacknowledged messages. Undefined if the queue is down or no source has a fresh count. */
+  readonly messages: number | undefined;
+  readonly consumers: number | undefined;
+}
+
+/**
+ * Lists queues with counts that were taken after this call began. Never reads the management statistics, which may be
+ * off or as old as collect_statistics_interval. A classic queue answers over HTTP, a quorum queue needs `node` or
+ * `sleep`, and a stream needs `node`. Throws API errors.
+ */
+export async function countMessages(api: ManagementApi, request: CountRequest): Promise<readonly CountedQueue[]> {
+  const { vhost, only = () => true, node, sleep, withConsumers } = request;
+  const list = async () => (await listEveryQueue(api, vhost, columns)).filter(only);
+  const queues = await list();
+  const toAsk = queues.filter(({ type }) => withConsumers || type !== 'classic');
+  const answers = node && toAsk.length > 0 ? await askQueues(node, toAsk, countQuestion).catch(withoutTool) : undefined;
+  if (answers === undefined && sleep && queues.some(({ type, state }) => type === 'quorum' && isServing(state))) {
+    await sleep(quorumCountLagMs);
+    return (await list()).map((queue) => fromTotals(queue, ['classic', 'quorum']));
+  }
+  return queues.map((queue) => {
+    const counted = fromTotals(queue, ['classic']);
+    const [messages = counted.messages, consumers] = answers?.(queue)?.map(Number) ?? [];
+    return { ...counted, messages, consumers };
+  });
+}
+
+/** Two ticks of a quorum queue, which publishes its count on each. No key of rabbitmq.conf changes the tick. */
+export const quorumCountLagMs = 11_000;
+
+const columns = ['type', 'arguments', 'exclusive', 'messages', 'state'];
+
+/** A queue that is down may report 0. */
+function fromTotals(queue: Queue, freshTypes: readonly unknown[]): CountedQueue {
+  const { name = '', vhost = '', type, state, messages } = queue;
+  const isFresh = freshTypes.includes(type) && isServing(state) && typeof messages === 'number';
+  return { ...queue, name, vhost, messages: isFresh ? messages : undefined, consumers: undefined };
+}
+
+/** The counts then come from HTTP or stay unknown. */
+function withoutTool(error: unknown): undefined {
+  if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+  return undefined;
+}
+
+/**
+ * `list_queues` prints what a quorum queue or stream has published, and 0 before that. This reads the state of the
+ * leader instead. Older versions of Ra lack member_overview/1.
+ */
+const countQuestion = `fun(Q) ->
+  Leader = amqqueue:get_pid(Q),
+  Counts = case amqqueue:get_type(Q) of
+    rabbit_quorum_queue ->
+      #{leader_id := Leader, machine := #{num_messages := M, num_consumers := C}} =
+        try element(2, ra:member_overview(Leader))
+        catch error:undef -> proplists:get_value(ra_server_state, lists:last(element(4, sys:get_status(Leader))))
+        end,
+      [M, C];
+    rabbit_stream_queue ->
+      #{offset := Last, first_offset := First} =
+        rpc:call(node(Leader), osiris_counters, overview, [{osiris_writer, amqqueue:get_name(Q)}], 5000),
+      [Last + 1 - First];
+    _ ->
+      [{messages, M}, {consumers, C}] = rabbit_amqqueue:info(Q, [messages, consumers]),
+      [M, C]
+  end,
+  lists:join(" ", [integer_to_list(N) || N <- Counts])
+end`;
