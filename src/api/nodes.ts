@@ -1,7 +1,10 @@
 import { type ManagementApi, path } from './management-api.js';
 import { columnList, expectList, expectObject } from './shapes.js';
 
-/** A member of the cluster. A stopped member has only `name`, `type` and `running`. */
+/**
+ * A member of the cluster. Every field after `being_drained` comes from the statistics. It is absent, which means
+ * unknown, if they are off, or if the member is down or has just started.
+ */
 export interface ClusterNode {
   readonly name?: string;
   /** `disc` or `ram`. */
@@ -45,8 +48,21 @@ export async function listNodes(api: ManagementApi, columns?: readonly string[])
   // Names need no statistics, so the response is immediate.
   const onlyNames = columns?.every((column) => column === 'name') === true;
   const query = { columns: columnList(columns), ...(onlyNames && { disable_stats: true }) };
-  return expectList(api, await api.request('GET', path`nodes`, { query }));
+  return expectList<ClusterNode>(api, await api.request('GET', path`nodes`, { query })).map(withoutPlaceholders);
 }
+
+/** A node that cannot measure something reports a word instead of the number: `disk_free_monitoring_disabled`. */
+const withoutPlaceholders = (row: ClusterNode): ClusterNode =>
+  Object.fromEntries(Object.entries(row).filter(([key, value]) => !(typeof value === 'string' && measured.has(key))));
+
+const measured: ReadonlySet<string> = new Set([
+  'mem_used',
+  'mem_limit',
+  'disk_free',
+  'disk_free_limit',
+  'fd_used',
+  'fd_total',
+]);
 
 /**
  * Fetches a node by name (`rabbit@mq1`) with its `memory` breakdown in bytes, through whichever node `api` talks to.

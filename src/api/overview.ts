@@ -34,7 +34,7 @@ export interface Overview {
     readonly messages_ready?: number;
     readonly messages_unacknowledged?: number;
   };
-  /** Listeners of all running nodes. */
+  /** Listeners of all running nodes. Absent if the statistics are off. */
   readonly listeners?: readonly Listener[];
   readonly contexts?: readonly Readonly<Record<string, unknown>>[];
 }
@@ -64,7 +64,7 @@ export async function getFullOverview(api: ManagementApi): Promise<Overview> {
   return expectObject(api, await api.request('GET', path`overview`));
 }
 
-/** Every listener that the cluster knows of; empty for users without the monitoring tag. Throws like `getOverview`. */
+/** Every listener of the cluster; empty without the monitoring tag or without statistics. Throws like `getOverview`. */
 export async function getListeners(api: ManagementApi): Promise<readonly Listener[]> {
   const answer = asRecord(await api.request('GET', path`overview`, { query: { columns: 'listeners' } }));
   return Array.isArray(answer.listeners) ? answer.listeners.map(asRecord) : [];

@@ -167,7 +167,7 @@ function compareOneView(
       : [{ kind: 'members', node: name, counts, isListed: wanted.includes(name), majority } as const]),
     ...views.flatMap((peer): readonly Disagreement[] => [
       ...(peer.running ? [] : [notSeen(name, peer.name, answering)]),
-      ...peer.partitions.map((other) => ({ kind: 'apart', node: peer.name, from: other }) as const),
+      ...(peer.partitions ?? []).map((other) => ({ kind: 'apart', node: peer.name, from: other }) as const),
     ]),
   ];
 }

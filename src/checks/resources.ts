@@ -4,6 +4,7 @@ import { asRecord } from '../api/shapes.js';
 import type { Alarm } from '../cluster/status/cluster-status.js';
 import { getAlarms } from '../cluster/status/node-check.js';
 import type { ThresholdName } from '../config/health-thresholds.js';
+import { CheckFailed, NotOverHttp } from '../errors.js';
 import {
   type CheckName,
   formatNumber,
@@ -15,13 +16,13 @@ import {
   type Thresholds,
   thresholdText,
 } from './finding.js';
-import { eachNode, type NamedNode } from './node-queries.js';
+import { askNodeToolOrThrow, eachNode, type NamedNode } from './node-queries.js';
 import { membersOf, rowOf, type Snapshot } from './snapshot.js';
 
 /** Deduplicates the alarms, because each node reports those of the whole cluster. */
 async function checkClusterAlarms(snapshot: Snapshot): Promise<Outcome> {
-  const reported = await eachNode(snapshot, 'alarms', async ({ node }) =>
-    (await getAlarms(node.api)).map(alarmFinding),
+  const reported = await eachNode(snapshot, 'alarms', async (member) =>
+    (await clusterAlarms(member)).map(alarmFinding),
   );
   return {
     ...reported,
@@ -29,10 +30,25 @@ async function checkClusterAlarms(snapshot: Snapshot): Promise<Outcome> {
   };
 }
 
-/** Returns the cluster's resource alarms as text: `memory alarm on rabbit@mq2`. Throws API errors. */
+/** Returns the cluster's resource alarms as text: `memory alarm on rabbit@mq2`. Throws like `clusterAlarms`. */
 export async function raisedAlarms(via: NamedNode): Promise<readonly string[]> {
-  const alarms = await getAlarms(via.node.api, { allowUnknown: true });
+  const alarms = await clusterAlarms(via);
   return alarms.map(({ resource, node }) => `${resource.replace('_', ' ')} alarm on ${node}`);
+}
+
+/** Asks the node tool if HTTP does not report the alarms: before 3.8.10, without statistics. Throws the errors of either. */
+export async function clusterAlarms(via: NamedNode): Promise<readonly Alarm[]> {
+  try {
+    return await getAlarms(via.node.api);
+  } catch (error) {
+    if (!(error instanceof NotOverHttp)) throw error;
+    const { alarms } = (await askNodeToolOrThrow(via, 'rabbitmqctl', 'cluster_status')).json;
+    if (!Array.isArray(alarms)) throw new CheckFailed(error.message, { cause: error });
+    return alarms.map(asRecord).map(({ node, resource }) => ({
+      node: String(node),
+      resource: resource === 'memory' || resource === 'disk' ? resource : 'file_descriptors',
+    }));
+  }
 }
 
 /** Describes an alarm and how to clear it. */

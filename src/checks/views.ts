@@ -12,7 +12,8 @@ export interface NodeView {
   readonly running: boolean;
   /** Undefined if the HTTP API does not report it (before 3.11.19, 3.12.1). */
   readonly drained: boolean | undefined;
-  readonly partitions: readonly string[];
+  /** Undefined if the node has no statistics. To decide on partitions, use `viewWithPartitions`. */
+  readonly partitions: readonly string[] | undefined;
   readonly ram: boolean;
   /** Uptime in ms. */
   readonly uptime: number | undefined;
@@ -25,13 +26,28 @@ export async function viewFrom(member: NamedNode): Promise<readonly NodeView[]> 
   return viewsOf(await listNodes(member.node.api, columns));
 }
 
+/** Like `viewFrom`, but asks the node tool for the partitions if HTTP lacks them. Throws the errors of either. */
+export async function viewWithPartitions(member: NamedNode): Promise<readonly NodeView[]> {
+  return viewsOf(await withPartitions(member, await listNodes(member.node.api, columns)));
+}
+
+/** Adds the partitions from the node tool if no row has them, as with the statistics off. Throws the tool's errors. */
+export async function withPartitions(member: NamedNode, rows: readonly ClusterNode[]): Promise<readonly ClusterNode[]> {
+  if (rows.some(({ partitions }) => partitions !== undefined)) return rows;
+  if (rows.length < 2) return rows.map((row) => ({ ...row, partitions: [] }));
+  const { partitions } = (await askNodeToolOrThrow(member, 'rabbitmqctl', 'cluster_status')).json;
+  if (partitions === undefined)
+    throw new CheckFailed(`rabbitmqctl cluster_status on ${member.name} does not report partitions`);
+  return rows.map((row) => (row.running ? { ...row, partitions: namesIn(asRecord(partitions)[row.name ?? '']) } : row));
+}
+
 /** Converts the response of /api/nodes to views. */
 export const viewsOf = (nodes: readonly ClusterNode[]): readonly NodeView[] =>
   nodes.map((node) => ({
     name: node.name ?? '',
     running: node.running === true,
     drained: node.being_drained,
-    partitions: node.partitions ?? [],
+    partitions: node.partitions,
     ram: node.type === 'ram',
     uptime: node.uptime,
   }));
@@ -125,7 +141,9 @@ export async function checkPeers(
   const outside = runNodes.outsiders.map(({ name }) => name);
   const all = runNodes.members.map(({ name }) => name).toSorted();
   const leavingNode = replacedNode(options);
-  const results = await Promise.allSettled(peers.map(async (peer) => ({ peer, views: await viewFrom(peer) })));
+  const results = await Promise.allSettled(
+    peers.map(async (peer) => ({ peer, views: await viewWithPartitions(peer) })),
+  );
   const answers = results.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   const first = answers[0];
   // If HTTP does not report drained nodes, one node tool call reports them for all members.
@@ -183,7 +201,7 @@ function problemIn(
     return `${drainedPeers.join(', ')} ${drainedPeers.length === 1 ? 'is' : 'are'} drained. First put ${drainedPeers.length === 1 ? 'it' : 'them'} back into service: ${lines}`;
   }
   const partitioned = views.flatMap(({ name, partitions }) =>
-    name === current ? [] : partitions.map((from) => `${name} and ${from}`),
+    name === current || partitions === undefined ? [] : partitions.map((from) => `${name} and ${from}`),
   );
   return partitioned.length > 0 ? `the cluster is partitioned: ${partitioned.join(', ')}` : undefined;
 }

@@ -73,7 +73,8 @@ export async function nodeNameViaTool({ host, sudo }: Omit<QueriedNode, 'name'>)
   return nonEmptyString(asRecord(await callToolForJson({ host, sudo }, 'rabbitmqctl', ['version'], toolOptions)).node);
 }
 
-async function queryTool(node: QueriedNode, tool: string, ...command: readonly string[]): Promise<unknown> {
+/** Returns the JSON answer of a node tool. */
+export async function queryTool(node: QueriedNode, tool: string, ...command: readonly string[]): Promise<unknown> {
   const { callToolForJson } = await import('./tool-call.js');
   return callToolForJson(node, tool, command, toolOptions);
 }

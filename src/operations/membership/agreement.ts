@@ -1,6 +1,6 @@
 import { listCopiesOn, queueTitle } from '../../checks/survey/queue-copies.js';
 import type { Survey } from '../../checks/survey/survey.js';
-import { type NodeView, readLocalView, viewFrom } from '../../checks/views.js';
+import { type NodeView, readLocalView, viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { TimedOut } from '../../errors.js';
 import { Paused } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
@@ -16,7 +16,9 @@ export async function awaitSeenByAll(context: NodeContext, allJoined = false): P
   const ignored = allJoined ? [] : others;
   const expected = [...peers.map(({ name }) => name), member.name, ...(allJoined ? others : [])].toSorted();
   const poll = async (): Promise<true | string> => {
-    const answers = await Promise.all(peers.map(async (peer) => ({ of: peer.name, views: await viewFrom(peer) })));
+    const answers = await Promise.all(
+      peers.map(async (peer) => ({ of: peer.name, views: await viewWithPartitions(peer) })),
+    );
     for (const { of, views } of answers) {
       const relevant = views.filter(({ name }) => !ignored.includes(name));
       const problem = findViewProblem(relevant, expected);
@@ -37,7 +39,7 @@ function findViewProblem(views: readonly NodeView[], expected: readonly string[]
   const names = views.map(({ name }) => name).toSorted();
   if (names.join() !== expected.join()) return `lists ${names.join(', ')} as members`;
   const unhealthy = views.find(
-    ({ running, drained, partitions }) => !running || drained === true || partitions.length > 0,
+    ({ running, drained, partitions }) => !running || drained === true || Boolean(partitions?.length),
   );
   if (unhealthy === undefined) return undefined;
   return `sees ${unhealthy.name} ${!unhealthy.running ? 'down' : unhealthy.drained === true ? 'drained' : 'partitioned'}`;

@@ -3,7 +3,7 @@ import { mirrorCritical } from '../../checks/mirrors.js';
 import { listLeaderlessQueues } from '../../checks/queues.js';
 import { type CriticalQueue, findUnderReplicated, initialSyncPending, quorumCritical } from '../../checks/quorum.js';
 import { raisedAlarms } from '../../checks/resources.js';
-import { explainNoAnswer, viewFrom } from '../../checks/views.js';
+import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
@@ -151,7 +151,7 @@ interface RejoinProblem {
 export async function problemOf({ members }: Engine): Promise<RejoinProblem | undefined> {
   const all = namesOf(members);
   const results = await Promise.allSettled(
-    members.map(async (reporter) => ({ of: reporter.name, views: await viewFrom(reporter) })),
+    members.map(async (reporter) => ({ of: reporter.name, views: await viewWithPartitions(reporter) })),
   );
   const answers = results.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   for (const [index, answer] of results.entries()) {
@@ -162,7 +162,7 @@ export async function problemOf({ members }: Engine): Promise<RejoinProblem | un
     const names = namesOf(views);
     if (names !== all) return { message: `${of} counts ${names} as members` };
     const unhealthy = views.find(
-      ({ running, drained, partitions }) => !running || drained === true || partitions.length > 0,
+      ({ running, drained, partitions }) => !running || drained === true || Boolean(partitions?.length),
     );
     if (unhealthy === undefined) continue;
     const isDrained = unhealthy.running && unhealthy.drained === true;

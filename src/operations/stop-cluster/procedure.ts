@@ -4,7 +4,7 @@ import type { Verdict } from '../../checks/preflight/verdict.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';
 import type { StopRecord } from '../../checks/survey/stopped-machine.js';
 import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
-import { viewFrom } from '../../checks/views.js';
+import { viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { thisOwner } from '../../cluster/runs/lock-record.js';
 import { CliError } from '../../errors.js';
 import { checkBrokerDown, isDown, isKnownDown, unverifiedMessage } from '../../ssh/broker-service.js';
@@ -50,9 +50,9 @@ async function gate(context: NodeContext): Promise<void> {
 
 async function checkNoPartition({ engine }: NodeContext): Promise<true | string> {
   for (const member of engine.members) {
-    const views = await viewFrom(member).catch(ignoreCliError);
-    const partitioned = views?.find(({ partitions }) => partitions.length > 0);
-    if (partitioned !== undefined)
+    const views = await viewWithPartitions(member).catch(ignoreCliError);
+    const partitioned = views?.find(({ partitions }) => partitions?.length);
+    if (partitioned?.partitions !== undefined)
       return `${member.name} sees a partition between ${partitioned.name} and ${partitioned.partitions.join(', ')}`;
   }
   return true;
