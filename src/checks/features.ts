@@ -164,10 +164,14 @@ export async function checkFeatureFlags(snapshot: Snapshot): Promise<Outcome> {
   );
 }
 
+const khepriCaveat =
+  'khepri_db moves all metadata to Khepri. This cannot be undone, and deletes the waiting messages of the delayed-message plugin.';
+
 /** Returns the commands that enable the flags. Experimental flags (khepri_db before 4.2) need --experimental. */
 export function enableFlagsText(flags: readonly FeatureFlag[]): string {
   const commands = flags.map(({ name = 'NAME', stability }) =>
     commandToType('enable_feature_flag', [name], { experimental: stability === 'experimental' }),
   );
-  return `Turn them on when all nodes are up:\n${commands.join('\n')}`;
+  const caveat = flags.some(({ name }) => name === 'khepri_db') ? `${khepriCaveat} ` : '';
+  return `${caveat}Turn ${flags.length === 1 ? 'it' : 'them'} on when all nodes are up:\n${commands.join('\n')}`;
 }

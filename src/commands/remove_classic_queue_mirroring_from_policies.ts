@@ -1,5 +1,8 @@
+import { commandToType } from '../advice.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { listMirroringPolicies, stopMirroring } from '../cluster/mirroring.js';
+import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand<
@@ -15,6 +18,8 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
   }
 
   async run(): Promise<Result> {
+    const { rabbitmq } = await this.version();
+    if (hasFeature(rabbitmq, 'lists_of_mirroring_policies')) await this.#confirmNewLimits(rabbitmq);
     // Same order as rabbitmqctl, because a failure leaves the remaining policies unchanged.
     for (const kind of ['policies', 'operator-policies'] as const) {
       const policies = await listMirroringPolicies(this.context, kind);
@@ -22,5 +27,16 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
       for (const policy of policies) await stopMirroring(this.context, kind, policy);
     }
     return nothing;
+  }
+
+  async #confirmNewLimits(version: string): Promise<void> {
+    const { findMirroringPolicies, gainWarnings } = await import('../cluster/definitions/mirroring-policies.js');
+    const warnings = gainWarnings(await findMirroringPolicies(this.cluster.api, version));
+    if (warnings.length === 0) return;
+    for (const line of warnings) this.context.note(`warning: ${line}`);
+    if (!this.context.interactive || (await this.context.confirm('Remove the keys anyway?'))) return;
+    throw new UsageError('not confirmed, so no policy was changed', {
+      hint: `To get commands that keep the policies away from these queues: ${commandToType('migrate-queues plan')}`,
+    });
   }
 }

@@ -57,7 +57,7 @@ describe('all policies that mirror', () => {
 
   it('lose their mirroring keys, and are deleted if no key is left', async () => {
     const mixed = policy('mixed', { ...ha, 'max-length': 5 });
-    const answers = { ...both, ...changed, 'GET policies': [...listed, mixed] };
+    const answers = { ...both, ...changed, 'GET policies': [...listed, mixed], 'GET queues/a%20b': [] };
     const { error, seen } = await runCommand(remove, { rabbitmq, answers });
     expect(error).toBeUndefined();
     expect(seen.filter(({ request }) => !request.startsWith('GET'))).toEqual([

@@ -33,9 +33,9 @@ export class Operator {
     return tryRun(programArgv(argv), { input, env: { ...this.#env, ...env }, deadline: 200 });
   }
 
-  /** Runs a shell line in which "$@" is rabbitctl. */
-  shell(line: string): Promise<Finished> {
-    return tryRun(['sh', '-c', line, 'sh', ...programArgv([])], { env: this.#env, deadline: 200 });
+  /** Runs a shell line in which "$@" is rabbitctl, for at most `deadline` seconds. */
+  shell(line: string, deadline = 200): Promise<Finished> {
+    return tryRun(['sh', '-c', line, 'sh', ...programArgv([])], { env: this.#env, deadline });
   }
 
   /** Starts a long-running command. */

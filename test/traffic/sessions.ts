@@ -6,6 +6,8 @@ export interface Brokers {
   readonly addresses: readonly string[];
   readonly username: string;
   readonly password: string;
+  /** `/` by default. */
+  readonly vhost?: string;
 }
 
 /** Connects to the nodes in turn, and reconnects when a node fails. */
@@ -44,9 +46,9 @@ export class Sessions {
 
   /** Calls `work` with a new connection and closes it. Rejects as soon as the connection breaks. */
   async once(work: (connection: ChannelModel) => Promise<void>): Promise<void> {
-    const { addresses, username, password } = this.#brokers;
+    const { addresses, username, password, vhost = '/' } = this.#brokers;
     const address = addresses[this.#next++ % addresses.length];
-    const url = `amqp://${username}:${password}@${address}:5672/?heartbeat=5`;
+    const url = `amqp://${username}:${password}@${address}:5672/${encodeURIComponent(vhost)}?heartbeat=5`;
     const connection = await connect(url, { timeout: 3000 });
     this.#opened++;
     const broken = new Promise<never>((_, reject) => {

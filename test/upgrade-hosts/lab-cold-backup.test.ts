@@ -16,15 +16,15 @@ import { expectWhole } from './whole-cluster.js';
 
 /** Backs up a cluster's data one node at a time while it serves, and restores the data while it is stopped. */
 withLab('trixie', 'a cold backup', (lab) => coldBackup(lab, false));
-for (const [suite, release] of [
-  ['bullseye', '3.8.9'],
-  ['bookworm', '3.10.8'],
-  ['forky', '4.3.6'],
+for (const [suite, release, prefix] of [
+  ['bullseye', '3.8.9', 'cbu'],
+  ['bookworm', '3.10.8', 'cbo'],
+  ['3.13', '3.13.7', 'cth'],
+  ['4.2', '4.2.5', 'ctw'],
+  ['forky', '4.3.6', 'cfo'],
 ] as const) {
-  withOwnLab(
-    { suite, hosts: 3, prefix: `c${suite.slice(0, 2)}` },
-    `a cold backup with secrets, RabbitMQ ${release}`,
-    (lab) => coldBackup(lab, true),
+  withOwnLab({ suite, hosts: 3, prefix }, `a cold backup with secrets, RabbitMQ ${release}`, (lab) =>
+    coldBackup(lab, true),
   );
 }
 

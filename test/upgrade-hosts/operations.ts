@@ -16,10 +16,8 @@ import { UpgradeOperator } from './upgrade-operator.js';
  * Tests one release on four hosts: creates a cluster, replaces a running and a dead node, removes a node, then stops
  * and starts the cluster.
  */
-export function describeOperations(suite: string, release: string): void {
-  withOwnLab({ suite, hosts: 4, prefix: `o${suite[0]}${suite[1]}` }, `RabbitMQ ${release}`, (lab) =>
-    operations(lab, release),
-  );
+export function describeOperations(suite: string, release: string, prefix = `o${suite.slice(0, 2)}`): void {
+  withOwnLab({ suite, hosts: 4, prefix }, `RabbitMQ ${release}`, (lab) => operations(lab, release));
 }
 
 function operations(lab: () => Lab, release: string): void {

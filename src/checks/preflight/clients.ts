@@ -1,6 +1,7 @@
 import { type Connection, connectionItems } from '../../api/connections.js';
 import { asRecord } from '../../api/shapes.js';
 import { compareVersions } from '../../cluster/capabilities.js';
+import { findMirroringPolicies, gainWarnings } from '../../cluster/definitions/mirroring-policies.js';
 import { findNewRefusals } from '../../cluster/definitions/refusals.js';
 import type { CliError } from '../../errors.js';
 import { refusedDefinitions } from '../features.js';
@@ -31,11 +32,14 @@ export const declarations: Check = async (survey, options) => {
     const refused = await refusedDefinitions(member.node.api, (kind, object) =>
       findNewRefusals(kind, object, { version: from }, { version: to }).filter(({ feature }) => feature === undefined),
     );
-    return refused.map(({ effect, objects, problem, remedy }) =>
+    const hasMirroring = refused.some(({ rule }) => rule === 'mirroring');
+    const gains = hasMirroring ? gainWarnings(await findMirroringPolicies(member.node.api, from)) : [];
+    const problems = refused.map(({ effect, objects, problem, remedy }) =>
       warning(
         `${to} ${effect === 'uncertain' ? 'may refuse' : 'refuses'} to declare ${objects}: ${problem}. ${remedy}`,
       ),
     );
+    return [...problems, ...gains.map(warning)];
   };
   const { found } = await askEach([via], ask, unchecked);
   return toVerdicts('declarations', found, `no queue or policy has a known problem with ${to}`);

@@ -1,6 +1,7 @@
 import { commandToType } from '../../advice.js';
 import type { FeatureFlag } from '../../api/feature-flags.js';
 import { compareVersions } from '../../cluster/capabilities.js';
+import { findMirroringPolicies, leftoverPolicyAdvice } from '../../cluster/definitions/mirroring-policies.js';
 import { migrationAdvice } from '../../cluster/mirroring.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { comparePackageVersions } from '../../ssh/packages/package-manager.js';
@@ -11,9 +12,16 @@ import {
   loggedFeatures,
   reportedFeatures,
 } from '../features.js';
-import { errorWithHint, type HealthFinding } from '../finding.js';
+import { errorWithHint, type HealthFinding, joinNames, queueName } from '../finding.js';
 import { askEach } from '../node-queries.js';
-import { type MemberSurvey, runningVersions, type Survey, sourceVersion, targetVersion } from '../survey/survey.js';
+import {
+  type MemberSurvey,
+  pendingMembers,
+  runningVersions,
+  type Survey,
+  sourceVersion,
+  targetVersion,
+} from '../survey/survey.js';
 import { settingsOf } from '../tables/config-settings.js';
 import { entersSpan } from '../tables/upgrade-path.js';
 import { deniedSince, flagsRequiredBefore, unreportedFeatures } from '../tables/version-requirements.js';
@@ -36,16 +44,23 @@ export const flags: Check = (survey, options) => {
   const khepri = missing.filter(({ name }) => name === 'khepri_db');
   const needed = missing.filter((flag) => !khepri.includes(flag));
   const optional = off.filter((flag) => !missing.includes(flag));
-  const stable = checkStableFlags(optional, runningVersions(survey)).map(asBlocker);
+  const notOn = (some: readonly FeatureFlag[]) => checkStableFlags(some, runningVersions(survey)).map(asBlocker);
+  const isUpgrading = isUpgrade(options.kind) && pendingMembers(survey, options).length > 0;
+  const stable = notOn(optional.filter(({ name }) => name !== 'khepri_db'));
+  // A target that does not require khepri_db supports Mnesia.
+  const onMnesia = isUpgrading && options.khepri ? [] : notOn(optional.filter(({ name }) => name === 'khepri_db'));
   const found: RunFinding[] = [
     ...missingDataBlockers(survey, 'flags'),
     ...(khepri.length === 0 ? [] : [khepriOff(to ?? '', enableFlagsText(khepri))]),
     ...(needed.length === 0 ? [] : [blocker(`${to} requires feature flags that are off: ${turnOn(needed)}`)]),
-    ...stable.map(
-      ({ message }): RunFinding => (isUpgrade(options.kind) ? blocker(message) : { level: 'warning', message }),
-    ),
+    ...stable.map(({ message }) => (isUpgrading ? blocker(message) : warning(message))),
+    ...onMnesia.map(({ message }) => warning(message)),
   ];
-  return toVerdicts('flags', found, 'every stable feature flag is on');
+  return toVerdicts(
+    'flags',
+    found,
+    `every stable feature flag is on${optional.some(({ name, stability }) => name === 'khepri_db' && stability === 'stable') ? ', except khepri_db' : ''}`,
+  );
 };
 
 /**
@@ -59,6 +74,8 @@ const khepriOff = (to: string, turnOnText: string): RunFinding => ({
 });
 
 const blocker = (message: string): RunFinding => ({ level: 'blocker', override: 'flags-off', message });
+
+const warning = (message: string): RunFinding => ({ level: 'warning', message });
 
 /** Returns the flag names and how to enable them. */
 function turnOn(flags: readonly FeatureFlag[]): string {
@@ -80,7 +97,7 @@ export const deprecatedFeatures: Check = async (survey, options) => {
     return !isPermitted(name, survey) && !reported.some(({ names }) => names?.includes(name));
   });
   const found = await Promise.all([
-    ...reported.map((feature) => reportedFinding(feature, to, survey)),
+    ...reported.map((feature) => reportedFinding(feature, to, via, survey)),
     hidden.length === 0 ? [] : searchFor(hidden, to, via, survey),
   ]);
   const passed = `the broker reports no deprecated feature in use, but cannot detect ${unreported.join(', ')}`;
@@ -90,6 +107,7 @@ export const deprecatedFeatures: Check = async (survey, options) => {
 async function reportedFinding(
   { names = [], message }: HealthFinding,
   to: string,
+  via: MemberSurvey,
   survey: Survey,
 ): Promise<RunFinding> {
   const [name = ''] = names;
@@ -107,6 +125,7 @@ async function reportedFinding(
       message: `${name} is in use: Debian's package of ${to} permits it, other builds deny it`,
     };
   }
+  if (name === 'classic_queue_mirroring') return denied(name, to, await mirroringRemedy(via));
   return denied(
     name,
     to,
@@ -116,11 +135,25 @@ async function reportedFinding(
 
 const denied = (name: string, to: string, detail: string): RunFinding => ({
   ...{ level: 'blocker', override: 'deprecated-features' },
-  message: `${name} is in use, and ${to} denies it (${deniedSince[name]?.source}). ${detail}${name === 'classic_queue_mirroring' ? `\n${migrationAdvice()}` : ''}`,
+  message: `${name} is in use, and ${to} denies it (${deniedSince[name]?.source}). ${detail}`,
 });
 
 const remedy = (name: string): string =>
-  `Stop using it${deniedSince[name]?.gone ? '' : `, or set ${permitKey(name)} = true on every node first`}`;
+  name === 'classic_queue_mirroring'
+    ? migrationAdvice()
+    : `Stop using it${deniedSince[name]?.gone ? '' : `, or set ${permitKey(name)} = true on every node first`}`;
+
+/** The broker reports mirroring as used while a policy has ha-mode, even if that policy applies to no queue. */
+async function mirroringRemedy({ member, overview }: MemberSurvey): Promise<string> {
+  const version = overview?.rabbitmq_version ?? '3.13.0';
+  const policies = await findMirroringPolicies(member.node.api, version);
+  const queues = policies.flatMap(({ vhost, convertible }) => convertible.map((name) => queueName(vhost, name)));
+  const lines = [
+    ...(queues.length > 0 ? [`Mirrored queues: ${joinNames([...new Set(queues)])}`, migrationAdvice()] : []),
+    ...leftoverPolicyAdvice(policies, version),
+  ];
+  return lines.join('\n') || migrationAdvice();
+}
 
 /** Looks in the definitions and logs for features that the broker does not report, and names those that stay unknown. */
 async function searchFor(

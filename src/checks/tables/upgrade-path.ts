@@ -143,7 +143,7 @@ export function pathWarnings(from: string, to: string, fullStop = false): readon
 function olderPatchWarnings(from: string, to: string): readonly string[] {
   const older = [from, to].flatMap((version) => {
     const newest = newestPatch[seriesOf(version)];
-    return newest !== undefined && isOlderThan(version, newest) ? [`${version} (${newest} is available)`] : [];
+    return newest !== undefined && isOlderThan(version, newest) ? [`${version} (${newest} has been released)`] : [];
   });
   return older.length === 0
     ? []

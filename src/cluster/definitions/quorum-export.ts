@@ -3,9 +3,10 @@ import type { Policy, PolicyKind } from '../../api/policies.js';
 import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import { DataError } from '../../errors.js';
-import { changePolicies, hasKeys, listOf, policiesOf, withoutKeys } from './document.js';
+import { changePolicies, listOf, policiesOf } from './document.js';
+import { withoutMirroring } from './mirroring-policies.js';
 import { type ConversionOptions, convertVhost, type QueueConversion } from './quorum/convert.js';
-import { freeName, noLimit, withDefaults } from './quorum/policies.js';
+import { withDefaults } from './quorum/policies.js';
 import { defaultQueueTypeToSet } from './quorum/redeclaration.js';
 import { type Change, droppableFeatures, foreignKeys, isAtLeast } from './quorum/settings.js';
 
@@ -30,7 +31,7 @@ export function convertExport(document: Fields, target: ExportTarget): Fields {
     );
     const all = [...policies, ...copies];
     return isAtLeast(target.version, '4.0.0')
-      ? all.flatMap((policy) => withoutMirroring(policy, kind, all, queues))
+      ? all.flatMap((policy) => policiesForVersion4(policy, kind, all, queues))
       : all;
   });
   const vhosts = listOf(document, 'vhosts').map((vhost) => {
@@ -128,17 +129,14 @@ export function groupByReason(
   );
 }
 
-/** RabbitMQ 4 refuses ha-* keys. Without them a policy would also reach quorum queues and streams, so apply-to narrows. */
-function withoutMirroring(
+function policiesForVersion4(
   policy: Policy,
   kind: PolicyKind,
   all: readonly Policy[],
   queues: readonly PlacedQueue[],
 ): readonly Policy[] {
   if (!Object.keys(policy.definition ?? {}).some((key) => key.startsWith('ha-'))) return [policy];
-  const { name, priority, 'apply-to': applyTo } = withDefaults(policy);
-  const stripped = { ...policy, definition: withoutKeys(policy.definition, /^(ha-|queue-master-locator$)/) };
-  if (!['all', 'queues', 'classic_queues'].includes(applyTo)) return [stripped].filter(hasKeys);
+  const { name, priority } = withDefaults(policy);
   const neighbours = all.filter(({ vhost }) => vhost === policy.vhost).map(withDefaults);
   const keepsLowerPoliciesAway =
     neighbours.some((other) => other.priority < priority) &&
@@ -148,20 +146,5 @@ function withoutMirroring(
         vhost === policy.vhost &&
         (kind === 'policies' ? before.policy : before.operatorPolicy) === name,
     );
-  const forQueues = {
-    ...stripped,
-    'apply-to': 'classic_queues',
-    ...(!hasKeys(stripped) && keepsLowerPoliciesAway && { definition: noLimit }),
-  };
-  const definition = withoutKeys(
-    policy.definition,
-    /^(?!alternate-exchange$|federation-|shards-per-node$|routing-key$)/,
-  );
-  const forExchanges = {
-    ...policy,
-    name: freeName(`${name}-exchanges`, neighbours),
-    'apply-to': 'exchanges',
-    definition,
-  };
-  return [forQueues, ...(applyTo === 'all' ? [forExchanges] : [])].filter(hasKeys);
+  return withoutMirroring(policy, neighbours, keepsLowerPoliciesAway);
 }

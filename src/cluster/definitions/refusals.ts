@@ -115,7 +115,8 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
       const keys = checks.mirroringKeysOf(policy);
       return [keys.length > 0 && `RabbitMQ 4 has no mirrored queues (${keys.join(', ')})`];
     },
-    remedy: () => `Remove the ha-* keys, or the whole policy if it has no other keys. ${migrationAdvice()}`,
+    remedy: () =>
+      `Remove the ha-* keys and set apply-to to classic_queues, or its other keys begin to apply to quorum queues. Remove the whole policy if it has no other keys. ${migrationAdvice()}`,
   },
   'unlimited-deliveries': {
     kinds: policies,

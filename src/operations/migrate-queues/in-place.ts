@@ -1,8 +1,8 @@
-import { commandToType } from '../../advice.js';
-import { deletePolicy, listPolicies } from '../../api/policies.js';
+import { deletePolicy } from '../../api/policies.js';
 import { isFound } from '../../api/refusals.js';
 import { sameArguments } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
+import { findMirroringPolicies, leftoverPolicyAdvice } from '../../cluster/definitions/mirroring-policies.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import { changeVhost } from '../../cluster/vhosts.js';
 import { CheckFailed, CliError, Interrupted, Locked } from '../../errors.js';
@@ -161,14 +161,9 @@ async function cleanUp(run: MigrationRun): Promise<void> {
   await run.deleteRecord();
 }
 
-async function mirroringHint({ api, record: { vhost, queues } }: MigrationRun): Promise<readonly string[]> {
-  const used = new Set(queues.map(({ before }) => before.policy));
-  return (await listPolicies(api, vhost))
-    .filter(({ name, definition = {} }) => used.has(name) && 'ha-mode' in definition)
-    .map(
-      ({ name = '' }) =>
-        `Policy ${name} still has ha-mode. Once no classic queue or exchange needs it: ${commandToType('clear_policy', [name], { vhost })}`,
-    );
+async function mirroringHint({ api, engine, record }: MigrationRun): Promise<readonly string[]> {
+  const { rabbitmq } = await engine.cluster.version();
+  return leftoverPolicyAdvice(await findMirroringPolicies(api, rabbitmq, record.vhost), rabbitmq);
 }
 
 /** Moves held messages to the queues that have room for them. Returns the names of the other queues. */

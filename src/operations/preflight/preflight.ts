@@ -15,6 +15,7 @@ import {
   vhosts,
 } from '../../checks/preflight/cluster-health.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
+import { khepri } from '../../checks/preflight/khepri.js';
 import { reach } from '../../checks/preflight/reach.js';
 import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
 import { lasting } from '../../checks/preflight/stop-and-start.js';
@@ -133,7 +134,19 @@ function leadersByNode({ queues = [] }: Survey): ReadonlyMap<string, number> {
 
 /** The checks for upgrades and restarts, in display order. */
 export const rollingChecks: Readonly<Record<string, Check>> = {
-  ...{ reach, membership, shape, versions, path, erlang, flags, packages, 'shared-packages': sharedPackages, config },
+  ...{
+    reach,
+    membership,
+    shape,
+    versions,
+    path,
+    erlang,
+    flags,
+    khepri,
+    packages,
+    'shared-packages': sharedPackages,
+    config,
+  },
   ...{ alarms, vhosts, leaders, quorum, mirrors, 'mirror-sync': mirrorSync },
   ...{ 'initial-sync': initialSync, 'metadata-store': metadataStore },
   ...{ 'deprecated-features': deprecatedFeatures, 'ram-nodes': ramNodes, capacity, disk, 'node-cleanup': nodeCleanup },

@@ -1,7 +1,9 @@
-import { commandToType } from '../../advice.js';
 import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
 import { path } from '../../api/management-api.js';
+import { getOverview, identityColumns } from '../../api/overview.js';
 import { listQueues } from '../../api/queues.js';
+import { enableFlagsText } from '../../checks/features.js';
+import { khepriObstacle } from '../../checks/preflight/khepri.js';
 import { computeFaultTolerance, listAllCopies, replicasMissingOn } from '../../checks/survey/queue-copies.js';
 import { viewFrom } from '../../checks/views.js';
 import { type Member, memberNamed, type QueryableMember } from '../../cluster/runs/member.js';
@@ -130,7 +132,16 @@ async function enableFlags(engine: Engine, timeout: number): Promise<void> {
   }
   const khepri = disabled.find(({ name }) => name === 'khepri_db');
   if (khepri === undefined || (khepri.stability !== 'stable' && !options.khepri)) return;
-  if (options.khepri || (options.featureFlags === 'ask' && engine.person && (await engine.confirm(khepriQuestion)))) {
+  // The preflight is not repeated on resume, and does not cover the answer to the question below.
+  const obstacle = await khepriObstacle(
+    engine.members,
+    (await getOverview(engine.cluster.api, identityColumns)).rabbitmq_version ?? '',
+  );
+  if (obstacle !== undefined) engine.emit({ event: 'warning', message: `khepri_db is left disabled: ${obstacle}` });
+  else if (
+    options.khepri ||
+    (options.featureFlags === 'ask' && engine.person && (await engine.confirm(khepriQuestion)))
+  ) {
     await enable(engine, 'khepri_db', timeout);
   } else warnLeftDisabled(engine, ['khepri_db']);
 }
@@ -148,7 +159,7 @@ async function shouldEnable(engine: Engine, names: readonly string[]): Promise<b
 }
 
 function warnLeftDisabled(engine: Engine, names: readonly string[]): void {
-  const message = `feature flags left disabled: ${names.join(', ')}. To enable one later: ${commandToType('enable_feature_flag', ['NAME'])}`;
+  const message = `feature flags left disabled: ${names.join(', ')}. ${enableFlagsText(names.map((name) => ({ name })))}`;
   engine.emit({ event: 'warning', message });
 }
 

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { flags } from '../../../src/checks/preflight/features.js';
+import { khepri } from '../../../src/checks/preflight/khepri.js';
 import { NotPermitted } from '../../../src/errors.js';
 import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
@@ -49,4 +50,26 @@ test('does not assume that unreadable flags are enabled', async () => {
   expect(verdictLines(await flags(unknown, upgradeTo('4.0.9')))).toEqual([
     'blocker: could not be checked: mon may not\nthe tag administrator',
   ]);
+});
+
+test('4.2 without Khepri can take a patch, and the advice says that Khepri cannot be undone', async () => {
+  expect(await judge('4.2.5', '4.2.6', flag('khepri_db', 'disabled'))).toEqual([
+    expect.stringMatching(/^warning: .*cannot be undone.*enable_feature_flag khepri_db$/s),
+  ]);
+});
+
+test('flags that a finished upgrade left off do not block its repetition', async () => {
+  const finished = three({ version: '4.2.5', candidate: '4.2.5-1' }, { flags: [flag('rabbitmq_4.2.0', 'disabled')] });
+  expect(verdictLines(await flags(finished, upgradeTo('4.2.5')))).toEqual([expect.stringMatching(/^warning: stable/)]);
+});
+
+test.each([
+  ['3.11.28', '3.12.13', /^warning: --khepri has no effect/],
+  ['3.12.13', '3.13.7', /^blocker: 3.13.7 with Khepri can never be upgraded to 4.x.*omit --khepri$/],
+  ['3.13.7', '4.2.5', /^blocker: rabbit@mq1 does not list its exchange types/],
+])('--khepri from %s to %s', async (version, target, verdict) => {
+  expect(verdictLines(await khepri(three({ version }), upgradeTo(target, { khepri: true })))).toEqual([
+    expect.stringMatching(verdict),
+  ]);
+  expect(await khepri(three({ version }), upgradeTo(target))).toEqual([]);
 });

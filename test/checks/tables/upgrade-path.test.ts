@@ -106,8 +106,8 @@ it.each([
   ['4.2.10', '4.3.4', /4\.3\.5 or later/],
   ['3.13.7', '4.2.10', /delivery limit of 20/],
   ['3.13.7', '4.0.9', /delivery limit of 20/],
-  ['3.8.9', '3.9.29', /rather than 3\.8\.9 \(3\.8\.35 is available\)$/],
-  ['3.8.35', '3.9.0', /rather than 3\.9\.0 \(3\.9\.29 is available\)$/],
+  ['3.8.9', '3.9.29', /rather than 3\.8\.9 \(3\.8\.35 has been released\)$/],
+  ['3.8.35', '3.9.0', /rather than 3\.9\.0 \(3\.9\.29 has been released\)$/],
   ['3.8.9', '3.9.0', /rather than 3\.8\.9 .* and 3\.9\.0 /],
 ])('%s → %s has a caveat: %s', (from, to, message) => {
   expect(pathWarnings(from, to)).toContainEqual(expect.stringMatching(message));

@@ -54,7 +54,7 @@ withLab('bookworm', 'the advice about feature flags that are off', (lab) => {
     await host(1).run(['touch', '/var/lib/dpkg/info/rabbitmq-server.list']);
     const upgrade = ['rolling-upgrade', '--to', lab().version, '--skip-trial', '--feature-flags', 'leave', '--yes'];
     const before = async () => expect(await flags()).toContain('user_limits\tdisabled');
-    await follow('enable_feature_flag NAME', upgrade, { fill: { NAME: 'user_limits' }, after: 'done', before });
+    await follow('enable_feature_flag user_limits', upgrade, { after: 'done', before });
     expect(await flags()).toContain('user_limits\tenabled');
   });
 });

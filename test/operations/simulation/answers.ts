@@ -71,6 +71,7 @@ function overview(world: World, node: SimulatedNode) {
     object_totals: { connections: 2 * world.nodes.length, queues: world.queues.length },
     queue_totals: { messages: 100 },
     listeners: [],
+    exchange_types: [{ name: 'direct' }],
   };
 }
 

@@ -160,7 +160,14 @@ function draftQueue(source: Queue, policies: Record<PolicyKind, readonly FullPol
   return { queue, policies: user, 'operator-policies': operator };
 }
 
-function reasonToStay({ name = '', exclusive, auto_delete, durable, arguments: args }: Queue): string | undefined {
+/** Returns why no quorum queue can replace a classic queue; undefined if one can. */
+export function reasonToStay({
+  name = '',
+  exclusive,
+  auto_delete,
+  durable,
+  arguments: args,
+}: Queue): string | undefined {
   if (exclusive === true) return 'it is exclusive';
   if (auto_delete === true) return 'it is auto-delete';
   if (durable === false) return 'it is not durable';

@@ -1,6 +1,7 @@
 import { commandToType } from '../../../advice.js';
 import { printJson } from '../../../api/json.js';
 import type { Cluster } from '../../../cluster/cluster.js';
+import { findMirroringPolicies, leftoverPolicyAdvice } from '../../../cluster/definitions/mirroring-policies.js';
 import { noLimit, type PolicyCopy } from '../../../cluster/definitions/quorum/policies.js';
 import type { ClientAdvice } from '../../../cluster/definitions/quorum/redeclaration.js';
 import { counted, folded } from '../../../format/prose.js';
@@ -27,10 +28,15 @@ export async function showMigrationPlan(input: PlanInput): Promise<Result> {
   const { flags, cluster, signal, outputFormat } = input;
   if (flags.measure) input.note('Measuring the speed with test messages in a temporary virtual host ...');
   const plan = await planMigration(cluster, flags, { measure: flags.measure ? { signal } : undefined });
+  const { version } = plan.survey;
+  const leftovers =
+    outputFormat === 'json'
+      ? []
+      : leftoverPolicyAdvice(await findMirroringPolicies(cluster.api, version, flags.vhost), version);
   const text =
     outputFormat === 'json'
       ? visibleJson(printJson(hideInReport(migrationJson(plan))))
-      : folded(visibleLines(hideSecrets(migrationText(plan))));
+      : folded(visibleLines(hideSecrets(migrationText(plan, leftovers))));
   return {
     kind: 'passed',
     verbatim: true,
@@ -56,7 +62,7 @@ export function migrationJson(plan: MigrationPlan): object {
   };
 }
 
-export function migrationText(plan: MigrationPlan): string {
+export function migrationText(plan: MigrationPlan, leftovers: readonly string[] = []): string {
   const { survey, selection, vhosts, verdicts } = plan;
   const withWork = vhosts.filter((vhost) => convertedQueues(vhost).length > 0);
   const { pattern, policy, into, drop } = selection;
@@ -71,6 +77,7 @@ export function migrationText(plan: MigrationPlan): string {
     withWork.length === 0 ? '' : speedText(plan.speed),
     verdictsText(verdicts),
     isBlocked(plan) ? '' : next,
+    leftovers.join('\n'),
   ]
     .filter((part) => part !== '')
     .join('\n\n');
