@@ -32,12 +32,16 @@ export default class AddMember extends BaseCommand<typeof AddMember> {
     const { queue, node } = this.args;
     const { vhost, membership } = this.flags;
     const { rabbitmq } = await version();
-    if (!hasFeature(rabbitmq, 'quorum_membership')) {
-      if (membership !== undefined) throw new UsageError('--membership requires RabbitMQ 4.0 or later');
-    } else if (!(await listNodes(api, ['name', 'running'])).some(({ name, running }) => name === node && running)) {
+    if (membership !== undefined && !hasFeature(rabbitmq, 'quorum_membership'))
+      throw new UsageError('--membership requires RabbitMQ 3.13 or later');
+    if (
+      hasFeature(rabbitmq, 'new_member_is_validated') &&
+      !(await listNodes(api, ['name', 'running'])).some(({ name, running }) => name === node && running)
+    ) {
       throw new UsageError(`node ${node} is not a running member of the cluster`);
     }
-    if (!hasFeature(rabbitmq, 'quorum_members_over_http')) throw new NotOverHttp('HTTP cannot add members before 3.12');
+    if (!hasFeature(rabbitmq, 'quorum_members_over_http'))
+      throw new NotOverHttp(`HTTP cannot add members in RabbitMQ ${rabbitmq}`);
     await explainQuorumRefusal(addMember(api, { vhost, queue }, node, membership), { queue, vhost, version });
     return nothing;
   }

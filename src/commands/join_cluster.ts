@@ -29,7 +29,7 @@ export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
 
   async run(): Promise<Result> {
     const { node, args, settings, interactive, confirm, note } = this.context;
-    // Since 4.0 rabbitmqctl stops a running application without asking. Older versions refuse, so they need no
+    // Since 3.13 rabbitmqctl stops a running application without asking. Older versions refuse, so they need no
     // confirmation.
     if (interactive && !settings.apiOnly.value && (await restartsWithoutAsking(node))) {
       const confirmed = await confirm(
@@ -54,7 +54,7 @@ function joinFailureHint(node: string, member: string, output: string): string |
   return `${node} cannot reach ${member}. To find out why: ${commandToType('doctor', [node, member])}`;
 }
 
-/** 4.0 and later delete the data of a running application, with either metadata store; older versions refuse. */
+/** 3.13 and later delete the data of a running application, with either metadata store; older versions refuse. */
 async function restartsWithoutAsking(node: Node): Promise<boolean> {
   const { rabbitmq } = (await isRunning(node)) ? await node.version() : { rabbitmq: undefined };
   return rabbitmq !== undefined && hasFeature(rabbitmq, 'join_restarts_application');

@@ -19,11 +19,14 @@ export interface Difference {
   readonly onlyEffect?: true;
 }
 
+const all = ['3.8.9', '3.10.8', '3.12.13', '3.13.7', '4.0.5', '4.1.3', '4.2.5', '4.3.6'];
+const since = (version: string) => all.slice(all.indexOf(version));
+
 /** At most 15 entries. A listed row fails if it does not differ, which keeps the list current. */
 export const differences: readonly Difference[] = [
   {
     rows: [['list_users', '--formatter', 'pretty_table']],
-    versions: ['3.8.9', '3.10.8', '4.0.5', '4.3.6'],
+    versions: all,
     tool: 'tags joined without a separator; exit 70 and a stack trace if a name has characters outside Latin-1',
     ours: '│ u many tags │ [management, policymaker] │',
     oursCode: 0,
@@ -31,7 +34,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['list_permissions', '-p', 'v tab\tbed', '--formatter', 'pretty_table']],
-    versions: ['3.8.9', '3.10.8', '4.0.5', '4.3.6'],
+    versions: all,
     tool: 'a tab in a cell becomes blanks',
     ours: 'a tab in a cell is shown as \\t',
     oursCode: 0,
@@ -41,7 +44,7 @@ export const differences: readonly Difference[] = [
     rows: [['export_definitions', '-', '--formatter', 'json']],
     // 4.3.6 crashes if an argument contains a list with text.
     crashesOn: ['export_definitions'],
-    versions: ['3.8.9', '3.10.8', '4.0.5', '4.3.6'],
+    versions: all,
     tool: '{"message":"{\\"bindings\\":…"}, the document as a string in an object; 4.3.6 exits with 70 if a list contains text, even without the formatter',
     ours: 'the document',
     oursCode: 0,
@@ -49,7 +52,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['add_vhost', 'new', '--default-queue-type', 'nonsense']],
-    versions: ['3.8.9', '3.10.8', '4.0.5'],
+    versions: ['3.8.9', '3.10.8', '3.12.13', '3.13.7', '4.0.5'],
     tool: '3.8.9: no such option, exit 64; 3.10.8: banner, "invalid_queue_type", exit 69; 4.0.5: {:error, :invalid_queue_type, "nonsense"} on stdout, exit 0',
     ours: 'exit 65 like 4.3.6, without a request to the broker',
     oursCode: 65,
@@ -57,7 +60,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['add_vhost', '']],
-    versions: ['3.8.9', '3.10.8', '4.0.5', '4.3.6'],
+    versions: all,
     tool: 'creates a virtual host without a name',
     ours: 'exit 65: a name must not be empty',
     oursCode: 65,
@@ -66,7 +69,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['set_policy', '', '.*', '{"max-length":10}']],
-    versions: ['3.8.9', '3.10.8', '4.0.5', '4.3.6'],
+    versions: all,
     tool: 'creates a policy without a name',
     ours: 'exit 69: a name must not be empty',
     oursCode: 69,
@@ -75,7 +78,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['list_users', '--formatter', 'nonsense'], ...foreignFormatterRows.map(({ argv }) => argv)],
-    versions: ['3.8.9', '3.10.8', '4.0.5', '4.3.6'],
+    versions: all,
     tool: 'nonsense: exit 1 and a stack trace; formatters of another command: exit 70 and a stack trace, except that the plugins formatter prints a text in quotes',
     ours: 'exit 64 and a list of the valid formatters',
     oursCode: 64,
@@ -83,7 +86,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['list_queues', 'name', 'state', 'type', '--offline']],
-    versions: ['3.10.8', '4.0.5', '4.3.6'],
+    versions: since('3.10.8'),
     tool: 'the type of a classic queue that is down is rabbit_classic_queue, and its leader and members are empty',
     ours: 'classic, and the node that it is on',
     oursCode: 0,
@@ -114,7 +117,7 @@ export const differences: readonly Difference[] = [
       ['import_definitions', '-'],
       ['import_definitions', `${importPlace}/packed.json.gz`],
     ],
-    versions: ['3.8.9', '3.10.8', '4.0.5', '4.3.6'],
+    versions: all,
     tool: 'for -, 4.0.5 exits with 65: File - does not exist; no version can read a gzip file',
     ours: 'imports stdin and gzip files',
     oursCode: 0,
@@ -125,7 +128,7 @@ export const differences: readonly Difference[] = [
     rows: ['json', 'erlang'].map((formatter) => [
       ...['list_stream_tracking', 'events é', '--writer', '--formatter', formatter],
     ]),
-    versions: ['4.0.5', '4.3.6'],
+    versions: since('3.13.7'),
     tool: 'no output if the stream has no tracking data',
     ours: 'an empty list',
     oursCode: 0,
@@ -134,7 +137,7 @@ export const differences: readonly Difference[] = [
   {
     rows: [],
     crashesOn: ['--formatter'],
-    versions: ['3.8.9', '3.10.8', '4.0.5', '4.3.6'],
+    versions: all,
     tool: 'exit 70 and a stack trace if the formatter cannot print the result: report for anything but a report, json_stream and string_per_line for a single text, encrypted_conf_value for rows, pretty_table for names outside Latin-1, csv on 4.3.6 at the first cell with a list or tuple (an empty list gives an empty cell)',
     ours: 'the result in the closest format: "[administrator]" in csv',
     oursCode: 0,

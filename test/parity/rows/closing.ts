@@ -26,8 +26,8 @@ const one = (...words: string[]): Row => ({ argv: ['close_connection', ...words]
 /** Since 4.1 HTTP lists new connections late, so rabbitctl uses the node tool. */
 const byToolSince41 = (...rows: readonly Row[]): readonly Row[] =>
   rows.flatMap((row) => [
-    { ...row, until: '4.1.0' },
-    { ...row, since: '4.1.0', asksTool: true as const },
+    { ...row, until: '4.3.0' },
+    { ...row, since: '4.3.0', asksTool: true as const },
   ]);
 
 export const closingRows: readonly Row[] = [

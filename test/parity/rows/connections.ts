@@ -39,8 +39,8 @@ export const connectionRows: readonly Row[] = [
   ...ofChannels.map((column) => channels('name', column)),
   ...formatters.map((formatter) => channels(...ofChannels, '--formatter', formatter)),
   byTool(channels('connection', 'name')),
-  { ...channels('name', 'global_prefetch_count'), until: '4.0.0' },
-  { ...channels('name', 'global_prefetch_count'), since: '4.0.0' },
+  { ...channels('name', 'global_prefetch_count'), until: '4.0.3' },
+  { ...channels('name', 'global_prefetch_count'), since: '4.0.3' },
   channels('user', '--no-table-headers'),
   channels('nonsense', 'name'),
 ];

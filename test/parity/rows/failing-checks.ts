@@ -68,7 +68,7 @@ export const failingCheckRows: readonly Row[] = [
   ),
   ...both(check('check_if_metadata_store_is_initialized'), uninitialised),
   ...both(check('check_if_metadata_store_is_initialized_with_data'), uninitialised),
-  ...both({ argv: ['node_health_check'] }, { ...withMemoryAlarm, until: '4.0.0', code: 70 }),
+  ...both({ argv: ['node_health_check'] }, { ...withMemoryAlarm, until: '3.13.0', code: 70 }),
   ...both(check('check_for_quorum_queues_without_an_elected_leader', '-p', '/', '^leaderless$'), {
     setup: [
       ...[remove(leaderless), put(leaderless, { durable: true, arguments: { 'x-queue-type': 'quorum' } })],

@@ -84,7 +84,7 @@ const peek = (...words: string[]): Row => ({
 export const memberOfQueueRows: readonly Row[] = [
   { ...queueTool('add_member', 'raft', 'rabbit@HOST2'), setup: [...joined, ...queueOf(1)], probes, code: 0 },
   { ...queueTool('add_member', 'raft', 'rabbit@HOST2', '--formatter', 'json'), ...alone, code: 0 },
-  { ...queueTool('add_member', 'raft', 'rabbit@HOST2', '--membership', 'voter'), ...alone, since: '4.0.0', code: 0 },
+  { ...queueTool('add_member', 'raft', 'rabbit@HOST2', '--membership', 'voter'), ...alone, since: '3.13.0', code: 0 },
   { ...queueTool('delete_member', 'raft', 'rabbit@HOST2'), ...both, code: 0 },
   { ...queueTool('delete_member', 'raft', 'rabbit@HOST2', '--formatter', 'json'), ...both, code: 0 },
   { ...queueTool('grow', 'rabbit@HOST2', 'all'), ...alone, asksTool: true, code: 0 },

@@ -10,7 +10,7 @@ const allWays = (...words: string[]): readonly Row[] => [
   diagnostics(...words, '--formatter', 'json'),
   diagnostics(...words, '--dry-run'),
 ];
-const since43 = (rows: readonly Row[]): readonly Row[] => rows.map((row) => ({ ...row, since: '4.3.0' }));
+const from = (since: string, rows: readonly Row[]): readonly Row[] => rows.map((row) => ({ ...row, since }));
 const ofUpgrade = (...words: string[]): Row => ({ argv: words, tool: 'rabbitmq-upgrade' });
 
 /** The amounts change from call to call; the categories do not. */
@@ -55,27 +55,27 @@ export const nodeFactRows: readonly Row[] = [
     ...allWays('check_if_node_is_mirror_sync_critical'),
   ]),
   diagnostics('check_certificate_expiration', '--unit', 'stone'),
-  ...allWays('check_if_any_deprecated_features_are_used').map((row) => ({ ...row, since: '4.0.0' })),
+  ...allWays('check_if_any_deprecated_features_are_used').map((row) => ({ ...row, since: '3.13.0' })),
   diagnostics('check_port_connectivity'),
   diagnostics('check_port_connectivity', '--formatter', 'json'),
-  ...mirroringLists.flatMap((name) => allWays(name).map((row) => ({ ...row, since: '4.0.0' }))),
+  ...mirroringLists.flatMap((name) => allWays(name).map((row) => ({ ...row, since: '3.13.0' }))),
   ...[[], ['-q'], ['--formatter', 'json'], ['--dry-run'], ['surplus']].map(
-    (words): Row => ({ argv: ['remove_classic_queue_mirroring_from_policies', ...words], since: '4.0.0' }),
+    (words): Row => ({ argv: ['remove_classic_queue_mirroring_from_policies', ...words], since: '3.13.0' }),
   ),
   // 3.13 added these commands; earlier tools do not have them.
-  ...mirroringLists.map((name): Row => ({ ...diagnostics(name), until: '4.0.0', code: 64 })),
+  ...mirroringLists.map((name): Row => ({ ...diagnostics(name), until: '3.13.0', code: 64 })),
   {
     argv: ['remove_classic_queue_mirroring_from_policies'],
     ...{ name: 'remove_classic_queue_mirroring_from_policies before 3.13' },
-    ...{ until: '4.0.0', code: 64 },
+    ...{ until: '3.13.0', code: 64 },
   },
   { argv: ['environment', '--formatter', 'json'], asksTool: '3.10.13' },
   { argv: ['environment', '--dry-run'] },
-  ...since43(allWays('check_if_metadata_store_is_initialized')),
-  ...since43(allWays('check_if_metadata_store_is_initialized_with_data')),
-  ...since43(allWays('has_reached_target_cluster_size')),
-  ...since43(allWays('check_for_quorum_queues_without_an_elected_leader', '.*')),
-  ...since43([diagnostics('check_for_quorum_queues_without_an_elected_leader', '--across-all-vhosts', '^a b')]),
+  ...from('4.0.6', allWays('check_if_metadata_store_is_initialized')),
+  ...from('4.0.6', allWays('check_if_metadata_store_is_initialized_with_data')),
+  ...from('4.2.4', allWays('has_reached_target_cluster_size')),
+  ...from('4.0.8', allWays('check_for_quorum_queues_without_an_elected_leader', '.*')),
+  ...from('4.0.8', [diagnostics('check_for_quorum_queues_without_an_elected_leader', '--across-all-vhosts', '^a b')]),
   {
     ...diagnostics('check_if_metadata_store_is_initialized'),
     until: '4.0.6',
@@ -144,7 +144,7 @@ export const nodeFactChangeRows: readonly Row[] = [
   ...[[], ['--formatter', 'json'], ['-s']].map(
     (words): Row => ({
       ...diagnostics('check_if_any_deprecated_features_are_used', ...words),
-      ...{ name: `deprecated features in use ${words.join(' ')}`, setup: [transient], since: '4.0.0', code: 69 },
+      ...{ name: `deprecated features in use ${words.join(' ')}`, setup: [transient], since: '3.13.0', code: 69 },
     }),
   ),
   ...[[], ['-s'], ['--formatter', 'json']].map(
@@ -174,17 +174,17 @@ export const nodeFactChangeRows: readonly Row[] = [
     ['nobody', '--formatter', 'json'],
     ['nobody', '--formatter', 'csv'],
     ['matched', '-p', 'nowhere'],
-  ].map((words): Row => ({ ...diagnostics('list_policies_that_match', ...words), setup: matched, since: '4.0.0' })),
+  ].map((words): Row => ({ ...diagnostics('list_policies_that_match', ...words), setup: matched, since: '3.12.9' })),
   {
     ...diagnostics('list_policies_that_match', 'matched'),
-    ...{ name: 'list_policies_that_match of a pattern that only the broker reads', since: '4.0.0', asksTool: true },
+    ...{ name: 'list_policies_that_match of a pattern that only the broker reads', since: '3.12.9', asksTool: true },
     setup: [
       ...matched,
       put(`policies/${root}/any`, { pattern: '(?i)MATCH', definition: { expires: 9 }, 'apply-to': 'all' }),
     ],
     probes: [{ method: 'DELETE', path: `policies/${root}/any` }],
   },
-  { ...diagnostics('list_policies_that_match'), since: '4.0.0' },
+  { ...diagnostics('list_policies_that_match'), since: '3.12.9' },
   { ...ofUpgrade('post_upgrade'), asksTool: true },
   { ...ofUpgrade('post_upgrade', '--formatter', 'json'), asksTool: true },
 ];

@@ -15,7 +15,7 @@ const both = (argv: readonly string[], more: Partial<Row> = {}): readonly Row[] 
 ];
 const inVhost = ['-p', 'v x'];
 const nowhere = ['-p', 'no such vhost'];
-const changed = { since: '4.0.0' };
+const changed = { since: '3.12.0' };
 
 const clear: readonly Row[] = [
   ...both(['clear_permissions', 'old', ...inVhost]),

@@ -28,7 +28,7 @@ const firstVersions: readonly (readonly [RegExp, string])[] = [
 /** Up to 3.x HTTP lacks data that the tools print, so rabbitctl falls back. Usage errors need no fallback. */
 const onAllVersions = (row: Row): Row => {
   const since = firstVersions.find(([command]) => command.test(row.argv[0] ?? ''))?.[1];
-  const asked = row.code === 64 ? {} : { asksTool: '4.0.0', mask: masks.pids };
+  const asked = row.code === 64 ? {} : { asksTool: '3.13.0', mask: masks.pids };
   return { ...(since === undefined ? {} : { since }), ...asked, ...row };
 };
 

@@ -47,5 +47,5 @@ const rowsOf = (name: string): readonly Row[] => [
 export const signingKeyRows: readonly Row[] = [
   // Since 4.0 add_uaa_key is an alias of add_signing_key.
   ...rowsOf('add_uaa_key'),
-  ...rowsOf('add_signing_key').map((row): Row => ({ ...row, since: '4.0.0' })),
+  ...rowsOf('add_signing_key').map((row): Row => ({ ...row, since: '3.13.0' })),
 ];

@@ -53,7 +53,7 @@ export const thrownAwayRows: readonly Row[] = [
     probes: [shell(3, 'ls -d /var/lib/rabbitmq/mnesia/*renam* || true')],
     code: 0,
     since: '3.8.10',
-    until: '4.0.0',
+    until: '3.13.0',
   }),
   // The 3.8.9 tool does not find the directory and prints its arguments, to which rabbitctl adds some.
   third({
@@ -63,7 +63,7 @@ export const thrownAwayRows: readonly Row[] = [
     only: 'exit code',
     until: '3.8.10',
   }),
-  third({ argv: ['rename_cluster_node', 'rabbit@HOST3', 'rabbit@renamed'], since: '4.0.0', code: 0 }),
+  third({ argv: ['rename_cluster_node', 'rabbit@HOST3', 'rabbit@renamed'], since: '3.13.0', code: 0 }),
   third({
     argv: ['force_standalone_khepri_boot'],
     setup: [...joined, on(3, 'start_app')],

@@ -17,7 +17,7 @@ const addUser: readonly Row[] = [
   { argv: ['add_user', 'new', 'pass word'], ...fresh('new', 'pass word') },
   { argv: ['add_user', 'new'], stdin: 'from stdin é\n', mask: masks.prompt, ...fresh('new', 'from stdin é') },
   // Without a banner, 4.0.5 waits forever for a line of stdin.
-  { argv: ['add_user', 'new', '-q'], until: '4.0.0', stdin: 'no newline', ...fresh('new', 'no newline') },
+  { argv: ['add_user', 'new', '-q'], until: '3.12.12', stdin: 'no newline', ...fresh('new', 'no newline') },
   {
     argv: ['add_user', 'new'],
     name: 'rabbitmqctl add_user new, nothing on stdin',
@@ -27,7 +27,7 @@ const addUser: readonly Row[] = [
   },
   {
     argv: ['add_user', 'new', '-s'],
-    until: '4.0.0',
+    until: '3.12.12',
     name: 'rabbitmqctl add_user new -s, two lines on stdin',
     stdin: 'first\nsecond\n',
     ...fresh('new', 'first'),

@@ -20,7 +20,7 @@ const existing = {
 const atLimit = {
   setup: [ctl('eval', 'application:set_env(rabbit, vhost_max, 1).'), ...fresh().setup],
   probes: [ctl('eval', 'application:unset_env(rabbit, vhost_max).'), get(vhost('new'))],
-  since: '4.0.0',
+  since: '3.12.0',
   code: 64,
   mask: masks.refusalLog,
 };
@@ -34,7 +34,7 @@ export const vhostRows: readonly Row[] = [
   { argv: ['add_vhost', 'new', '--tags', 'a,b c'], ...fresh() },
   {
     argv: ['add_vhost', 'new', '--tags', 'a'],
-    since: '4.0.0',
+    since: '3.12.0',
     setup: fresh().setup,
     probes: [get(vhost('new'), 'cluster_state')],
   },
