@@ -40,7 +40,7 @@ export interface ClientConnection {
 
 /**
  * Lists all connections to the cluster, or only the user's own without the tag monitoring or administrator. The list is
- * current up to 4.0; in 4.3 a new connection appears after a few seconds.
+ * current up to 4.2; in 4.3 a new connection appears after a few seconds.
  */
 export async function listClientConnections(api: ManagementApi): Promise<readonly ClientConnection[]> {
   return expectList(api, await api.request('GET', path`connections`, { query: bypassStatistics }));

@@ -117,6 +117,7 @@ export function createContext(
     kind: 'passed',
     asTable: (columns) =>
       nodeTool({ ...options, forward: ['--formatter', 'table', ...withColumns(command, input.forward, columns)] }),
+    asTerms: () => nodeTool({ ...options, forward: ['--quiet', '--formatter', 'erlang', ...input.forward] }),
     start: async (sink) => {
       const target = options.node ?? asked ?? (await cluster.target());
       const tool = forwardToNodeTool(command, name, input, settings, target, {

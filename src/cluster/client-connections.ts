@@ -26,7 +26,7 @@ export interface ConnectionPlugin {
 }
 
 /**
- * Lists a plugin's connections. Throws NotOverHttp to fall back to the node tool before 4.0, where the HTTP data
+ * Lists a plugin's connections. Throws NotOverHttp to fall back to the node tool before 3.13, where the HTTP data
  * differs, or if no node runs the plugin, where rabbitmqctl does not know the command.
  */
 export async function listPluginConnections(

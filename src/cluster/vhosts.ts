@@ -74,7 +74,7 @@ export function sharingReads(cluster: Cluster): Cluster {
 }
 
 /**
- * Updates the given fields and resends the others, which PUT would reset. Up to 3.8, only tracing can be changed this
+ * Updates the given fields and resends the others, which PUT would reset. Before 3.9.5, only tracing can be changed this
  * way. Throws NotFound.
  */
 export async function changeVhost(

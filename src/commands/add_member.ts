@@ -41,7 +41,7 @@ export default class AddMember extends BaseCommand<typeof AddMember> {
       throw new UsageError(`node ${node} is not a running member of the cluster`);
     }
     if (!hasFeature(rabbitmq, 'quorum_members_over_http'))
-      throw new NotOverHttp(`HTTP cannot add members in RabbitMQ ${rabbitmq}`);
+      throw new NotOverHttp('HTTP cannot add members before 3.11.19 and 3.12.1');
     await explainQuorumRefusal(addMember(api, { vhost, queue }, node, membership), { queue, vhost, version });
     return nothing;
   }

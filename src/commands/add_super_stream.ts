@@ -19,7 +19,7 @@ export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
     vhost,
     partitions: integer('number of partitions; 3 by default', undefined),
     'binding-keys': option('comma-separated keys, instead of --partitions'),
-    'routing-keys': option('name of --binding-keys before 3.11'),
+    'routing-keys': option('name of --binding-keys before 3.11.26 and 3.12.10'),
     'max-length-bytes': option('maximum size, such as 20gb'),
     'max-age': option('maximum age in ISO 8601, such as P1D'),
     'stream-max-segment-size-bytes': option('maximum segment size, such as 500mb'),

@@ -25,7 +25,7 @@ export default class DeleteMember extends BaseCommand<typeof DeleteMember> {
     const { queue, node } = this.args;
     const { vhost } = this.flags;
     if (!hasFeature((await version()).rabbitmq, 'quorum_members_over_http'))
-      throw new NotOverHttp('HTTP cannot remove members before 3.12');
+      throw new NotOverHttp('HTTP cannot remove members before 3.11.19 and 3.12.1');
     await explainQuorumRefusal(deleteMember(api, { vhost, queue }, node), { queue, vhost, version }).catch(
       ignoreNonMember,
     );

@@ -15,7 +15,11 @@ export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
   static override readonly tool = 'rabbitmqctl';
   static override readonly target = 'node';
   static override args = { name: text('name of the shovel') };
-  static override flags = { vhost, force: flag('delete it even if it is protected; since 4.0'), ...ifExists('shovel') };
+  static override flags = {
+    vhost,
+    force: flag('delete it even if it is protected; since 3.13.3'),
+    ...ifExists('shovel'),
+  };
   static override examples = ['rabbitctl -n rabbit@mq1 delete_shovel orders'];
 
   override banner(): Banner {

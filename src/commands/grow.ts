@@ -5,7 +5,7 @@ import { flag, option, text } from '../cli/flags/input.js';
 import { checkMembership, checkStrategy, membership } from '../cli/flags/queues.js';
 import { runWithUnknownOutcome } from '../cli/http-alone.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { NotOverHttp } from '../errors.js';
+import { NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 
 export default class Grow extends BaseCommand<typeof Grow> {
@@ -34,7 +34,9 @@ export default class Grow extends BaseCommand<typeof Grow> {
     return runWithUnknownOutcome('HTTP does not report the result for each queue', this.context, async () => {
       const { rabbitmq } = await this.version();
       if (!hasFeature(rabbitmq, 'quorum_members_over_http'))
-        throw new NotOverHttp('HTTP cannot add members before 3.12');
+        throw new NotOverHttp('HTTP cannot add members before 3.11.19 and 3.12.1');
+      if (membership !== undefined && !hasFeature(rabbitmq, 'quorum_membership'))
+        throw new UsageError('--membership requires RabbitMQ 3.13 or later');
       await mapNotFound(
         growOnNode(cluster.api, args.node, { strategy: args.strategy, vhosts, queues, membership }),
         noSuchMember(args.node),

@@ -27,7 +27,7 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
   // Base64(salt ++ hash(salt ++ password)), as in rabbit_password. Contacts no node.
   async run(): Promise<Result> {
     const { args, flags, outputFormat, readSecret } = this.context;
-    const password = args.cleartext_password ?? (await readSecret('Password: '));
+    const password = args.cleartext_password ?? (await readSecret('Password: ', 69));
     refuseEmpty(password);
     const salt = randomBytes(4);
     const digest = createHash(parseAlgorithm(flags['hashing-algorithm'])).update(salt).update(password).digest();

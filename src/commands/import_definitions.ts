@@ -55,7 +55,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     return `Importing definitions in ${this.flags.format === 'json' ? 'JSON' : 'Erlang term format'} from ${isStdin(file) ? 'standard input' : `a file at "${file}"`} ...`;
   }
 
-  // The node tool would read a file on the node's machine, and its stdin is closed since 4.0.
+  // The node tool would read a file on the node's machine, and its stdin is closed since 3.12.12.
   override fallback(): Result {
     return { kind: 'passed', start: () => Promise.reject(localFileError()) };
   }

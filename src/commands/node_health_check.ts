@@ -11,7 +11,7 @@ const alternativesHint =
 
 export default class NodeHealthCheck extends BaseCommand<typeof NodeHealthCheck> {
   static override readonly section = 'deprecated';
-  static override summary = 'Up to 3.x: runs a broad health check of the node; does nothing since 4.0';
+  static override summary = 'Up to 3.12: runs a broad health check of the node; does nothing since 3.13';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
   static override readonly target = 'node';

@@ -3,7 +3,7 @@ import { text, words } from '../cli/flags/input.js';
 
 export default class RenameClusterNode extends NodeToolCommand<typeof RenameClusterNode> {
   static override readonly section = 'deprecated';
-  static override summary = 'Up to 3.x: renames members; does nothing since 4.0';
+  static override summary = 'Up to 3.12: renames members; does nothing since 3.13';
   static override readonly tool = 'rabbitmqctl';
   static override readonly target = 'node';
   static override args = {

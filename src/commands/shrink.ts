@@ -20,7 +20,7 @@ export default class Shrink extends BaseCommand<typeof Shrink> {
     return runWithUnknownOutcome('HTTP does not report the result for each queue', this.context, async () => {
       const { rabbitmq } = await this.version();
       if (!hasFeature(rabbitmq, 'quorum_members_over_http'))
-        throw new NotOverHttp('HTTP cannot remove members before 3.12');
+        throw new NotOverHttp('HTTP cannot remove members before 3.11.19 and 3.12.1');
       await mapNotFound(shrinkOnNode(this.cluster.api, this.args.node), noSuchMember(this.args.node));
     });
   }

@@ -3,7 +3,7 @@ import { text } from '../cli/flags/input.js';
 
 export default class UpdateClusterNodes extends NodeToolCommand<typeof UpdateClusterNodes> {
   static override readonly section = 'deprecated';
-  static override summary = 'Up to 3.x: updates the member list of a stopped node; does nothing since 4.0';
+  static override summary = 'Up to 3.12: updates the member list of a stopped node; does nothing since 3.13';
   static override readonly tool = 'rabbitmqctl';
   static override readonly target = 'node';
   static override args = { seed_node: text('member to fetch the list from') };

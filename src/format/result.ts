@@ -36,6 +36,8 @@ export interface PassThroughResult {
   readonly writesFiles?: boolean;
   /** Only a node tool has this: it repeats a list as a table of these columns. */
   readonly asTable?: (columns: readonly string[]) => PassThroughResult;
+  /** Only a node tool has this: it repeats the command with the Erlang formatter. */
+  readonly asTerms?: () => PassThroughResult;
   /** Replaces `start` for `--output json`, if the report may be too long to hold as text. */
   readonly longReport?: () => Promise<LongReport>;
 }

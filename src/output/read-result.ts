@@ -62,7 +62,7 @@ async function readTool(
 ): Promise<void> {
   const { stdout, stderr } = await collectToolOutput(tool);
   reader.note(stderr);
-  const term = parseOutput(stdout, reader.answer.source, reader.note);
+  const term = await restoreJoinedLists(parseOutput(stdout, reader.answer.source, reader.note), tool, reader);
   const read = (namePid: NonNullable<Reading['namePid']>) =>
     itemsOf(term, { ...reader, reading: { ...reader.reading, namePid } });
   const pids: string[] = [];
@@ -77,6 +77,17 @@ async function readTool(
   await reader.emit(
     pids.length === 0 ? items : read(pidNamer(pids, (await collectToolOutput(asTable([...columns]))).stdout)),
   );
+}
+
+/**
+ * The JSON formatter of 4.1.2 to 4.1.4 joins a list of strings into one string, without a separator. Their Erlang terms
+ * have the list. The answer itself shows the fault, so other versions need no version lookup.
+ */
+async function restoreJoinedLists(json: Term, { asTerms }: PassThroughResult, { answer, note }: Reader): Promise<Term> {
+  const joined = Object.entries(answer.stringLists ?? {}).filter(([key]) => typeof fieldsOf(json)[key] === 'string');
+  if (joined.length === 0 || asTerms === undefined) return json;
+  const terms = parseOutput((await collectToolOutput(asTerms())).stdout, 'erlang', note);
+  return { ...fieldsOf(json), ...Object.fromEntries(joined.map(([key, find]) => [key, find(terms, key)])) };
 }
 
 /** Reads a report that rabbitctl itself prints as JSON. The report is valid even if the command then fails. */

@@ -45,7 +45,7 @@ describe('add_member', () => {
 
   it.each([
     ['4.0.5', 65],
-    ['3.13.7', 69],
+    ['3.13.7', 65],
   ])('uses the exit code of %s for a missing queue', async (rabbitmq, exitCode) => {
     const answers = { ...nodes, [adding]: refusal(503, 'not_found') };
     expect((await runCommand(addMember, { args, rabbitmq, answers })).error).toMatchObject({ exitCode });

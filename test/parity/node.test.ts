@@ -1,6 +1,7 @@
 import { describeRows } from './describe-rows.js';
 import { awaitNodeStatistics } from './fixtures.js';
 import { interceptorRows } from './rows/interceptors.js';
+import { mirroringPolicyRows } from './rows/mirroring-policies.js';
 import { nodeFactChangeRows, nodeFactRows } from './rows/node-facts.js';
 import { nodeToolChangeRows, nodeToolRows } from './rows/node-tools.js';
 import { withoutNodeRows } from './rows/without-node.js';
@@ -11,7 +12,7 @@ describeRows(
   'node',
   {
     reads: [...nodeFactRows, ...nodeToolRows, ...withoutNodeRows, ...interceptorRows, ...wrongWordRows],
-    writes: [...nodeFactChangeRows, ...nodeToolChangeRows],
+    writes: [...mirroringPolicyRows, ...nodeFactChangeRows, ...nodeToolChangeRows],
   },
   {
     batched: true,

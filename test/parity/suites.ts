@@ -1,8 +1,10 @@
 import { findLab, type Lab } from '../lab/lab.js';
+import { repackUnavailable } from '../lab/repacked.js';
 import { reportToStderr } from '../lab/report.js';
 import { startLab } from '../lab/shared-labs.js';
 import { takeLab } from '../lab/take-lab.js';
 import { lacksHosts, sharedLabs } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { recorded } from './recorded.js';
 
 export interface Suite {
@@ -28,6 +30,8 @@ export interface OpenLab {
 
 /** The first suite runs all rows. The others run the rows whose recorded output differs from earlier suites. */
 const usual = ['trixie', 'bookworm', 'bullseye', 'forky'];
+/** Only the sweep compares these. */
+const repacked = ['3.12', '3.13', '4.1', '4.2'];
 
 /**
  * The suites to compare: all, only the first, or those in RABBITCTL_PARITY_SUITES (`bullseye,forky`). `bookworm:b` uses
@@ -35,7 +39,7 @@ const usual = ['trixie', 'bookworm', 'bullseye', 'forky'];
  */
 export function paritySuites(allVersions: boolean): readonly Suite[] {
   const chosen = process.env.RABBITCTL_PARITY_SUITES;
-  const defaults = allVersions ? usual : usual.slice(0, 1);
+  const defaults = allVersions ? [...usual, ...(runsTier('all') ? repacked : [])] : usual.slice(0, 1);
   return (chosen ? chosen.split(',') : defaults).map((text) => {
     const [name = '', byHand] = text.split(':');
     const prefixes = byHand === undefined ? sharedLabs(name) : [byHand];
@@ -44,7 +48,13 @@ export function paritySuites(allVersions: boolean): readonly Suite[] {
     const shared = chosen ? 3 : (lab?.hosts.length ?? 0);
     const own = ownHosts(name);
     if (lab === undefined)
-      return { name, reason: lacksHosts(name), version: canStart() && known ? known : undefined, shared, open: own };
+      return {
+        name,
+        reason: lacksHosts(name),
+        version: canStart() && known && !repackUnavailable(name) ? known : undefined,
+        shared,
+        open: own,
+      };
     const open: Suite['open'] = async (hosts) => {
       if (lab.hosts.length < hosts && canStart()) return own(hosts);
       const taken = await takeLab(prefixes);
@@ -57,7 +67,11 @@ export function paritySuites(allVersions: boolean): readonly Suite[] {
 /** If the user specified the labs, start no others. */
 const canStart = (): boolean => process.env.RABBITCTL_LABS === undefined && sharedLabs(usual[0] ?? '').length > 0;
 
+/** A prefix has only letters. */
+const ownPrefix = (suite: string): string =>
+  repacked.includes(suite) ? `pa${'abcd'[repacked.indexOf(suite)]}` : suite.slice(0, 3);
+
 const ownHosts = (suite: string) => async (hosts: number) => {
-  const started = await startLab({ suite, hosts, prefix: suite.slice(0, 3) }, (line) => reportToStderr(`  ${line}`));
+  const started = await startLab({ suite, hosts, prefix: ownPrefix(suite) }, (line) => reportToStderr(`  ${line}`));
   return started && { ...started, isOwn: true };
 };

@@ -1,7 +1,7 @@
 import { type Recorded, type RecordedRow, recorded } from '../parity/recorded.js';
 import { commands } from './snapshot.js';
 
-const suites = ['bullseye', 'bookworm', 'trixie', 'forky'];
+const suites = ['bullseye', 'bookworm', '3.12', '3.13', 'trixie', '4.1', '4.2', 'forky'];
 
 /** docs/parity.md: for each command, what the last full run compared and how rabbitctl answered. */
 export function parityText(): string {
@@ -36,11 +36,8 @@ Each cell shows how rabbitctl answered on that version, and how many rows passed
 | differs | rows listed in [differences.md](differences.md) |
 | empty | that version does not have the command |
 
-The test hosts have no version between 3.10.8 and 4.0.5, so commands that work only on 3.13 were never compared with its tool:
-\`list_policies_with_classic_queue_mirroring\`, \`list_operator_policies_with_classic_queue_mirroring\`,
-\`check_if_cluster_has_classic_queue_mirroring_policy\` and \`remove_classic_queue_mirroring_from_policies\` follow its
-source and are tested against mock HTTP responses. Their errors on other versions are compared: the commands are unknown before 3.13
-and fail since 4.0.
+3.8.9, 3.10.8, 4.0.5 and 4.3.6 are Debian's packages. The other versions are builds from conda-forge, repacked in the layout of
+RabbitMQ's own packages.
 `;
 
 const rowsOfCommand = (run: Recorded, name: string): readonly RecordedRow[] =>

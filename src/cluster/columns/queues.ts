@@ -42,7 +42,7 @@ const fractionColumn = (name: string): QueueColumn => ({
     queue[name] === 1 && queue.type === 'classic' ? new Float(1) : field(name, 'classic').term(queue, ''),
 });
 
-/** Member columns of quorum queues and streams. Since 4.0, classic queues report their single node. */
+/** Member columns of quorum queues and streams. Since 4.0.3, classic queues report their single node. */
 const memberColumn = (name: 'leader' | 'members' | 'online'): QueueColumn => ({
   fields: [name, 'node'],
   versioned: true,

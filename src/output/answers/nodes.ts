@@ -28,7 +28,7 @@ import {
   withOption,
   without,
 } from '../shapes/shape.js';
-import { entriesOf, fieldsOf, isList, pairsAsTuples } from '../shapes/terms.js';
+import { entriesOf, fieldsOf, isList, pairsAsTuples, textOf } from '../shapes/terms.js';
 
 const listener = { ...each(text, 'node protocol purpose'), interface: address, port: integer };
 const alarms = objects(each(text, 'node resource type'));
@@ -89,10 +89,14 @@ const pluginChange = single('json', { mode: text, ...each(texts, 'set enabled di
   isList(term) ? (term.at(-1) ?? null) : term,
 );
 
+const sameKey = (terms: Term, key: string): Term => fieldsOf(terms)[key] ?? null;
+/** The tool prints either a list, or one text with a line for each item. */
+const listOrLines = (terms: Term): Term => textOf(terms)?.split('\n') ?? terms;
+
 /** The commands that describe a node. */
 export const nodeAnswers: Answers = {
-  status,
-  cluster_status: clusterStatus,
+  status: { ...status, stringLists: each(sameKey, 'active_plugins config_files log_files') },
+  cluster_status: { ...clusterStatus, stringLists: { running_nodes: sameKey } },
   alarms: rows('json', each(text, 'node resource'), alarmRows),
   listeners: rows('erlang', listener, inside('listeners')),
   certificates: rows('erlang', { ...listener, ...each(printed, 'certfile cacertfile') }, (term) =>
@@ -104,7 +108,7 @@ export const nodeAnswers: Answers = {
   },
   ...each(values(text), 'list_ciphers list_hashes tls_versions log_tail'),
   discover_peers: values(text, (term) => (term === 'No peers discovered' ? [] : term)),
-  log_location: { ...values(text, inside('paths')), source: 'json' },
+  log_location: { ...values(text, inside('paths')), source: 'json', stringLists: { paths: listOrLines } },
   log_tail_stream: { kind: 'stream', source: 'text', shape: text },
   consume_event_stream: stream('json', { event: text, timestamp: integer, details: table }, (term) => {
     const { event = null, timestamp_in_ms: timestamp = null, ...details } = fieldsOf(term);
@@ -160,11 +164,14 @@ export const nodeAnswers: Answers = {
     applies_to: prepared(texts, (term) => (typeof term === 'string' ? (term.match(/[^, ]+/g) ?? []) : term)),
   }),
   list_trust_store_certificates: rows('erlang', each(text, 'name serial subject issuer validity')),
-  resolve_hostname: single(
-    'json',
-    { ...each(text, 'hostname address_family'), addresses: listOf(address) },
-    without('node', 'result'),
-  ),
+  resolve_hostname: {
+    ...single(
+      'json',
+      { ...each(text, 'hostname address_family'), addresses: listOf(address) },
+      without('node', 'result'),
+    ),
+    stringLists: { addresses: listOrLines },
+  },
   resolver_info: single(
     'json',
     { ...each(text, 'lookup hosts_file resolv_conf'), settings: mapOf(erlangValue) },
@@ -202,10 +209,11 @@ export const nodeAnswers: Answers = {
   ...each(pluginChange, 'plugins:enable plugins:disable plugins:set'),
 };
 
-/** Both HTTP and the node tools give a sentence for each alarm. */
+/** Both HTTP and the node tools give a sentence for each alarm. The tools of 4.1.2 to 4.1.4 join the sentences. */
 function alarmRows(term: Term): Term {
   const { local = [], global = [] } = fieldsOf(term);
-  return [...new Set([local, global].flat().map(String))].map((line) => {
+  const start = new RegExp(`(?=(?:${Object.keys(resources).join('|')}) alarm on node )`);
+  return [...new Set([local, global].flat().flatMap((lines) => String(lines).split(start)))].map((line) => {
     const [, name = line, node = null] = /^(.*) alarm on node (.*)$/.exec(line) ?? [];
     return { node, resource: resources[name] ?? name };
   });

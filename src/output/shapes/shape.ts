@@ -161,6 +161,11 @@ export interface Answer {
   readonly source: 'erlang' | 'json' | 'text';
   /** Rearranges the command's value or the tool's output before the shape reads it. */
   readonly prepare?: ((term: Term) => Term) | undefined;
+  /**
+   * The keys of the tool's JSON that hold lists of strings, each with a function that finds the list in the tool's Erlang
+   * terms. Only for commands that change nothing, because they may run twice.
+   */
+  readonly stringLists?: Readonly<Record<string, (terms: Term, key: string) => Term>>;
 }
 
 export interface CommandInput {

@@ -93,7 +93,7 @@ export const shovelRows: readonly Row[] = [
   { argv: ['restart_shovel'] },
   { argv: ['delete_shovel', 'plain'], setup: runs('plain'), probes },
   { argv: ['delete_shovel', 'plain', ...json], setup: runs('plain'), probes },
-  { argv: ['delete_shovel', 'plain', '--force'], setup: runs('plain'), probes, asksTool: true, since: '4.2.0' },
+  { argv: ['delete_shovel', 'plain', '--force'], setup: runs('plain'), probes, asksTool: true, since: '3.13.3' },
   { argv: ['delete_shovel', 'plain', '-p', 'nowhere'], setup: runs('plain'), probes },
   { argv: ['delete_shovel', 'nobody'], probes, code: 69 },
   { argv: ['delete_shovel', 'nobody', ...json], probes, code: 69 },

@@ -38,11 +38,11 @@ export const superStreamRows: readonly Row[] = [
   makes(...json),
   makes('--formatter', 'erlang'),
   { ...add('--dry-run'), setup: blank, probes: [exchange] },
-  { ...makes(...given), since: '3.11.0' },
+  { ...makes(...given), since: '3.12.10' },
   makes('--routing-keys', 'a,b'),
   makes('--partitions', '1', ...limits, '--leader-locator', 'balanced', '--initial-cluster-size', '1'),
   makes('--partitions', '1', '--max-length-bytes', '5MiB', '--max-age', '+PT1.5S', '--leader-locator', 'client-local'),
-  { ...makes('--binding-keys', ', '), since: '3.11.0', asksTool: true },
+  { ...makes('--binding-keys', ', '), since: '3.12.10', asksTool: true },
   {
     ...toolRow('add_super_stream', 'or/ders é', '-p', 'su/per é', '--partitions', '1'),
     ...{ setup: elsewhere, asksTool: '4.1.1' },
