@@ -51,6 +51,7 @@ export const sweepFiles = [
   'hosts/plugin-clients.test.ts',
   'hosts/second-broker.test.ts',
   'hosts/sudo-pam.test.ts',
+  'hosts/version-faults.test.ts',
   'lab/local-brokers.test.ts',
   'upgrade-hosts/apt.test.ts',
   'upgrade-hosts/install.test.ts',

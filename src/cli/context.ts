@@ -13,6 +13,7 @@ import { type ParsedInput, withColumns } from './parse.js';
 import type { CliProcess } from './process.js';
 import { aroundTool } from './script-options.js';
 import { screenOf, type Terminal } from './terminal.js';
+import { explainOldTool } from './unsupported-version.js';
 
 /** A command's `this.context`: its only access to the outside world. */
 export interface Context<Args, Flags> {
@@ -127,8 +128,15 @@ export function createContext(
         forward: [...(plan.toolOptions ?? []), ...input.forward],
         ...options,
       });
-      const code = await aroundTool(tool, target, invocation).start(sink);
-      const versionHint = code === 64 ? await explainMissingCommand(name, target) : undefined;
+      let complaint = '';
+      const code = await aroundTool(tool, target, invocation).start((stream, chunk) => {
+        if (stream === 'stderr' && complaint.length < 1000) complaint += Buffer.from(chunk).toString();
+        return sink(stream, chunk);
+      });
+      const versionHint =
+        code === 64
+          ? ((await explainOldTool(complaint, target)) ?? (await explainMissingCommand(name, target)))
+          : undefined;
       if (versionHint !== undefined) terminal.note(versionHint);
       return code;
     },

@@ -12,6 +12,7 @@ import { onManyNodes, selectNodes } from './many-nodes.js';
 import { addApiOnlyHint, combineFailures, fallbackReason, type NodeToolFailure } from './node-tool.js';
 import { throwIfNodeDown } from './node-tool-failover.js';
 import { aroundCommand, bannerOf, resultOf } from './script-options.js';
+import { withOldVersionHint } from './unsupported-version.js';
 
 interface RunnableInvocation extends Invocation {
   /** Makes an instance of the command that works in this context. */
@@ -42,6 +43,8 @@ export class Run {
       return await aroundCommand(this.#invocation, () =>
         command.mayEndLogin ? this.#watchingLogin() : this.#onTarget(),
       );
+    } catch (error) {
+      throw await withOldVersionHint(error, cluster);
     } finally {
       await cluster.close();
     }
@@ -106,7 +109,7 @@ export class Run {
       return await applyListOptions(await resultOf(instance, this.#invocation), this.#listOptions);
     } catch (error) {
       const reason = this.#fallbackReason(error);
-      if (reason === undefined) throw error;
+      if (reason === undefined) throw await withOldVersionHint(error, node);
       rejectListOptions(this.#listOptions, reason);
       if (!reasons.has(reason)) terminal.note(fallbackNotice(command, reason));
       reasons.add(reason);

@@ -163,6 +163,13 @@ function hasReached(version: string, boundary: Boundary): boolean {
   return first !== undefined && compareVersions(version, first) >= 0;
 }
 
+export const oldestSupported = '3.8';
+
+export const isSupported = (version: string): boolean => compareVersions(version, oldestSupported) >= 0;
+
+export const unsupportedText = (version: string): string =>
+  `The node runs RabbitMQ ${version}. rabbitctl supports ${oldestSupported} and later.`;
+
 /** Comparator for versions. Release candidates equal their release. */
 export function compareVersions(a: string, b: string): number {
   const [left, right] = [versionParts(a), versionParts(b)];

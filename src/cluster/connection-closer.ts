@@ -1,3 +1,4 @@
+import { commandToType } from '../advice.js';
 import { closeClientConnection, listClientConnections } from '../api/connections.js';
 import { ApiUnavailable } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
@@ -33,7 +34,7 @@ export function connectionCloser(api: ManagementApi, options: CloserOptions): (n
     while (!(await closeClientConnection(api, name, explanation, { throughStatistics: true }))) {
       if (!(await openNames()).has(name)) return false;
       if (clock.now() >= deadline)
-        throw new TimedOut(`connection "${name}" is still open: the statistics do not list it`, { hint: byPidHint });
+        throw new TimedOut(`connection "${name}" is still open: the statistics do not list it`, { hint: byPidHint() });
       await clock.sleep(pollMs, signal);
     }
     return true;
@@ -52,12 +53,13 @@ export function connectionCloser(api: ManagementApi, options: CloserOptions): (n
     } catch (cause) {
       if (!isCrash(cause) || !(await hasStatisticsDisabled(api))) throw cause;
       const message = `HTTP cannot close connection "${name}": RabbitMQ 3.11 to 4.0.3 needs statistics for that, and they are disabled`;
-      throw new DataError(message, { exitCode: 69, hint: byPidHint, cause });
+      throw new DataError(message, { exitCode: 69, hint: byPidHint(), cause });
     }
   };
 }
 
-const byPidHint = 'Pass its pid to close_connection. To find the pid: rabbitctl list_connections pid name';
+const byPidHint = (): string =>
+  `Pass its pid to close_connection. To find the pid: ${commandToType('list_connections', ['pid', 'name'])}`;
 
 const isCrash = (error: unknown): boolean => error instanceof ApiUnavailable && error.why === 'server';
 

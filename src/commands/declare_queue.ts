@@ -4,8 +4,9 @@ import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { oneOf, rabbitctlOnly, text, vhost, withDefault } from '../cli/flags/input.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, declareFlags } from '../cli/flags/topology.js';
+import { isSupported, unsupportedText } from '../cluster/capabilities.js';
 import { declareQuorumCommand } from '../cluster/mirroring.js';
-import { UsageError } from '../errors.js';
+import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { isOneEditApart } from '../nearest.js';
 
@@ -47,12 +48,22 @@ export default class DeclareQueue extends BaseCommand<typeof DeclareQueue> {
     if (type !== undefined && argumentType !== undefined && argumentType !== type) {
       throw new UsageError(`--queue-type ${type} conflicts with x-queue-type ${argumentType} in --arguments`);
     }
+    if ((type ?? argumentType ?? 'classic') !== 'classic') await this.#checkHasQueueTypes();
     await declareQueue(cluster.api, flags.vhost, args.name, {
       ...{ durable: flags.durable, auto_delete: flags['auto-delete'] },
       arguments: type === undefined ? queueArguments : { ...queueArguments, 'x-queue-type': type },
     });
     for (const warning of ignoredArgumentWarnings(Object.keys(queueArguments))) note(warning);
     return nothing;
+  }
+
+  /** Before 3.8, the broker ignores the type and declares a classic queue. */
+  async #checkHasQueueTypes(): Promise<void> {
+    const { rabbitmq } = await this.version();
+    if (!isSupported(rabbitmq))
+      throw new DataError(`queue "${this.args.name}" was not declared: this version has only classic queues`, {
+        hint: unsupportedText(rabbitmq),
+      });
   }
 }
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { splitCommandLine } from '../../src/cli/bridge.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { Interrupted, Unavailable } from '../../src/errors.js';
-import { type Result, value } from '../../src/format/result.js';
+import { type PassThroughResult, type Result, value } from '../../src/format/result.js';
 import { answerOf } from '../../src/output/catalogue.js';
 import { formatOutput } from '../../src/output/print-output.js';
 import type { OutputFormat } from '../../src/output/writers.js';
@@ -46,6 +46,34 @@ it.each([
     .split('\n')
     .map((line) => parseValid(line, 'rolling-upgrade', 'line').event);
   expect([lines, stderr]).toEqual([events.map(({ event }) => event), '']);
+});
+
+it.each([
+  [
+    'status',
+    { active_plugins: 'ab', log_files: '/a/b' },
+    '[{active_plugins,[a,b]},{log_files,["/a","/b"]}]',
+    { active_plugins: ['a', 'b'], log_files: ['/a', '/b'] },
+  ],
+  ['cluster_status', { running_nodes: 'r@ar@b' }, '[{running_nodes,[r@a,r@b]}]', { running_nodes: ['r@a', 'r@b'] }],
+  ['log_location', { paths: '/a/b' }, '["/a","/b"]', ['/a', '/b']],
+  [
+    'alarms',
+    { local: 'Memory alarm on node r@aFree disk space alarm on node r@a' },
+    '',
+    ['memory', 'disk'].map((resource) => ({ node: 'r@a', resource })),
+  ],
+])('%s restores the lists that the JSON of 4.1.3 joins', async (command, json, terms, expected) => {
+  const says = (text: string): PassThroughResult => ({
+    kind: 'passed',
+    start: async (sink) => {
+      await sink('stdout', Buffer.from(text));
+      return 0;
+    },
+  });
+  const tool = { ...says(JSON.stringify(json)), asTable: () => says(''), asTerms: () => says(terms) };
+  const { stdout, stderr } = await printed(command, 'json', tool);
+  expect([JSON.parse(stdout), stderr]).toMatchObject([expected, '']);
 });
 
 it('a run that throws still reports its progress', async () => {
