@@ -23,15 +23,15 @@ const all = (...words: string[]): Row => ({ argv: ['close_all_connections', ...w
 const ofUser = (...words: string[]): Row => ({ argv: ['close_all_user_connections', ...words], since: '3.8.12' });
 const one = (...words: string[]): Row => ({ argv: ['close_connection', ...words] });
 
-/** Since 4.1 HTTP lists new connections late, so rabbitctl uses the node tool. */
-const byToolSince41 = (...rows: readonly Row[]): readonly Row[] =>
+/** Since 4.3 HTTP lists new connections late, so rabbitctl uses the node tool. */
+const byToolSince43 = (...rows: readonly Row[]): readonly Row[] =>
   rows.flatMap((row) => [
     { ...row, until: '4.3.0' },
     { ...row, since: '4.3.0', asksTool: true as const },
   ]);
 
 export const closingRows: readonly Row[] = [
-  ...byToolSince41(
+  ...byToolSince43(
     { ...all('-p', 'clients', 'go "away"'), ...clients },
     { ...all('-p', 'clients', '--limit', '1', 'go'), ...clients },
     { ...all('-p', 'clients', '--limit', '7', '--per-connection-delay', '10', 'go'), ...clients },
