@@ -3,13 +3,13 @@ import { rollingArguments, rollingFlags, upgradeFlags } from '../cli/flags/rolli
 import type { Result } from '../format/result.js';
 import { runOptionsOf, validateOperationInput } from '../operations/options/operation-flags.js';
 
-const { to, ...otherUpgradeFlags } = upgradeFlags;
+const { to, erlang, ...otherUpgradeFlags } = upgradeFlags;
 
 export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Upgrades a cluster node by node: plan, run, status, resume, abort, history';
   static override args = rollingArguments;
-  static override flags = { to, ...rollingFlags, ...otherUpgradeFlags };
+  static override flags = { to, erlang, ...rollingFlags, ...otherUpgradeFlags };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -30,7 +30,11 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
 
   #listsVersions(): boolean {
     const { action = 'run' } = this.args;
-    return this.flags.to === undefined && this.flags.packages !== 'command' && (action === 'run' || action === 'plan');
+    return (
+      (this.flags.to ?? this.flags.erlang) === undefined &&
+      this.flags.packages !== 'command' &&
+      (action === 'run' || action === 'plan')
+    );
   }
 
   // Loads the implementation lazily.

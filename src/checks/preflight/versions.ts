@@ -1,12 +1,13 @@
 import { commandToType } from '../../advice.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { comparePackageVersions } from '../../ssh/packages/package-manager.js';
+import { isErlangOnly } from '../../cluster/runs/run-options.js';
+import { erlangRuntime, isErlangPackage } from '../../ssh/packages/erlang-packages.js';
+import { comparePackageVersions, type Package } from '../../ssh/packages/package-manager.js';
 import { errorWithHint, joinNames } from '../finding.js';
 import { type MemberSurvey, pendingMembers, runningVersions, sourceVersion, targetVersion } from '../survey/survey.js';
-import { checkUpgradePath, lastKnownPatchBefore, type PathFacts, pathWarnings } from '../tables/upgrade-path.js';
-import { erlangRange, isErlangSupported, unmetErlangMinimum } from '../tables/version-requirements.js';
+import { checkUpgradePath, type PathFacts, pathWarnings } from '../tables/upgrade-path.js';
+import { distinctVersions } from '../versions.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** All members run one version or, in a half-done upgrade, the source and target versions. */
@@ -19,6 +20,12 @@ export const versions: Check = (survey, options) => {
     const mixed: RunFinding[] = others.length > 1 ? [{ level: 'warning', message }] : [];
     const hidden = survey.members.flatMap((member) => hiddenUpgrade(member, factsOf(survey)));
     return toVerdicts('versions', [...mixed, ...hidden], `all run ${text}`);
+  }
+  const present = distinctVersions([...running, ...survey.members.map(({ installed }) => installed?.rabbitmq)]);
+  if (isErlangOnly(options) && present.length > 1) {
+    const both = commandToType('rolling-upgrade', ['plan'], { to: present.at(-1), erlang: options.erlang });
+    const message = `members run or have installed RabbitMQ ${present.join(' and ')}, so Erlang cannot be upgraded alone. Upgrade both: ${both}`;
+    return toVerdicts('versions', [{ level: 'blocker', message }], '');
   }
   const message = `members run ${text}: finish that upgrade first: ${upgradeTo(running.at(-1))}`;
   return toVerdicts('versions', others.length > 1 ? [{ level: 'blocker', message }] : [], `all run ${text}`);
@@ -87,23 +94,35 @@ const factsOf = ({ flags = [] }: { readonly flags: readonly { name?: string; sta
 export const packages: Check = (survey, options) => {
   const turns = pendingMembers(survey, options);
   if (!isUpgrade(options.kind) || turns.length === 0) return [];
-  const found = turns.flatMap(({ name, problems, changes = [] }): readonly RunFinding[] => [
+  const found = turns.flatMap(({ name, problems, changes = [], pinned = [] }): readonly RunFinding[] => [
     ...problems
       .filter(({ what }) => what === 'candidate' || what === 'packages')
       .map(({ error }) => ({ level: 'blocker' as const, node: name, message: errorWithHint(error) })),
     ...changes
       .filter(({ to }) => to === undefined)
       .map((change) => ({ level: 'warning' as const, node: name, message: `${change.name} will be removed` })),
+    ...pinWarnings(name, pinned),
   ]);
   const candidates = [...new Set(turns.flatMap(({ candidate }) => candidate ?? []))];
-  if (candidates.length > 1) {
+  if (candidates.length > 1 && !isErlangOnly(options)) {
     const message = `hosts would get different packages: ${candidates.join(', ')}. Specify the exact version with --to`;
     found.push({ level: 'blocker', message });
   }
   const held = turns.filter(({ installed }) => installed?.held === true).map(({ name }) => name);
   const note = held.length === 0 ? '' : `; it is held on ${held.join(', ')}, and the hold will be restored`;
-  return toVerdicts('packages', found, `every host can install ${candidates.join('') || 'it'}${note}`);
+  const subject = isErlangOnly(options) ? `Erlang ${options.erlang}` : candidates.join('') || 'it';
+  return toVerdicts('packages', found, `every host can install ${subject}${note}`);
 };
+
+/** Warns of the older versions that a pin would bring back. One package stands for all parts of Erlang. */
+export function pinWarnings(node: string, pinned: readonly Package[]): readonly RunFinding[] {
+  const runtime = erlangRuntime(pinned);
+  const shown = pinned.filter((one) => runtime === undefined || one === runtime || !isErlangPackage(one.name));
+  if (shown.length === 0) return [];
+  const names = joinNames(shown.map(({ name, version }) => `${name} ${version}`));
+  const message = `an apt pin with priority 1000 or more prefers ${names}: a later apt-get upgrade would downgrade the node. Change the pin in /etc/apt/preferences or /etc/apt/preferences.d`;
+  return [{ level: 'warning', node, message }];
+}
 
 /** All brokers on a machine share its packages. Upgrading one replaces the files of the others and may stop them. */
 export const sharedPackages: Check = (survey, options) => {
@@ -118,113 +137,3 @@ export const sharedPackages: Check = (survey, options) => {
   });
   return toVerdicts('packages', found, '', false);
 };
-
-/**
- * Checks the Erlang version that will run the broker: installed by the run, or already on disk but not yet started.
- * An unsupported version that already runs is the operator's responsibility, unless the broker cannot start on it.
- */
-export const erlang: Check = (survey, options) => {
-  const to = isUpgrade(options.kind) ? targetVersion(survey, options) : sourceVersion(survey);
-  const all = pendingMembers(survey, options);
-  const turns = isUpgrade(options.kind) ? all : all.filter(isChanged);
-  if (to === undefined || turns.length === 0) return [];
-  if (erlangRange(to) === undefined) {
-    return toVerdicts(
-      'erlang',
-      [
-        ...turns.flatMap((member) => tooOld(member, to, options) ?? []),
-        { level: 'warning', message: `rabbitctl does not know which Erlang versions RabbitMQ ${to} supports` },
-      ],
-      '',
-    );
-  }
-  const versions = [...new Set(turns.flatMap((member) => nextErlang(member) ?? runningErlang(member) ?? []))].toSorted(
-    compareVersions,
-  );
-  return toVerdicts(
-    'erlang',
-    turns.flatMap((member) => tooOld(member, to, options) ?? erlangFinding(member, to)),
-    `Erlang ${versions.join(' and ')} is supported by ${to}`,
-  );
-};
-
-/** The override applies only if rabbitctl cannot be sure which Erlang will run the broker. */
-function tooOld(member: MemberSurvey, to: string, { kind, packages }: RunOptions): RunFinding | undefined {
-  const running = runningErlang(member);
-  const version = nextErlang(member) ?? running;
-  const minimum = version === undefined ? undefined : unmetErlangMinimum(to, version);
-  if (minimum === undefined) return undefined;
-  const blocker = (advice: string): RunFinding => ({
-    ...{ level: 'blocker', node: member.name },
-    message: `RabbitMQ ${to} does not start on Erlang ${version}: it needs ${minimum} or later. ${advice}`,
-  });
-  const override = 'unsupported-erlang';
-  if (isUpgrade(kind) && packages === 'command') {
-    return { ...blocker('Continue only if your install command also upgrades Erlang'), override };
-  }
-  if (packagedErlang(member) === undefined && running !== undefined && unmetErlangMinimum(to, running) === undefined) {
-    return {
-      ...blocker(`The node runs ${running}: reinstall that version, unless the node does not use the Erlang package`),
-      override,
-    };
-  }
-  return blocker('Install a newer Erlang first, or add one to the repository');
-}
-
-function erlangFinding(member: MemberSurvey, to: string): readonly RunFinding[] {
-  const coming = nextErlang(member);
-  const version = coming ?? runningErlang(member);
-  if (version === undefined) return [];
-  const range = erlangRange(to);
-  const supported = range?.from === range?.to ? range?.to : `${range?.from} to ${range?.to}`;
-  const known = lastKnownPatchBefore(to);
-  const isSupported = isErlangSupported(to, version);
-  if (known !== undefined || isSupported === undefined) {
-    const detail =
-      known === undefined
-        ? 'earlier patches support it only for new clusters'
-        : `the last known patch, ${known}, supports ${supported}`;
-    const message = `rabbitctl does not know whether RabbitMQ ${to} supports Erlang ${version}: ${detail}. See https://www.rabbitmq.com/docs/which-erlang`;
-    return [{ level: 'warning', node: member.name, message }];
-  }
-  if (isSupported) return [];
-  const message = `RabbitMQ ${to} supports Erlang ${supported}, not ${version}`;
-  if (coming === undefined || isRunning(coming, member)) {
-    return [{ level: 'warning', node: member.name, message: `${message}, which is already running` }];
-  }
-  return [
-    {
-      ...{ level: 'blocker', node: member.name, override: 'unsupported-erlang' },
-      message: `${message}, which ${packagedErlang(member) === undefined ? 'is installed and takes effect at the next start. Reinstall the running version' : 'the upgrade would install. Add a supported version to the repository, or hold the Erlang packages'}`,
-    },
-  ];
-}
-
-const runningErlang = ({ overview }: MemberSurvey): string | undefined => overview?.erlang_version;
-
-/** Compares by prefix: 27 or 27.3.4 may be a truncated version. */
-function isRunning(version: string, member: MemberSurvey): boolean {
-  const running = runningErlang(member) ?? '';
-  return running === version || running.startsWith(`${version}.`) || version.startsWith(`${running}.`);
-}
-
-function isChanged(member: MemberSurvey): boolean {
-  const coming = nextErlang(member);
-  return coming !== undefined && runningErlang(member) !== undefined && !isRunning(coming, member);
-}
-
-const nextErlang = (member: MemberSurvey): string | undefined => packagedErlang(member) ?? installedErlang(member);
-
-/** Skips removals: one Erlang package may replace another. */
-const packagedErlang = ({ changes = [] }: MemberSurvey): string | undefined =>
-  erlangOf(changes.find((change) => isErlang(change) && change.to !== undefined)?.to);
-
-const installedErlang = ({ installed }: MemberSurvey): string | undefined =>
-  erlangOf(installed?.packages.find(isErlang)?.version);
-
-const isErlang = ({ name }: { readonly name: string }): boolean =>
-  /^(erlang-base|erlang-erts|erlang|esl-erlang)$/.test(name);
-
-/** `1:27.3.4.1+dfsg-1` is 27.3.4.1. */
-const erlangOf = (version: string | undefined): string | undefined =>
-  /^(?:\d+:)?(\d+(?:\.\d+)*)/.exec(version ?? '')?.[1];

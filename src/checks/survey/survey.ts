@@ -9,7 +9,14 @@ import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { CliError } from '../../errors.js';
 import { type BrokerProbe, isSameInstance } from '../../ssh/broker-service.js';
-import { type InstalledPackages, type PackageChange, rabbitVersion } from '../../ssh/packages/package-manager.js';
+import {
+  hasTarget,
+  type InstalledPackages,
+  type Package,
+  type PackageChange,
+  type PackageTarget,
+  rabbitVersion,
+} from '../../ssh/packages/package-manager.js';
 import { partitionHandlingOf, settingsOf } from '../tables/config-settings.js';
 import { distinctVersions } from '../versions.js';
 
@@ -25,6 +32,10 @@ export interface MemberSurvey {
   readonly installed: InstalledPackages | undefined;
   /** The exact package version that the target resolves to on this machine. Undefined for a restart. */
   readonly candidate: string | undefined;
+  /** The Erlang packages that the run installs with the candidate, if it chooses them. */
+  readonly erlang?: readonly Package[] | undefined;
+  /** The older versions that a pin would bring back after the run. */
+  readonly pinned?: readonly Package[] | undefined;
   /** The package changes that installing the candidate would make. */
   readonly changes: readonly PackageChange[] | undefined;
   /** Contents of the node's configuration files. Never shown, because they may hold secrets. */
@@ -112,13 +123,15 @@ export type NodeProgress = 'to-do' | 'half-way' | 'done';
 
 /** Returns a node's progress before the run starts. In a restart every node gets a turn. */
 export function initialProgress(
-  { probe, installed, candidate, overview }: MemberSurvey,
-  { kind }: RunOptions,
+  { probe, installed, candidate, erlang, overview }: MemberSurvey,
+  { kind, erlang: wanted }: RunOptions,
 ): NodeProgress {
   if (!isUpgrade(kind) || probe === undefined || installed === undefined || candidate === undefined) return 'to-do';
+  // The wanted Erlang is unavailable, which the checks report only for a node that gets a turn.
+  if (wanted !== undefined && erlang === undefined) return 'to-do';
   const isRunning = probe.service === 'active' || (probe.service === 'unknown' && overview !== undefined);
-  if (isRunning && isReplaced(probe, undefined, installed, candidate)) return 'done';
-  return installed.version === candidate ? 'half-way' : 'to-do';
+  if (isRunning && isReplaced(probe, undefined, installed, { candidate, erlang })) return 'done';
+  return hasTarget(installed, { candidate, erlang }) ? 'half-way' : 'to-do';
 }
 
 /** Returns the members that get a turn: selected and not yet done. */
@@ -127,16 +140,17 @@ export const pendingMembers = ({ members }: Survey, options: RunOptions): readon
     (surveyed) => (options.nodes?.includes(surveyed.name) ?? true) && initialProgress(surveyed, options) !== 'done',
   );
 
-/** True if the broker started after the target package was installed or, in a restart, is a new process. */
+/** True if the broker started after the target packages were installed or, in a restart, is a new process. */
 export function isReplaced(
   probe: BrokerProbe,
   instance: string | undefined,
   installed: InstalledPackages | undefined,
-  candidate: string | undefined,
+  target: PackageTarget,
 ): boolean {
   if (probe.instance === undefined) return false;
   if (installed === undefined) return instance === undefined || !isSameInstance(probe.instance, instance);
   if (probe.version !== undefined && probe.version !== installed.rabbitmq) return false;
-  // Both times come from that machine's clock, in whole seconds.
-  return installed.version === candidate && (probe.startedAt ?? 0) >= installed.installedAt - 1;
+  const erlangAt = target.erlang === undefined ? 0 : (installed.erlangInstalledAt ?? Number.POSITIVE_INFINITY);
+  // All times come from that machine's clock, in whole seconds.
+  return hasTarget(installed, target) && (probe.startedAt ?? 0) >= Math.max(installed.installedAt, erlangAt) - 1;
 }

@@ -6,9 +6,12 @@ import { getCurrentUser } from '../../api/users.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { isErlangOnly, type RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError, NotPermitted } from '../../errors.js';
+import { incomingErlang } from '../../ssh/packages/erlang-packages.js';
+import type { InstalledPackages } from '../../ssh/packages/package-manager.js';
 import { runAsRoot } from '../../ssh/sudo.js';
+import { chooseErlang } from './erlang-choice.js';
 import {
   type ClusterTopic,
   type MemberSurvey,
@@ -43,12 +46,13 @@ const nodeColumns = [
   ...['mem_used', 'mem_limit', 'fd_used', 'fd_total', 'disk_free_limit', 'log_files'],
 ];
 
-async function surveyOf(member: Member, { kind, target }: RunOptions): Promise<MemberSurvey> {
+async function surveyOf(member: Member, options: RunOptions): Promise<MemberSurvey> {
+  const { kind, target } = options;
   const { name, node, packages } = member;
   const attempts = new ProblemCollector<MemberTopic>();
   const wanted = isUpgrade(kind) ? target : undefined;
   const viewed = attempts.attempt('http', listNodes(node.api, nodeColumns));
-  const [overview, view, probe, machine, installed, candidate] = await Promise.all([
+  const [overview, view, probe, machine, installed, resolved] = await Promise.all([
     attempts.attempt('http', getOverview(node.api)),
     viewed,
     attempts.attempt('ssh', member.service.probe()),
@@ -57,11 +61,34 @@ async function surveyOf(member: Member, { kind, target }: RunOptions): Promise<M
     attempts.attempt('packages', packages.installed()),
     wanted === undefined ? undefined : attempts.attempt('candidate', packages.candidate(wanted)),
   ]);
-  const changes = candidate === undefined ? undefined : await attempts.attempt('packages', packages.changes(candidate));
+  const candidate = isErlangOnly(options) ? installed?.version : resolved;
+  const planned =
+    candidate === undefined || installed === undefined
+      ? undefined
+      : await attempts.attempt('packages', planPackages(member, installed, candidate, options));
   return {
-    ...{ member, name, overview, view, probe, installed, candidate, changes },
+    ...{ member, name, overview, view, probe, installed, candidate, changes: undefined, ...planned },
     ...{ files: machine?.files, disk: machine?.disk, problems: distinctProblems(attempts.problems) },
   };
+}
+
+async function planPackages(
+  { node, packages }: Member,
+  installed: InstalledPackages,
+  candidate: string,
+  options: RunOptions,
+): Promise<Pick<MemberSurvey, 'erlang' | 'changes' | 'pinned'>> {
+  const { erlang, changes } = await chooseErlang({
+    host: node.name,
+    candidate,
+    wanted: options.erlang,
+    installed: installed.packages,
+    isBare: false,
+    offers: () => packages.erlangOffers(),
+    simulate: (named) => packages.changes(candidate, named),
+  });
+  const targets = [{ name: 'rabbitmq-server', version: candidate }, ...(erlang ?? incomingErlang(changes))];
+  return { erlang, changes, pinned: await packages.pinnedDowngrades(targets) };
 }
 
 const ownRow = (name: string, view: readonly ClusterNode[] = []) => view.find((node) => node.name === name);

@@ -54,6 +54,7 @@ export const createClusterFlags = {
   'install-version': rabbitctlOnly(
     versionOption('RabbitMQ or package version for --install; default: the choice of apt'),
   ),
+  erlang: rabbitctlOnly(versionOption('Erlang version for --install, such as 27; default: one that RabbitMQ supports')),
   'sync-cookie': syncCookie,
   name: rabbitctlOnly(option('name of the new cluster')),
   definitions: rabbitctlOnly(option('local definitions file to import')),

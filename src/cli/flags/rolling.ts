@@ -84,6 +84,7 @@ export const rollingFlags = {
 /** Options specific to `rolling-upgrade`. */
 export const upgradeFlags = {
   to: rabbitctlOnly(versionOption("RabbitMQ version, or the package's exact version; omit it to list the versions")),
+  erlang: rabbitctlOnly(versionOption('Erlang version, such as 27 or 27.3.4; without --to, upgrade only Erlang')),
   'all-at-once': rabbitctlOnly(flag('stop all nodes, upgrade them and start them: one outage, no mixed versions')),
   'drain-queues': rabbitctlOnly(flag('with --all-at-once: first block publishers and wait until the queues are empty')),
   trial: rabbitctlOnly(flag('with plan: also boot the target version in isolation on each node, as a run does')),

@@ -1,5 +1,5 @@
 import type { CommandTemplates } from '../../ssh/packages/command.js';
-import type { RunKind } from './run-kind.js';
+import { isUpgrade, type RunKind } from './run-kind.js';
 import type { StateName } from './state-name.js';
 
 /** Blockers that the operator may override. Each has an `--allow-…` option and is written to the journal. */
@@ -40,8 +40,10 @@ export type RestorePart = 'definitions' | 'configuration' | 'data';
 /** The options of a run. The journal and the lock store them, so that a resumed run uses the same. Contains no secrets. */
 export interface RunOptions {
   readonly kind: RunKind;
-  /** `4.0.9` or `4.0.9-1`; none for a restart. */
+  /** `4.0.9` or `4.0.9-1`; none for a restart, or if only Erlang is upgraded. */
   readonly target?: string;
+  /** The Erlang for an upgrade or a new cluster: `27`, `27.3.4` or a package version. */
+  readonly erlang?: string;
   /** Node names. Default: all members. */
   readonly nodes?: readonly string[];
   /** Ask for confirmation after this many nodes. */
@@ -119,3 +121,7 @@ export interface ShardingOptions {
 /** Returns the node that `replace-node` replaces. It may be down or drained before its turn. */
 export const replacedNode = ({ kind, nodes = [] }: RunOptions): string | undefined =>
   kind === 'replace-node' ? nodes[0] : undefined;
+
+/** True if the run upgrades Erlang and keeps each node's RabbitMQ package. */
+export const isErlangOnly = ({ kind, target, erlang }: RunOptions): boolean =>
+  isUpgrade(kind) && target === undefined && erlang !== undefined;

@@ -1,11 +1,12 @@
 import { commandToType } from '../../advice.js';
 import { CheckFailed, CliError, Locked } from '../../errors.js';
+import { withErlangText } from '../../ssh/packages/erlang-packages.js';
 import { type Engine, maySkipNode } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { inspectNode } from '../engine/node-facts.js';
 import type { Procedure } from '../engine/procedure.js';
 import { ifUnreachable } from '../nodes/unreachable.js';
-import type { NodePlan } from '../records/plan.js';
+import { getsPackages, type NodePlan } from '../records/plan.js';
 import { awaitRejoin } from '../rolling/health-gates.js';
 import { awaitIdle, enterState, hasOldPackages, isOldDataIntact, stopRestartLoop } from '../rolling/rollback.js';
 import { checkBrokerDown } from '../rolling/stop-and-start.js';
@@ -34,7 +35,7 @@ export const planAllAtOnceRollback: Procedure['planRollback'] = async (engine, n
   // Each node's own call reports its failure, and the engine decides whether it may be skipped.
   const own = await surveys[engine.plan.nodes.indexOf(node)];
   const upgraded =
-    engine.plan.nodes.find((planned) => planned.wasUp && getsPackage(planned)) ??
+    engine.plan.nodes.find((planned) => planned.wasUp && getsPackages(planned)) ??
     found.find(({ isFinal }) => isFinal)?.node ??
     uncheckedAfterInstall(engine, found);
   const words = own && describe(own, upgraded === undefined);
@@ -47,7 +48,7 @@ export const planAllAtOnceRollback: Procedure['planRollback'] = async (engine, n
 /** Machines install in parallel. From then on, a start job or a reboot may have started an unreachable node. */
 function uncheckedAfterInstall({ plan }: Engine, found: readonly SurveyedNode[]): NodePlan | undefined {
   if (!found.some(({ isInstallBegun }) => isInstallBegun)) return undefined;
-  return plan.nodes.find((planned) => getsPackage(planned) && !found.some(({ node }) => node === planned));
+  return plan.nodes.find((planned) => getsPackages(planned) && !found.some(({ node }) => node === planned));
 }
 
 /** The engine asks for each node separately. */
@@ -64,8 +65,6 @@ interface SurveyedNode {
   readonly isFinal: boolean;
 }
 
-const getsPackage = ({ installed, candidate }: NodePlan): boolean => installed !== candidate;
-
 async function surveyNode(engine: Engine, node: NodePlan): Promise<SurveyedNode> {
   const context = machineContext(engine, node, 'install');
   await context.member.service.probe();
@@ -73,10 +72,10 @@ async function surveyNode(engine: Engine, node: NodePlan): Promise<SurveyedNode>
   const first = await inspectNode(context);
   // An old broker that is starting may be waiting for the nodes that this abort starts.
   const { phase, onTarget, jobs } = first.phase === 'starting' && !first.onTarget ? first : await awaitIdle(context);
-  const hasOtherPackages = getsPackage(node) && !(await hasOldPackages(context));
+  const hasOtherPackages = getsPackages(node) && !(await hasOldPackages(context));
   const isInstallBegun = hasOtherPackages || jobs.install.state !== 'absent';
   const facts = { node, onTarget, isInstallBegun, runs: phase === 'untouched' || phase === 'replaced' };
-  if (!getsPackage(node)) return { ...facts, isChanged: false, isFinal: false };
+  if (!getsPackages(node)) return { ...facts, isChanged: false, isFinal: false };
   const isChanged = hasOtherPackages || (wantsDataCopy(context) && (await hasDataCopy(context)));
   if (!onTarget) return { ...facts, isChanged, isFinal: false };
   const lacksCopy = node.dataElsewhere === true && changesSeries(node, engine.plan.options);
@@ -90,7 +89,8 @@ async function surveyNode(engine: Engine, node: NodePlan): Promise<SurveyedNode>
 
 function describe({ node, runs, onTarget, isChanged }: SurveyedNode, goesBack: boolean): string | undefined {
   if (runs) return undefined;
-  if (goesBack && isChanged) return `${node.name} is down: it will get ${node.installed} back, and will be started`;
+  const previous = node.erlang === undefined ? node.installed : withErlangText(node.installed, node.packages);
+  if (goesBack && isChanged) return `${node.name} is down: it will get ${previous} back, and will be started`;
   if (goesBack || onTarget) return `${node.name} is down and will be started as it is`;
   return `${node.name} stays down: it does not have the new version`;
 }

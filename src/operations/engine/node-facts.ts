@@ -3,7 +3,7 @@ import { isDrained } from '../../checks/views.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { type BrokerProbe, isSameInstance } from '../../ssh/broker-service.js';
 import type { JobState } from '../../ssh/launcher.js';
-import type { InstalledPackages } from '../../ssh/packages/package-manager.js';
+import { hasTarget, type InstalledPackages, type PackageTarget } from '../../ssh/packages/package-manager.js';
 import { jobName } from './job.js';
 import type { NodeContext } from './node-turn.js';
 
@@ -47,9 +47,9 @@ export async function inspectNode(context: NodeContext): Promise<NodeFacts> {
     job('start'),
     isUpgrade(engine.plan.options.kind) ? member.packages.installed() : undefined,
   ]);
-  const onTarget = installed === undefined || isOnTarget(installed, plan.candidate, install);
+  const onTarget = installed === undefined || isOnTarget(installed, plan, install);
   const replaced =
-    isReplaced(probe, plan.instance, installed, plan.candidate) ||
+    isReplaced(probe, plan.instance, installed, plan) ||
     (onTarget && start.state === 'succeeded' && isNewInstance(probe, plan.instance));
   const jobs = { stop, install, start };
   // systemd will start the installed version.
@@ -67,9 +67,9 @@ export async function inspectNode(context: NodeContext): Promise<NodeFacts> {
 const isNewInstance = ({ instance }: BrokerProbe, before: string | undefined): boolean =>
   instance !== undefined && before !== undefined && !isSameInstance(instance, before);
 
-/** True if the target package is installed and its install job is neither running nor failed. */
-function isOnTarget(installed: InstalledPackages, candidate: string | undefined, install: JobState): boolean {
-  return installed.version === candidate && install.state !== 'running' && install.state !== 'failed';
+/** True if the target packages are installed and their install job is neither running nor failed. */
+function isOnTarget(installed: InstalledPackages, target: PackageTarget, install: JobState): boolean {
+  return hasTarget(installed, target) && install.state !== 'running' && install.state !== 'failed';
 }
 
 function phaseOf(probe: BrokerProbe, jobs: Jobs, replaced: boolean, willStart: boolean): Phase {

@@ -1,12 +1,16 @@
 import { commandToType } from '../../advice.js';
 import { errorWithHint } from '../../checks/finding.js';
+import { newClusterErlang } from '../../checks/preflight/erlang.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
+import { pinWarnings } from '../../checks/preflight/versions.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { hostOf } from '../../config/addresses.js';
 import { CheckFailed, CliError } from '../../errors.js';
-import { aptPackages, choosePackages, previewInstall } from '../../ssh/packages/apt.js';
+import { aptPackages, previewInstall } from '../../ssh/packages/apt.js';
+import { pinnedDowngrades } from '../../ssh/packages/apt-policy.js';
+import { erlangIn, erlangRuntime, matchesErlang } from '../../ssh/packages/erlang-packages.js';
 import {
   comparePackageVersions,
   findVersion,
@@ -19,6 +23,7 @@ import type { NodePlan, Plan } from '../records/plan.js';
 import { type Configured, readConfiguration } from './configuration.js';
 import { readFiles } from './files.js';
 import { loginFindings } from './first-node.js';
+import { choosePackages } from './first-packages.js';
 import { claimFile, type InstallTarget, planHostNames, readMachine } from './machine.js';
 
 /** Plans a cluster whose first node is not installed yet. */
@@ -87,6 +92,10 @@ async function planInstallation(plan: Plan, runNodes: RunNodes, bare: readonly s
     readTemplates(members),
     wantedPackages(members, first.member, plan.options),
   ]);
+  if (members.length === 0) {
+    const found = newClusterErlang(rabbitVersion(wanted.version), erlangIn(wanted.packages), plan.options);
+    verdicts.push(...toVerdicts('erlang', found, '', false));
+  }
   const offers = await Promise.all(targets.map(({ member }) => checkPackages(member, wanted)));
   const names = targets.map(({ machine }) => planHostNames(machine, machines));
   const details = [`Packages: ${packagesText(wanted.packages)}${members.length > 0 ? ', as on the members' : ''}`];
@@ -160,16 +169,22 @@ interface WantedPackages {
 async function wantedPackages(
   members: readonly InspectedNode[],
   first: Member,
-  { installVersion }: RunOptions,
+  options: RunOptions,
 ): Promise<WantedPackages> {
+  const { installVersion, erlang } = options;
   const installed = await Promise.all(members.map(({ member }) => packagesOfMember(member)));
   const [oldest] = installed.toSorted((one, other) => comparePackageVersions(one.version, other.version));
   if (oldest === undefined) {
-    const packages = await choosePackages(first.node.host, installVersion);
+    const packages = await choosePackages(first.node.host, options);
     return { version: packages[0]?.version ?? '', packages, held: false };
   }
   if (installVersion !== undefined && findVersion([oldest.version], installVersion) === undefined) {
     throw new CheckFailed(`the members have ${oldest.version}, not ${installVersion}: omit --install-version`);
+  }
+  const runtime = erlangRuntime(oldest.packages);
+  if (erlang !== undefined && !(runtime && matchesErlang(runtime.version, erlang))) {
+    const present = runtime ? `Erlang ${runtime.version}, not ${erlang}` : 'no Erlang package';
+    throw new CheckFailed(`the members have ${present}: omit --erlang`);
   }
   return { ...oldest, held: installed.some(({ held }) => held) };
 }
@@ -201,7 +216,7 @@ async function packagesOfMember({ name, node, service }: Member): Promise<Wanted
 
 async function checkPackages({ name, node }: Member, { packages, version, held }: WantedPackages) {
   try {
-    const { preferred, changes } = await previewInstall(node.host, packages);
+    const { preferred, changes, policy } = await previewInstall(node.host, packages);
     const isNewer = comparePackageVersions(preferred, version) > 0;
     const lines = [
       ...(isNewer || held
@@ -209,7 +224,7 @@ async function checkPackages({ name, node }: Member, { packages, version, held }
         : []),
       ...changes.flatMap(({ name: other, from, to }) => (from === undefined ? [] : `${other}: ${from} → ${to}`)),
     ];
-    return { name, held: isNewer || held, lines, findings: [] };
+    return { name, held: isNewer || held, lines, findings: pinWarnings(name, pinnedDowngrades(policy, packages)) };
   } catch (error) {
     const { level, message } = toBlocker(error);
     const remedy = 'Give the machine a repository with these versions.';

@@ -159,11 +159,13 @@ function lazyPackages(name: PackageManager['name'], find: () => Promise<PackageM
     },
     installed: async () => (await manager()).installed(),
     candidate: async (target) => (await manager()).candidate(target),
-    changes: async (version) => (await manager()).changes(version),
-    stage: async (version, deadline) => (await manager()).stage(version, deadline),
+    erlangOffers: async () => (await manager()).erlangOffers(),
+    pinnedDowngrades: async (packages) => (await manager()).pinnedDowngrades(packages),
+    changes: async (version, erlang) => (await manager()).changes(version, erlang),
+    stage: async (version, deadline, erlang) => (await manager()).stage(version, deadline, erlang),
     hold: async (held) => (await manager()).hold(held),
-    installArgv: (version) => requireDetected().installArgv(version),
-    wayBack: (packages) => requireDetected().wayBack(packages),
+    installArgv: (version, erlang) => requireDetected().installArgv(version, erlang),
+    wayBack: (packages, erlang) => requireDetected().wayBack(packages, erlang),
     restoreArgv: (packages) => requireDetected().restoreArgv(packages),
   };
 }

@@ -63,6 +63,7 @@ export function nodeOptionsOf(kind: NodeKind, nodes: readonly string[], flags: N
   const options = runOptionsOf(kind, { ...defaultOperationFlags, ...flags, nodes });
   const { install, 'install-version': installVersion, ram } = flags;
   if (installVersion !== undefined && !install) throw new UsageError('--install-version needs --install');
+  if (flags.erlang !== undefined && !install) throw new UsageError('--erlang needs --install');
   if (install && options.commands) throw new UsageError('--install uses apt and systemd: omit the custom commands');
   return {
     ...options,

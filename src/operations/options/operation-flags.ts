@@ -14,6 +14,7 @@ export type Action = (typeof actions)[number];
 /** The options of a rolling operation as they were typed. */
 export interface OperationFlags {
   readonly to?: string | undefined;
+  readonly erlang?: string | undefined;
   readonly nodes: readonly string[] | undefined;
   readonly canary: number | undefined;
   readonly soak: number | undefined;
@@ -94,7 +95,7 @@ export const defaultOperationFlags: OperationFlags = {
 
 /** Builds the run options. Throws UsageError for invalid combinations. */
 export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
-  if (kind === 'upgrade' && flags.to === undefined) {
+  if (kind === 'upgrade' && flags.to === undefined && flags.erlang === undefined) {
     throw new UsageError('missing target version', {
       hint: `Specify it with --to: ${commandToType('rolling-upgrade', [], { to: '4.0.9' })}`,
     });
@@ -104,6 +105,7 @@ export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
   }
   if (flags.trial && flags['skip-trial']) throw new UsageError('--trial and --skip-trial cannot be used together');
   checkAllAtOnce(flags);
+  checkErlang(flags);
   const commands = commandsOf(kind, flags);
   const hook = (argv: readonly string[] | undefined): Hook | undefined => argv && { argv, where: flags['hook-on'] };
   return {
@@ -111,6 +113,7 @@ export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
     ...(flags['drain-queues'] === true && { drainQueues: true }),
     ...definedFields({
       target: flags.to,
+      erlang: flags.erlang,
       nodes: flags.nodes,
       canary: flags.canary,
       backupDir: flags['backup-dir'],
@@ -129,9 +132,26 @@ export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
     hold: flags.hold ?? false,
     coldBackup: flags['cold-backup'],
     overrides: overridesOf(flags),
-    featureFlags: flags['feature-flags'] ?? 'ask',
+    featureFlags: featureFlagsOf(flags),
     khepri: flags.khepri ?? false,
   };
+}
+
+/** Enabling a flag cannot be undone, so --yes does not do it in a run that only upgrades Erlang. */
+function featureFlagsOf({ to, erlang, 'feature-flags': choice }: OperationFlags): RunOptions['featureFlags'] {
+  return choice === 'ask' && to === undefined && erlang !== undefined ? 'leave' : (choice ?? 'ask');
+}
+
+function checkErlang({ erlang, packages }: OperationFlags): void {
+  if (erlang === undefined) return;
+  if (!/^\d[\w.:~+^-]*$/.test(erlang)) {
+    throw new UsageError(`--erlang takes a version such as 27, 27.3.4 or 1:27.3.4-1, not "${erlang}"`);
+  }
+  if (packages === 'command') {
+    throw new UsageError('--erlang needs apt or dnf', {
+      hint: 'With --packages command, omit --erlang and let your --install-command install Erlang.',
+    });
+  }
 }
 
 function checkAllAtOnce(flags: OperationFlags): void {

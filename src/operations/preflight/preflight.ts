@@ -14,13 +14,14 @@ import {
   quorum,
   vhosts,
 } from '../../checks/preflight/cluster-health.js';
+import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
 import { khepri } from '../../checks/preflight/khepri.js';
 import { reach } from '../../checks/preflight/reach.js';
 import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
 import { lasting } from '../../checks/preflight/stop-and-start.js';
 import type { Check, Verdict } from '../../checks/preflight/verdict.js';
-import { erlang, packages, path, sharedPackages, versions } from '../../checks/preflight/versions.js';
+import { packages, path, sharedPackages, versions } from '../../checks/preflight/versions.js';
 import { takeBaseline } from '../../checks/survey/baseline.js';
 import {
   customDataBase,
@@ -32,7 +33,7 @@ import {
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { isErlangOnly, type RunOptions } from '../../cluster/runs/run-options.js';
 import { matchingNode } from '../../config/addresses.js';
 import { CliError, UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
@@ -112,6 +113,7 @@ function nodePlan(surveyed: MemberSurvey, standing: NodeProgress, leaders: numbe
     from: overview?.rabbitmq_version ?? installed?.rabbitmq ?? '',
     installed: installed?.version ?? '',
     ...(candidate !== undefined && { candidate }),
+    ...(surveyed.erlang !== undefined && { erlang: surveyed.erlang }),
     changes: changes ?? [],
     leaders,
     ...(probe?.instance !== undefined && { instance: probe.instance }),
@@ -194,6 +196,8 @@ const rollingOnly = ['shape', 'versions', 'quorum', 'mirror-sync', 'initial-sync
 
 export const allAtOnceChecks: Readonly<Record<string, Check>> = {
   ...Object.fromEntries(Object.entries(rollingChecks).filter(([name]) => !rollingOnly.includes(name))),
+  // Mixed versions of RabbitMQ matter only if the run does not end them.
+  versions: (survey, options) => (isErlangOnly(options) ? versions(survey, options) : []),
   ...{ reach: reachAndInstall, disk: diskOfMachines, mirrors: promotion, lasting, 'drain-queues': canDrainQueues },
 };
 
@@ -220,7 +224,11 @@ function withAdvice(check: Check, counterpart: Check | undefined): Check {
     if (remaining?.some(({ level }) => level === 'blocker')) return verdicts;
     const how =
       options.commands === undefined
-        ? commandToType('rolling-upgrade', ['plan'], { to: options.target, 'all-at-once': true })
+        ? commandToType('rolling-upgrade', ['plan'], {
+            to: options.target,
+            erlang: options.erlang,
+            'all-at-once': true,
+          })
         : 'add --all-at-once';
     const advice = `Or upgrade with one outage of the whole cluster: ${how}`;
     return verdicts.map((one) => (isSolvable(one) ? { ...one, message: `${one.message}\n${advice}` } : one));

@@ -1,8 +1,9 @@
 import { type Grouped, groupByMessage } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { changesMembers, isUpgrade, mayBeStopped, targetsOneNode } from '../../cluster/runs/run-kind.js';
-import { overrides, type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
+import { isErlangOnly, overrides, type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
 import { counted, folded, paragraph } from '../../format/prose.js';
+import { erlangIn } from '../../ssh/packages/erlang-packages.js';
 import { type NodePlan, nothingToDo, type Plan } from '../records/plan.js';
 import { afterwardsText } from './membership-text.js';
 import { type Json, plainJson } from './plain-json.js';
@@ -14,13 +15,13 @@ import { changesText, runTitle } from './words.js';
  * Ends with a newline.
  */
 export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
-  const { kind, target } = plan.options;
+  const { kind, target, erlang } = plan.options;
   const [only] = plan.nodes;
   const pace =
     kind === 'upgrade-all-at-once' ? 'in stop order' : plan.together === true ? 'in parallel' : 'one at a time';
   const subject =
     targetsOneNode(kind) && only !== undefined ? only.name : `${counted(plan.nodes.length, 'node')}, ${pace}`;
-  const named = runTitle({ kind, cluster: plan.cluster, target });
+  const named = runTitle({ kind, cluster: plan.cluster, target, erlang });
   const isClusterWide = kind === 'restore' || only === undefined;
   const title = isClusterWide ? named : `${named}: ${subject}`;
   // Membership changes and definitions affect all nodes.
@@ -59,9 +60,17 @@ function nodesText(plan: Plan): string {
 }
 
 /** `4.0.5  4.0.5-5 → 4.0.9-1`: the running version and the package change. */
-function versionsText({ from, installed, candidate, standing }: NodePlan, { kind }: RunOptions): string {
+function versionsText(
+  { from, installed, candidate, standing, packages, erlang }: NodePlan,
+  options: RunOptions,
+): string {
+  const { kind } = options;
   const runningVersion = from === '' && !changesMembers(kind) && !mayBeStopped(kind) ? 'version unknown' : from;
   if (!isUpgrade(kind)) return runningVersion;
+  if (isErlangOnly(options)) {
+    const change = standing === 'to-do' ? ` → ${erlangIn(erlang) ?? '?'}` : '';
+    return `${runningVersion}  Erlang ${erlangIn(packages) ?? '?'}${change}`;
+  }
   return standing === 'to-do'
     ? `${runningVersion}  ${installed || '?'} → ${candidate ?? '?'}`
     : `${runningVersion}  ${installed}`;

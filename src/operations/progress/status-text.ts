@@ -15,6 +15,7 @@ export interface RunStatus {
   readonly kind: RunKind;
   readonly cluster: string;
   readonly target?: string;
+  readonly erlang?: string;
   readonly started: string;
   /** `silent`: the lock shows the run as active, but its heartbeat has stopped. `over`: the lock is gone from the cluster. */
   readonly standing: 'at-work' | 'silent' | 'paused' | 'over';

@@ -1,6 +1,7 @@
-import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
+import { commandOf, isUpgrade, type RunKind } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { counted } from '../../format/prose.js';
+import { isErlangPackage } from '../../ssh/packages/erlang-packages.js';
 import type { Package, PackageChange } from '../../ssh/packages/package-manager.js';
 
 /** Describes each state for users who have not read the documentation. */
@@ -70,13 +71,23 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   guest: 'securing the guest user',
 };
 
-/** `rolling-upgrade of prod to 4.0.9-1`. */
-export const runTitle = (run: { kind: RunKind; cluster: string; target?: string | undefined }): string =>
-  `${commandOf[run.kind] ?? run.kind}${run.kind === 'upgrade-all-at-once' ? ' --all-at-once' : ''} of ${run.cluster}${run.target === undefined ? '' : ` to ${run.target}`}`;
+/** `rolling-upgrade of prod to 4.0.9-1`, `… to 4.2.5 with Erlang 27`, `… to Erlang 27`. */
+export function runTitle(run: {
+  kind: RunKind;
+  cluster: string;
+  target?: string | undefined;
+  erlang?: string | undefined;
+}): string {
+  const command = `${commandOf[run.kind] ?? run.kind}${run.kind === 'upgrade-all-at-once' ? ' --all-at-once' : ''}`;
+  const goal = [run.target, isUpgrade(run.kind) && run.erlang && `Erlang ${run.erlang}`].filter(Boolean).join(' with ');
+  return `${command} of ${run.cluster}${goal && ` to ${goal}`}`;
+}
 
 /** `rabbitmq-server 4.0.5-5 → 4.0.9-1, Erlang 1:25.2.3 → 1:27.3 (31 packages), new: libfoo 1.2`; Erlang's many packages as one. */
 export function changesText(changes: readonly PackageChange[]): string {
-  const erlang = changes.filter(({ name, from, to }) => isErlang(name) && from !== undefined && to !== undefined);
+  const erlang = changes.filter(
+    ({ name, from, to }) => isErlangPackage(name) && from !== undefined && to !== undefined,
+  );
   const rest = changes.filter((change) => !erlang.includes(change));
   const texts = [...rest.map(changeText), ...erlangText(erlang)];
   return texts.length === 0 ? 'nothing changes' : texts.join(', ');
@@ -84,8 +95,8 @@ export function changesText(changes: readonly PackageChange[]): string {
 
 /** `rabbitmq-server 4.0.5-5, Erlang 1:27.3.4.1+dfsg-1 (31 packages)`. */
 export function packagesText(packages: readonly Package[]): string {
-  const erlang = packages.filter(({ name }) => isErlang(name));
-  const rest = packages.filter(({ name }) => !isErlang(name)).map(({ name, version }) => `${name} ${version}`);
+  const erlang = packages.filter(({ name }) => isErlangPackage(name));
+  const rest = packages.filter(({ name }) => !isErlangPackage(name)).map(({ name, version }) => `${name} ${version}`);
   const versions = [...new Set(erlang.map(({ version }) => version))];
   return [
     ...rest,
@@ -113,6 +124,3 @@ function erlangText(changes: readonly PackageChange[]): readonly string[] {
 }
 
 const countSuffix = (count: number): string => (count === 1 ? '' : ` (${counted(count, 'package')})`);
-
-/** Debian's erlang-base, erlang-mnesia …, erlang of Fedora and of RabbitMQ's own repositories, esl-erlang. */
-const isErlang = (name: string): boolean => /^(esl-)?erlang\b/.test(name);

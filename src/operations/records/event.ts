@@ -16,6 +16,7 @@ export type RunEventBody =
       readonly kind: RunKind;
       readonly cluster: string;
       readonly target?: string;
+      readonly erlang?: string;
       /** In processing order. */
       readonly nodes: readonly string[];
       readonly resumed: boolean;

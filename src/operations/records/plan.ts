@@ -4,7 +4,12 @@ import type { RestoredStart } from '../../checks/survey/start-order.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
-import type { Package, PackageChange } from '../../ssh/packages/package-manager.js';
+import {
+  hasTarget,
+  type InstalledPackages,
+  type Package,
+  type PackageChange,
+} from '../../ssh/packages/package-manager.js';
 
 /** The plan for one node. */
 export interface NodePlan {
@@ -15,6 +20,8 @@ export interface NodePlan {
   /** The installed and the target package version. */
   readonly installed: string;
   readonly candidate?: string;
+  /** The Erlang packages that an upgrade installs with the candidate. Absent if it leaves Erlang to the package manager. */
+  readonly erlang?: readonly Package[];
   readonly changes: readonly PackageChange[];
   /** Number of queue and stream leaders. */
   readonly leaders: number;
@@ -72,6 +79,14 @@ export interface Plan {
 /** True if `create-cluster --install` begins with a bare machine instead of a running node. */
 export const installsFirstNode = ({ options, nodes, members }: Plan): boolean =>
   options.install === true && nodes[0]?.name === members[0];
+
+/** True if the upgrade changes the node's RabbitMQ or Erlang packages. */
+export const getsPackages = (node: NodePlan): boolean =>
+  !hasTarget({ version: node.installed, packages: node.packages }, node);
+
+/** True if a start would run the new version: the new RabbitMQ or, if the node keeps its RabbitMQ, the new Erlang. */
+export const startsNewVersion = (now: InstalledPackages, node: NodePlan): boolean =>
+  node.installed === node.candidate ? hasTarget(now, node) : now.version === node.candidate;
 
 /** True if all work in the plan is already done. */
 export const nothingToDo = ({ nodes, toDo = [] }: Plan): boolean =>

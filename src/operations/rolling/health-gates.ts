@@ -8,7 +8,8 @@ import { compareVersions } from '../../cluster/capabilities.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
-import { rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { erlangRuntime } from '../../ssh/packages/erlang-packages.js';
+import { comparePackageVersions, rabbitVersion } from '../../ssh/packages/package-manager.js';
 import type { Engine } from '../engine/engine.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
@@ -32,12 +33,17 @@ export const gate: Step = {
 /** The node may have been upgraded further during a long pause of this run. */
 export async function assertNoDowngrade({ member, plan, engine }: NodeContext): Promise<void> {
   if (!isUpgrade(engine.plan.options.kind) || plan.candidate === undefined) return;
-  const { rabbitmq, version } = await member.packages.installed();
-  if (compareVersions(rabbitmq, rabbitVersion(plan.candidate)) <= 0) return;
-  throw new CheckFailed(`${member.name} has ${version}, and this run would install ${plan.candidate}: a downgrade`, {
-    node: member.name,
-    hint: `The cluster is already past the target of this run. Abort the run: ${commandToType('rolling-upgrade', ['abort'])}`,
-  });
+  const { rabbitmq, version, packages } = await member.packages.installed();
+  const downgrade = (from: string, to: string) =>
+    new CheckFailed(`${member.name} has ${from}, and this run would install ${to}: a downgrade`, {
+      node: member.name,
+      hint: `The cluster is already past the target of this run. Abort the run: ${commandToType('rolling-upgrade', ['abort'])}`,
+    });
+  if (compareVersions(rabbitmq, rabbitVersion(plan.candidate)) > 0) throw downgrade(version, plan.candidate);
+  const [present, planned] = [erlangRuntime(packages), erlangRuntime(plan.erlang ?? [])];
+  if (present && planned && comparePackageVersions(present.version, planned.version) > 0) {
+    throw downgrade(`Erlang ${present.version}`, planned.version);
+  }
 }
 
 async function checkPeersAndAlarms(context: NodeContext): Promise<true | string> {

@@ -6,6 +6,8 @@ import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { Hook } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { localHost } from '../../ssh/local.js';
+import { withErlangText } from '../../ssh/packages/erlang-packages.js';
+import { hasTarget } from '../../ssh/packages/package-manager.js';
 import type { Engine } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { hasReachedPhase, inspectNode, type NodeFacts } from '../engine/node-facts.js';
@@ -21,6 +23,7 @@ import {
 import type { NodeStatusInput, Procedure } from '../engine/procedure.js';
 import { makePlan, rollingUpgradeChecks } from '../preflight/preflight.js';
 import type { NodeStatus } from '../progress/status-text.js';
+import { packagesText } from '../progress/words.js';
 import type { NodePlan } from '../records/plan.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
 import { holdPackages, saveInitialDefinitions, stageAgain, stagePackages } from '../steps/before-nodes.js';
@@ -94,7 +97,7 @@ export const install: Step = {
     const { jobs } = await inspectNode(context);
     const before = await member.packages.installed();
     // An earlier attempt may have finished since the turn began, or between the two queries.
-    if (before.version === candidate && (await inspectNode(context)).onTarget) return;
+    if (hasTarget(before, plan) && (await inspectNode(context)).onTarget) return;
     engine.emit({
       event: 'packages',
       node: member.name,
@@ -106,17 +109,20 @@ export const install: Step = {
     await runJob(
       context,
       'install',
-      member.packages.installArgv(candidate),
+      member.packages.installArgv(candidate, plan.erlang),
       checkBrokerDown,
       jobs.install.state === 'running',
     );
     const after = await member.packages.installed();
     engine.emit({ event: 'packages', node: member.name, when: 'after', packages: after.packages });
-    if (after.version === candidate) return;
-    throw new CheckFailed(
-      `the package manager reported success, but ${member.name} has ${after.version}, not ${candidate}`,
-      { node: member.name },
-    );
+    if (hasTarget(after, plan)) return;
+    const [found, wanted] =
+      after.version === candidate
+        ? [packagesText(after.packages), withErlangText(candidate, plan.erlang)]
+        : [after.version, candidate];
+    throw new CheckFailed(`the package manager reported success, but ${member.name} has ${found}, not ${wanted}`, {
+      node: member.name,
+    });
   },
 };
 
@@ -186,7 +192,7 @@ export async function rollingStatus(input: NodeStatusInput): Promise<NodeStatus>
   if (probe.status === 'rejected' || installed.status === 'rejected') {
     return { ...facts, standing: done ? 'done' : 'half-way' };
   }
-  const replaced = isReplaced(probe.value, node.instance, installed.value, node.candidate);
+  const replaced = isReplaced(probe.value, node.instance, installed.value, node);
   const down = probe.value.instance === undefined;
   const untouched = !down && !replaced && !facts.drained;
   const standing: NodeProgress =

@@ -10,7 +10,7 @@ import { jobName, runJob } from '../engine/job.js';
 import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { type NodeContext, nodeContext } from '../engine/node-turn.js';
 import type { NodeAfterAbort, Rollback } from '../engine/procedure.js';
-import type { NodePlan } from '../records/plan.js';
+import { getsPackages, type NodePlan, startsNewVersion } from '../records/plan.js';
 import { changesSeries, hasDataCopy, isDataKept, restoreData, restoreDataLines } from '../steps/data-copy.js';
 import { revive } from '../steps/drain.js';
 import { awaitRejoin } from './health-gates.js';
@@ -55,14 +55,11 @@ export async function rollingStateAfterAbort(engine: Engine, node: NodePlan): Pr
   };
 }
 
-function progressAfterAbort(
-  { wasUp, standing, installed, candidate }: NodePlan,
-  { phase, onTarget }: NodeFacts,
-): NodeProgress {
+function progressAfterAbort(node: NodePlan, { phase, onTarget }: NodeFacts): NodeProgress {
+  const { wasUp, standing, candidate } = node;
   if (phase === 'replaced' || wasUp || standing === 'done') return 'done';
   // The only trace of a restart is a new process.
-  const isChanged =
-    candidate === undefined ? phase === 'down' || phase === 'starting' : onTarget && installed !== candidate;
+  const isChanged = candidate === undefined ? phase === 'down' || phase === 'starting' : onTarget && getsPackages(node);
   return isChanged ? 'half-way' : 'to-do';
 }
 
@@ -141,17 +138,18 @@ async function assertOldDataIntact({ member, engine, plan }: NodeContext): Promi
  */
 export async function isOldDataIntact(member: Member, node: NodePlan, engine: ThisRun): Promise<boolean> {
   const { options } = engine.plan;
-  const [start, install, { service }, { version }] = await Promise.all([
+  const [start, install, { service }, installed] = await Promise.all([
     member.launcher.state(jobName(engine, 'start', member.name)),
     member.launcher.state(jobName(engine, 'install', member.name)),
     member.service.probe(),
     member.packages.installed(),
   ]);
   if (node.wasUp || start.state === 'succeeded') return false;
+  const isNew = startsNewVersion(installed, node);
   // A machine that has just booted is about to start the broker, so the outcome is not known yet.
-  const comesUp = version === node.candidate && install.state === 'absent' && service === 'inactive';
+  const comesUp = isNew && install.state === 'absent' && service === 'inactive';
   if (await isDataKept(member, node, engine.run)) return !comesUp;
-  if (version !== node.candidate || options.packages === 'command') return true;
+  if (!isNew || options.packages === 'command') return true;
   return !changesSeries(node, options) && install.state !== 'absent';
 }
 
@@ -168,7 +166,7 @@ export async function rollbackCommands(
   const startLine = await manualStart(member, engine.plan.options);
   if (startLine === undefined) return undefined;
   const dataLines = (await isDataKept(member, node, engine.run)) ? restoreDataLines(engine.run, member.name) : [];
-  return [...member.packages.wayBack(node.packages), ...dataLines, startLine];
+  return [...member.packages.wayBack(node.packages, node.erlang), ...dataLines, startLine];
 }
 
 /** The package's unit may run another broker, so this names the node's own. */

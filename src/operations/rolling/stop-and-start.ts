@@ -15,6 +15,7 @@ import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-t
 import { isRetryableAfterStart } from '../engine/wait-until.js';
 import { ifUnreachable } from '../nodes/unreachable.js';
 import { stateProvingBoot } from '../records/journal.js';
+import { startsNewVersion } from '../records/plan.js';
 import { dropDataCopy, wantsDataCopy } from '../steps/data-copy.js';
 
 /** Checks the other members again, then stops the broker through its service. */
@@ -125,7 +126,7 @@ async function isSeenDrained(member: Member, peers: readonly Member[]): Promise<
  */
 async function noteUp({ member, plan, engine }: NodeContext): Promise<boolean> {
   if (!isUpgrade(engine.plan.options.kind)) return false;
-  if ((await member.packages.installed()).version !== plan.candidate) return false;
+  if (!startsNewVersion(await member.packages.installed(), plan)) return false;
   engine.lock.noteUp(member.name);
   return true;
 }

@@ -14,12 +14,13 @@ import { procedureOf } from './procedures.js';
  */
 export async function execute(engine: Engine, resumed: boolean): Promise<RunResult> {
   const { plan, emit } = engine;
-  const { kind, target } = plan.options;
+  const { kind, target, erlang } = plan.options;
   const progress = new Map<string, NodeProgress>(plan.nodes.map(({ name, standing }) => [name, standing]));
   emit({
     event: 'started',
     ...{ kind, cluster: plan.cluster, nodes: plan.nodes.map(({ name }) => name), resumed },
     ...(target !== undefined && { target }),
+    ...(erlang !== undefined && { erlang }),
   });
   const ended = await runProcedure(engine, progress, resumed);
   const { error: _, ...fields } = ended;

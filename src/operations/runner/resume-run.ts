@@ -204,7 +204,7 @@ export const changedOptionsOf = (flags: Partial<OperationFlags>): ChangedOptions
 
 /** Options that are fixed when a run is planned, with their defaults. */
 const fixedOptions: Partial<OperationFlags> = {
-  ...{ install: false, 'install-version': undefined, ram: false },
+  ...{ install: false, 'install-version': undefined, erlang: undefined, ram: false },
   ...{ to: undefined, nodes: undefined, canary: undefined, soak: undefined, 'backup-dir': undefined },
   ...{ 'cold-backup': false, 'hook-before': undefined, 'hook-after': undefined, 'hook-on': 'local' },
   ...{ packages: 'auto', 'install-command': undefined, 'stage-command': undefined, 'stop-command': undefined },

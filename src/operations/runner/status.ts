@@ -112,6 +112,7 @@ function summariseRun(
     standing: claim === 'gone' ? 'over' : held === undefined || held.paused ? 'paused' : silent ? 'silent' : 'at-work',
     claim,
     ...(plan.options.target !== undefined && { target: plan.options.target }),
+    ...(plan.options.erlang !== undefined && { erlang: plan.options.erlang }),
     ...(held !== undefined && { owner: held.owner }),
     ...(heartbeatAge !== undefined && { heartbeatAge }),
     ...(place?.node !== undefined && { node: place.node }),

@@ -22,7 +22,7 @@ export async function stagePackages(engine: Engine): Promise<void> {
   await runClusterState(engine, 'stage', (timeout) =>
     engine.stopwatch.waiting(() =>
       forEachLimited(nodes, engine.plan.options.parallelStage, async ({ member, node }) => {
-        await member.packages.stage(node.candidate ?? '', timeout * 1000);
+        await member.packages.stage(node.candidate ?? '', timeout * 1000, node.erlang);
       }),
     ),
   );
@@ -34,7 +34,7 @@ export async function stagePackages(engine: Engine): Promise<void> {
  */
 export async function stageAgain({ member, plan, engine, warn }: NodeContext): Promise<void> {
   try {
-    await engine.stopwatch.waiting(() => member.packages.stage(plan.candidate ?? '', 120_000));
+    await engine.stopwatch.waiting(() => member.packages.stage(plan.candidate ?? '', 120_000, plan.erlang));
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     warn(`${error.message}; continuing with the packages already downloaded`);

@@ -9,9 +9,9 @@ import type { Member } from '../../cluster/runs/member.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { CliError } from '../../errors.js';
 import { counted } from '../../format/prose.js';
-import { aptPackages } from '../../ssh/packages/apt.js';
+import { aptPackages, packageSpec as aptSpec } from '../../ssh/packages/apt.js';
 import { unpackScript as aptUnpack } from '../../ssh/packages/apt-scripts.js';
-import { dnfPackages } from '../../ssh/packages/dnf.js';
+import { dnfPackages, packageSpec as dnfSpec } from '../../ssh/packages/dnf.js';
 import { unpackScript as dnfUnpack } from '../../ssh/packages/dnf-scripts.js';
 import { detectPackageManager, rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { runAsRoot } from '../../ssh/sudo.js';
@@ -117,7 +117,7 @@ const unchecked = (subject: string, error: CliError): readonly RunFinding[] =>
 
 async function tryMember(
   { node, packages }: Member,
-  { candidate, from }: NodePlan,
+  { candidate, from, erlang = [] }: NodePlan,
   request: TrialRequest,
 ): Promise<readonly RunFinding[]> {
   if (candidate === undefined) return notTried('no package of the target version was found for this node').findings;
@@ -126,7 +126,14 @@ async function tryMember(
     // Custom commands may act anywhere, so the trial never runs them. It takes the files from the package manager.
     const isApt = (await detectPackageManager(node.host)) === 'apt';
     const version = isCustom ? await (isApt ? aptPackages : dnfPackages)(node.host).candidate(candidate) : candidate;
-    const unpackArgv = ['sh', '-c', isApt ? aptUnpack : dnfUnpack, 'rabbitctl', version];
+    const unpackArgv = [
+      'sh',
+      '-c',
+      isApt ? aptUnpack : dnfUnpack,
+      'rabbitctl',
+      version,
+      ...erlang.map(isApt ? aptSpec : dnfSpec),
+    ];
     const to = rabbitVersion(version);
     const target = { version: to, isPatch: seriesOf(to) === seriesOf(from), unpackArgv };
     return (await runTrial(node, { ...request, target })).findings;

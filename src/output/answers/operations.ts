@@ -40,7 +40,7 @@ const ended = {
 };
 
 const eventFields: Readonly<Record<string, Fields>> = {
-  started: { ...each(text, 'kind cluster target'), nodes: texts, resumed: boolean },
+  started: { ...each(text, 'kind cluster target erlang'), nodes: texts, resumed: boolean },
   verdict,
   state: each(text, 'node state'),
   'state-done': { ...each(text, 'node state'), ...each(number, 'seconds waited'), already },
@@ -67,7 +67,7 @@ const event: Shape = {
 
 /** The final report of a run; `summariseRun` collects it from the events. */
 export const runReport = object({
-  ...{ version: integer, ...each(text, 'run kind cluster target started ended'), resumed: boolean },
+  ...{ version: integer, ...each(text, 'run kind cluster target erlang started ended'), resumed: boolean },
   ...ended,
   verdicts: objects(verdict),
   steps: objects({ ...eventFields['state-done'] }),
@@ -78,7 +78,7 @@ export const runReport = object({
 });
 
 const options = object({
-  ...each(text, 'kind target packages backup_dir feature_flags cluster_name definitions'),
+  ...each(text, 'kind target erlang packages backup_dir feature_flags cluster_name definitions'),
   ...each(text, 'admin admin_password_file guest guest_password_file'),
   ...{ install: boolean, install_version: text, ram: boolean },
   ...each(texts, 'nodes restores overrides'),
@@ -101,7 +101,7 @@ const plan = single('json', {
     ...each(optionalText, 'name standing from installed candidate instance data_base machine_of'),
     ...each(integer, 'leaders disk_free_limit'),
     ...each(boolean, 'held data_elsewhere was_up'),
-    ...{ changes, packages },
+    ...{ changes, packages, erlang: packages },
   }),
   sharded: object({
     ...each(text, 'vhost name exchange'),
@@ -115,7 +115,7 @@ const plan = single('json', {
 
 const statusFields = {
   version: integer,
-  ...each(text, 'run kind cluster target started standing claim node state message hint'),
+  ...each(text, 'run kind cluster target erlang started standing claim node state message hint'),
   ...{ owner: lockOwner, heartbeat_age: number, details: orElse(texts, []) },
   nodes: objects({
     ...each(text, 'name standing running installed service problem'),

@@ -18,16 +18,35 @@ retry_locked() {
 }
 `;
 
-/** $1 is the package. Prints dpkg's RabbitMQ and Erlang packages, and when rabbitmq-server's files were last installed. */
+/** $1 is the package. Prints dpkg's RabbitMQ and Erlang packages, and when their files were last installed. */
 export const installedScript = `
 dpkg-query -W -f 'package \${db:Status-Want} \${db:Status-Status} \${Package} \${Version}\\n' "$1" 'erlang*' esl-erlang 2>/dev/null
 echo "at $(stat -c %Y "/var/lib/dpkg/info/$1.list" 2>/dev/null)"
+cd /var/lib/dpkg/info && stat -c 'list %n %Y' erlang*.list esl-erlang*.list 2>/dev/null
 `;
 
-/** $1 is PACKAGE=VERSION. Simulates the installation; needs no locks and no root. */
-export const simulateScript = `
+/**
+ * Runs apt-get with the arguments after $1. Unless $1 is empty, it prefers that version for every Erlang package: the
+ * first matching pin counts, and this file is read first.
+ */
+export const preferErlangFunction = `
+apt_with_erlang() (
+  version=$1; shift
+  [ -n "$version" ] || exec apt-get "$@"
+  pins=$(mktemp) || exit
+  trap 'rm -f "$pins"' EXIT
+  printf 'Package: erlang* esl-erlang\\nPin: version %s\\nPin-Priority: 30000\\n\\n' "$version" >"$pins" || exit
+  eval "$(apt-config shell own Dir::Etc::Preferences/f)"
+  [ ! -r "$own" ] || cat "$own" >>"$pins"
+  apt-get -o Dir::Etc::Preferences="$pins" "$@"
+)
+`;
+
+/** $1 is Erlang's package version or empty, the rest PACKAGE=VERSION. Simulates the installation without locks or root. */
+export const simulateScript = `${preferErlangFunction}
 LC_ALL=C.UTF-8; export LC_ALL
-exec apt-get --simulate --no-install-recommends --allow-change-held-packages install "$1"
+erlang=$1; shift
+apt_with_erlang "$erlang" --simulate --no-install-recommends --allow-change-held-packages install "$@"
 `;
 
 /** Prints the path of PACKAGE=VERSION in apt's archives, if it is there. */
@@ -38,19 +57,32 @@ archived() {
 }
 `;
 
+/** Replaces each argument PACKAGE=VERSION that the lists no longer have with its staged file. Sets `names` and `unlisted`. */
+const useStagedFiles = `
+names= unlisted=
+for package; do names="$names \${package%%=*}"; done
+listed=$(apt-cache show $names 2>/dev/null | awk '/^Package: / { name = $2 } /^Version: / { print name "=" $2 }')
+for package; do
+  shift; file=
+  echo "$listed" | grep -qxF -- "$package" || { file=$(archived "$package"); unlisted=1; }
+  set -- "$@" "\${file:-$package}"
+done
+`;
+
 /**
- * $1 is PACKAGE=VERSION. `apt-get download` needs no lock, works while dpkg is interrupted, and also copies from file
+ * Takes PACKAGE=VERSION words. `apt-get download` needs no lock, works while dpkg is interrupted, and also copies from file
  * repositories. Before apt 3 it keeps their file names, so files are renamed to the names that `install --no-download`
  * looks for. Also fetches the installed versions for a rollback, if a repository still has them. A package already
  * staged with its dependencies is accepted even if refreshed lists no longer have it.
  */
 export const stageScript = `${archivedFunction}
 staged() {
-  [ -z "$(apt-cache show "$1" 2>/dev/null)" ] && file=$(archived "$1") && [ -n "$file" ] || return
+  ${useStagedFiles}
+  [ -n "$unlisted" ] || return
   apt-get --yes --quiet --download-only --no-download --no-install-recommends --allow-change-held-packages \\
-    -o Debug::NoLocking=true install "$file" >/dev/null 2>&1
+    -o Debug::NoLocking=true install "$@" >/dev/null 2>&1
 }
-! staged "$1" || exit 0
+! staged "$@" || exit 0
 fetch() {
   : >"$before" && apt-get --quiet download "$@" || return
   find . -maxdepth 1 -name '*.deb' -cnewer "$before" | while read -r file; do
@@ -60,7 +92,7 @@ fetch() {
 }
 before=$(mktemp) || exit
 trap 'rm -f "$before"' EXIT
-changes=$(apt-get --simulate --no-install-recommends --allow-change-held-packages install "$1") || { echo "$changes"; exit 100; }
+changes=$(apt-get --simulate --no-install-recommends --allow-change-held-packages install "$@") || { echo "$changes"; exit 100; }
 new=$(echo "$changes" | sed -n 's/^Inst \\([^ ]*\\) .*(\\([^ ]*\\) .*/\\1=\\2/p')
 old=$(echo "$changes" | sed -n 's/^Inst \\([^ ]*\\) \\[\\([^]]*\\)\\].*/\\1=\\2/p')
 eval "$(apt-config shell archives Dir::Cache::archives/d)"
@@ -88,14 +120,14 @@ install() {
 `;
 
 /**
- * $1 is the unit, $2 PACKAGE=VERSION. Installs the staged packages without downloading, even if refreshed lists no
+ * $1 is the unit, the rest PACKAGE=VERSION. Installs the staged packages without downloading, even if refreshed lists no
  * longer have them.
  */
 export const installScript = `${installFunction}
 nothing_starts "$1" || exit
-names=\${2%%=*} file=
-[ -n "$(apt-cache show "$2" 2>/dev/null)" ] || file=$(archived "$2")
-install --no-download "\${file:-$2}"
+shift
+${useStagedFiles}
+install --no-download "$@"
 `;
 
 /** $1 is the unit, the rest PACKAGE=VERSION. A file in the archives works even if no repository has that version any more. */
@@ -120,15 +152,16 @@ retry_locked apt-mark "$1" "$2"
 `;
 
 /**
- * $1 is a version. Only for a trial's copy of the machine: replaces the files that an installation would replace, but
- * runs no package script and keeps /etc. Uses staged packages, and downloads the others.
+ * $1 is RabbitMQ's version, the rest PACKAGE=VERSION. Only for a trial's copy of the machine: replaces the files that
+ * an installation would replace, but runs no package script and keeps /etc. Downloads the packages that are not staged.
  */
 export const unpackScript = `${archivedFunction}
 set -e
 cd /rabbitctl-trial
 mkdir packages
 cd packages
-changes=$(apt-get -o Dir::Cache::pkgcache= --simulate --no-install-recommends --allow-change-held-packages install "rabbitmq-server=$1")
+server=rabbitmq-server=$1; shift
+changes=$(apt-get -o Dir::Cache::pkgcache= --simulate --no-install-recommends --allow-change-held-packages install "$server" "$@")
 missing=
 for package in $(echo "$changes" | sed -n 's/^Inst \\([^ ]*\\) [^(]*(\\([^ ]*\\) .*/\\1=\\2/p'); do
   file=$(archived "$package")

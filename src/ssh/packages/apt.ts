@@ -3,15 +3,18 @@ import { CheckFailed, DataError, Unavailable } from '../../errors.js';
 import { brokerUnit } from '../broker-service.js';
 import type { Host, Output } from '../host.js';
 import { runAsRoot } from '../sudo.js';
+import { type PolicyEntry, parsePolicy, permittedPackages, pinnedDowngrades } from './apt-policy.js';
 import {
   holdScript,
   installedScript,
   installFunction,
   installScript,
+  preferErlangFunction,
   restoreScript,
   simulateScript,
   stageScript,
 } from './apt-scripts.js';
+import { erlangRuntime, withErlangText } from './erlang-packages.js';
 import {
   findVersion,
   type InstalledPackages,
@@ -41,12 +44,15 @@ export function aptPackages(host: Host): PackageManager {
         hint: `Its package lists have ${versions.join(', ') || 'none'}. Refresh them ${commandOnMachine(host.name, ['apt-get', 'update'])}`,
       });
     },
-    changes: async (version) => {
-      const output = await host.run(
-        ['sh', '-c', simulateScript, 'rabbitctl', `${serverPackage}=${version}`],
-        queryOptions,
-      );
-      if (output.code !== 0) throw aptError(host, `cannot install ${serverPackage} ${version}`, output);
+    erlangOffers: async () => permittedPackages(await readPolicy(host, 'Erlang', [erlangPattern])),
+    pinnedDowngrades: async (packages) => {
+      const names = packages.map(({ name }) => name);
+      return pinnedDowngrades(await readPolicy(host, 'the packages', names), packages);
+    },
+    changes: async (version, erlang = []) => {
+      const values = [erlangRuntime(erlang)?.version ?? '', ...specsOf(version, erlang)];
+      const output = await host.run(['sh', '-c', simulateScript, 'rabbitctl', ...values], queryOptions);
+      if (output.code !== 0) throw aptError(host, `cannot install ${withErlangText(version, erlang)}`, output);
       if (/^The following packages will be DOWNGRADED:$/m.test(output.stdout)) {
         throw new DataError(`${serverPackage} ${version} is older than the version on ${host.name}`, {
           hint: 'A rolling upgrade cannot downgrade. To abort an unfinished one, use its abort subcommand.',
@@ -54,16 +60,23 @@ export function aptPackages(host: Host): PackageManager {
       }
       return parseChanges(output.stdout);
     },
-    stage: async (version, deadline = 1_800_000) => {
-      const argv = ['sh', '-c', stageScript, 'rabbitctl', `${serverPackage}=${version}`];
+    stage: async (version, deadline = 1_800_000, erlang = []) => {
+      const argv = ['sh', '-c', stageScript, 'rabbitctl', ...specsOf(version, erlang)];
       const output = await runAsRoot(host, argv, { deadline });
       if (output.code === 0) return;
-      if (!isFetchFailure(output)) throw aptError(host, `cannot download ${serverPackage} ${version}`, output);
-      throw new Unavailable(`${host.name} cannot download ${serverPackage} ${version} from its repository`, {
+      if (!isFetchFailure(output)) throw aptError(host, `cannot download ${withErlangText(version, erlang)}`, output);
+      throw new Unavailable(`${host.name} cannot download ${withErlangText(version, erlang)} from its repository`, {
         hint: aptErrorText(output),
       });
     },
-    installArgv: (version) => ['sh', '-c', installScript, 'rabbitctl', brokerUnit, `${serverPackage}=${version}`],
+    installArgv: (version, erlang = []) => [
+      'sh',
+      '-c',
+      installScript,
+      'rabbitctl',
+      brokerUnit,
+      ...specsOf(version, erlang),
+    ],
     restoreArgv: (packages) => ['sh', '-c', restoreScript, 'rabbitctl', brokerUnit, ...packages.map(packageSpec)],
     wayBack: (packages) => [
       ['apt-get', 'install', '--allow-downgrades', '--allow-change-held-packages', ...packages.map(packageSpec)],
@@ -81,14 +94,21 @@ export function aptPackages(host: Host): PackageManager {
 
 /** Lists the installed version and those in the package lists, newest first. */
 export async function aptVersions(host: Host): Promise<readonly string[]> {
-  const output = await host.run(['env', 'LC_ALL=C.UTF-8', 'apt-cache', 'policy', serverPackage], queryOptions);
-  if (output.code !== 0) throw aptError(host, `cannot list the versions of ${serverPackage}`, output);
-  return parseVersions(output.stdout);
+  return serverVersions(await readPolicy(host, serverPackage, [serverPackage]));
+}
+
+async function readPolicy(host: Host, subject: string, names: readonly string[]): Promise<readonly PolicyEntry[]> {
+  const output = await host.run(['env', 'LC_ALL=C.UTF-8', 'apt-cache', 'policy', ...names], queryOptions);
+  if (output.code !== 0) throw aptError(host, `cannot list the versions of ${subject}`, output);
+  return parsePolicy(output.stdout);
 }
 
 const serverPackage = 'rabbitmq-server';
+const erlangPattern = '^(esl-)?erlang';
 const queryOptions = { deadline: 120_000 };
 export const packageSpec = ({ name, version }: Package): string => `${name}=${version}`;
+const specsOf = (version: string, erlang: readonly Package[]) =>
+  [{ name: serverPackage, version }, ...erlang].map(packageSpec);
 
 const aptError = ({ name }: Host, problem: string, output: Output): CheckFailed =>
   new CheckFailed(`apt on ${name} ${problem}`, { hint: aptErrorText(output) });
@@ -105,20 +125,24 @@ function parseInstalled(text: string, packageName: string, host: string): Instal
       hint: 'If it was installed another way, use --packages command.',
     });
   }
+  const complete = packages.filter(({ status }) => status === 'installed');
+  const runtime = erlangRuntime(complete)?.name;
+  const erlangTime = rows.find(
+    ([word, file]) => word === 'list' && file?.replace(/(:.*)?\.list$/, '') === runtime,
+  )?.[2];
   return {
     // A half-installed or half-configured package must not equal that version.
     version: server.status === 'installed' ? server.version : `${server.version} (${server.status})`,
     rabbitmq: rabbitVersion(server.version),
     installedAt: Number(rows.find(([word]) => word === 'at')?.[1] || 0),
+    ...(erlangTime !== undefined && { erlangInstalledAt: Number(erlangTime) }),
     held: server.want === 'hold',
-    packages: packages.filter(({ status }) => status === 'installed').map(({ name, version }) => ({ name, version })),
+    packages: complete.map(({ name, version }) => ({ name, version })),
   };
 }
 
-/** The versions in `apt-cache policy`, newest first: those of the lists and the installed one. */
-function parseVersions(policy: string): readonly string[] {
-  return policy.split('\n').flatMap((line) => /^ (?:\*\*\*| {3}) (\S+)(?: -?\d+)?$/.exec(line)?.[1] ?? []);
-}
+const serverVersions = (policy: readonly PolicyEntry[]): readonly string[] =>
+  policy.filter(({ name }) => name === serverPackage).map(({ version }) => version);
 
 /** Parses `Inst name [old] (new …)` and `Remv name [old]` lines. */
 function parseChanges(simulation: string): readonly PackageChange[] {
@@ -145,47 +169,35 @@ export interface InstallPreview {
   readonly versions: readonly string[];
   /** The version that apt prefers. */
   readonly preferred: string;
+  /** Every version of RabbitMQ's and Erlang's packages. */
+  readonly policy: readonly PolicyEntry[];
   readonly changes: readonly PackageChange[];
 }
 
 /**
  * Simulates the installation of exactly these packages. A new machine often has no package lists, so this downloads
- * them to a temporary directory. Throws CheckFailed if apt refuses, and the errors of `runAsRoot`.
+ * them to a temporary directory. `erlang` is the package version for the parts of Erlang that are not named.
+ * Throws CheckFailed if apt refuses, and the errors of `runAsRoot`.
  */
-export async function previewInstall(host: Host, packages: readonly Package[]): Promise<InstallPreview> {
-  const argv = ['sh', '-c', previewScript, 'rabbitctl', ...packages.map(packageSpec)];
+export async function previewInstall(host: Host, packages: readonly Package[], erlang = ''): Promise<InstallPreview> {
+  const argv = ['sh', '-c', previewScript, 'rabbitctl', erlang, ...packages.map(packageSpec)];
   const output = await runAsRoot(host, argv, { deadline: 600_000 });
   if (output.code !== 0) throw aptError(host, 'cannot install the packages', output);
-  const preferred = /^ {2}Candidate: (\d\S*)/m.exec(output.stdout)?.[1] ?? '';
-  return { versions: parseVersions(output.stdout), preferred, changes: parseChanges(output.stdout) };
-}
-
-/** Returns rabbitmq-server in the wanted or the preferred version, with its Erlang packages. Throws DataError. */
-export async function choosePackages(host: Host, wanted: string | undefined): Promise<readonly Package[]> {
-  const { versions, preferred } = await previewInstall(host, []);
-  const version = findVersion(versions, wanted ?? preferred);
-  if (version === undefined) {
-    throw new DataError(`rabbitmq-server${wanted ? ` ${wanted}` : ''} is not available on ${host.name}`, {
-      hint: `Its repositories offer ${versions.join(', ') || 'no version'}. Check its apt sources and its network.`,
-    });
-  }
-  const server = { name: 'rabbitmq-server', version };
-  const { changes } = await previewInstall(host, [server]);
-  return [
-    server,
-    ...changes.flatMap(({ name, to }) => (/^(esl-)?erlang/.test(name) && to ? { name, version: to } : [])),
-  ];
+  const preferred = /^rabbitmq-server:\n.*\n {2}Candidate: (\d\S*)/m.exec(output.stdout)?.[1] ?? '';
+  const policy = parsePolicy(output.stdout);
+  return { versions: serverVersions(policy), preferred, policy, changes: parseChanges(output.stdout) };
 }
 
 // If one repository fails, another may still have the packages. So the installation decides, not the update.
-const previewScript = `
+const previewScript = `${preferErlangFunction}
+erlang=$1; shift
 lists=$(mktemp -d) || exit
 trap 'rm -rf "$lists"' EXIT
 chmod 755 "$lists" && mkdir "$lists/partial" || exit
 options="-o Dir::State::lists=$lists -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache="
 apt-get $options -qq update >&2
-apt-cache $options policy rabbitmq-server || exit
-[ $# = 0 ] || apt-get $options --simulate --no-remove --no-install-recommends --allow-change-held-packages install "$@"
+apt-cache $options policy rabbitmq-server '${erlangPattern}' || exit
+[ $# = 0 ] || apt_with_erlang "$erlang" $options --simulate --no-remove --no-install-recommends --allow-change-held-packages install "$@"
 `;
 
 /**

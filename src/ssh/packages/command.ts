@@ -38,6 +38,8 @@ export function commandPackages({ runner, node, templates }: TemplateTarget): Pa
       return { version: current, rabbitmq: rabbitVersion(current), installedAt: 0, held: false, packages };
     },
     candidate: async (target) => target,
+    erlangOffers: async () => [],
+    pinnedDowngrades: async () => [],
     changes: async (wanted) => {
       const current = await version();
       return current === wanted ? [] : [{ name: 'rabbitmq', from: current, to: wanted }];

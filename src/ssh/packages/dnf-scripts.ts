@@ -30,32 +30,36 @@ const ignoreLocks = `${locksFunction}
 LC_ALL=C.UTF-8; export LC_ALL
 unlocked=--disableplugin=versionlock
 case $(dnf --version 2>/dev/null | head -n 1) in
-dnf5*) locks | grep -q '"rabbitmq-server"' && unlocked='--setopt=disable_excludes=*' || unlocked= ;;
+dnf5*) locks | grep -Eq '"(rabbitmq-server"|(esl-)?erlang)' && unlocked='--setopt=disable_excludes=*' || unlocked= ;;
 esac
 `;
 
+/** Prints every available version of the Erlang packages. */
+export const erlangOffersScript = `${ignoreLocks}
+exec dnf $unlocked repoquery --available --queryformat 'offer %{name} %{version}-%{release}\\n' 'erlang*' 'esl-erlang*'
+`;
+
 /**
- * $1 is PACKAGE-VERSION. Prints the transaction table, then the installed packages. `--assumeno` exits with 1, like a
- * failure.
+ * Takes PACKAGE-VERSION words. Prints the transaction table, then the installed packages. `--assumeno` exits with 1,
+ * like a failure.
  */
 export const simulateScript = `${ignoreLocks}
-rpm -q "$1" >/dev/null 2>&1 && exit
-dnf --assumeno $unlocked install "$1" && code=0 || code=$?
+rpm -q "$@" >/dev/null 2>&1 && exit
+dnf --assumeno $unlocked install "$@" && code=0 || code=$?
 rpm -qa --queryformat 'was %{NAME} %{VERSION}-%{RELEASE}\\n'
 exit $code
 `;
 
-/** $1 is PACKAGE-VERSION. Also fetches the installed versions for a rollback, if a repository still has them. */
+/** Takes PACKAGE-VERSION words. Also fetches the installed versions for a rollback, if a repository still has them. */
 export const stageScript = `${ignoreLocks}
-set -- "$1" --assumeyes $unlocked --setopt=keepcache=1
-package=$1; shift
-if rpm -q "$package" >/dev/null 2>&1; then
-  dnf "$@" reinstall --downloadonly "$package"
+download() { verb=$1; shift; dnf --assumeyes $unlocked --setopt=keepcache=1 $verb --downloadonly "$@"; }
+if rpm -q "$@" >/dev/null 2>&1; then
+  download reinstall "$@"
   exit
 fi
-dnf "$@" install --downloadonly "$package" || exit
+download install "$@" || exit
 for present in $(rpm -qa --queryformat '%{NAME}-%{VERSION}-%{RELEASE} ' rabbitmq-server 'erlang*' 'esl-erlang*'); do
-  dnf "$@" reinstall --downloadonly "$present" >/dev/null 2>&1
+  download reinstall "$present" >/dev/null 2>&1
 done
 exit 0
 `;
@@ -65,30 +69,38 @@ exit 0
  * old version's lock, which would block it. A locked package is locked again at the resulting version.
  */
 const installFunction = `${preventStart}${ignoreLocks}
+is_locked() { locks | grep -q -e "^$1-[0-9*]" -e "\\"$1\\""; }
 install() {
-  locks | grep -q '^rabbitmq-server-\\|"rabbitmq-server"' && locked=1 || locked=
-  case $unlocked in --setopt*) unlocked=; dnf --quiet --cacheonly versionlock delete rabbitmq-server >/dev/null ;; esac
+  is_locked rabbitmq-server && locked=rabbitmq-server || locked=
+  for word; do
+    case $word in erlang* | esl-erlang*)
+      if is_locked "\${word%-*-*}" && ! rpm -q "$word" >/dev/null 2>&1; then locked="$locked \${word%-*-*}"; fi ;;
+    esac
+  done
+  option=$unlocked
+  case $option in --setopt*) option=; [ -z "$locked" ] || dnf --quiet --cacheonly versionlock delete $locked >/dev/null ;; esac
   log=$(mktemp) || return
-  dnf --assumeyes $unlocked --setopt=keepcache=1 "$@" >"$log" 2>&1 && code=0 || code=$?
+  dnf --assumeyes $option --setopt=keepcache=1 "$@" >"$log" 2>&1 && code=0 || code=$?
   cat "$log"
   if [ $code = 0 ] && grep -E '%(pre|prein|post|posttrans)\\(rabbitmq-server-[^)]*\\) scriptlet failed' "$log"; then code=1; fi
   rm -f "$log"
   if [ -n "$locked" ]; then
-    locks | grep -q '^rabbitmq-server-\\|"rabbitmq-server"' && dnf --quiet --cacheonly versionlock delete rabbitmq-server >/dev/null
-    dnf --quiet --cacheonly versionlock add rabbitmq-server >/dev/null
+    [ -z "$option" ] || dnf --quiet --cacheonly versionlock delete $locked >/dev/null
+    dnf --quiet --cacheonly versionlock add $locked >/dev/null
   fi
   return $code
 }
 `;
 
 /**
- * $1 is the unit, $2 PACKAGE-VERSION. Downloads nothing. Reinstalls a version that is already present, as after a
+ * $1 is the unit, the rest PACKAGE-VERSION. Downloads nothing. Reinstalls them if all are present, as after a
  * failed scriptlet.
  */
 export const installScript = `${installFunction}
 nothing_starts "$1" || exit
-rpm -q "$2" >/dev/null 2>&1 && verb=reinstall || verb=install
-install --cacheonly $verb "$2"
+shift
+rpm -q "$@" >/dev/null 2>&1 && verb=reinstall || verb=install
+install --cacheonly $verb "$@"
 `;
 
 /**
@@ -112,8 +124,12 @@ fi
 [ "$1" = unhold ] || exec dnf --quiet --cacheonly versionlock add "$2"
 `;
 
-/** $1 is a version. Only for a trial's copy of the machine: installs it there without any package script. */
+/**
+ * $1 is RabbitMQ's version, the rest PACKAGE-VERSION. Only for a trial's copy of the machine: installs them there
+ * without any package script.
+ */
 export const unpackScript = `${ignoreLocks}
 cd /rabbitctl-trial || exit
-exec dnf --assumeyes --quiet $unlocked --setopt=tsflags=noscripts,notriggers,nodocs,nocontexts install "rabbitmq-server-$1"
+server=rabbitmq-server-$1; shift
+exec dnf --assumeyes --quiet $unlocked --setopt=tsflags=noscripts,notriggers,nodocs,nocontexts install "$server" "$@"
 `;

@@ -4,6 +4,7 @@ import { brokerUnit } from '../broker-service.js';
 import type { Host, Output } from '../host.js';
 import { runAsRoot } from '../sudo.js';
 import {
+  erlangOffersScript,
   holdScript,
   installedScript,
   installScript,
@@ -12,6 +13,7 @@ import {
   stageScript,
   versionsScript,
 } from './dnf-scripts.js';
+import { erlangRuntime, withErlangText } from './erlang-packages.js';
 import {
   findVersion,
   type InstalledPackages,
@@ -50,21 +52,35 @@ export function dnfPackages(host: Host): PackageManager {
         hint: `Its repositories have ${versions.join(', ') || 'none'}. Check for newer versions ${commandOnMachine(host.name, ['dnf', 'makecache', '--refresh'])}`,
       });
     },
-    changes: async (version) => {
-      const output = await asRoot(simulateScript, [`${serverPackage}-${version}`]);
+    erlangOffers: async () => {
+      const output = await asRoot(erlangOffersScript, []);
+      if (output.code !== 0) throw downloadError(host, 'the versions of Erlang', output);
+      return rowsOf(output.stdout, 'offer').map(([name = '', version = '']) => ({ name, version }));
+    },
+    // `dnf upgrade` never downgrades, and the installation renews the version locks.
+    pinnedDowngrades: async () => [],
+    changes: async (version, erlang = []) => {
+      const output = await asRoot(simulateScript, specsOf(version, erlang));
       const changes = parseChanges(output.stdout);
       if (changes !== undefined) return changes;
-      if (isFetchFailure(output)) throw downloadError(host, `${serverPackage} ${version}`, output);
-      throw dnfError(host, `cannot install ${serverPackage} ${version}`, output);
+      if (isFetchFailure(output)) throw downloadError(host, withErlangText(version, erlang), output);
+      throw dnfError(host, `cannot install ${withErlangText(version, erlang)}`, output);
     },
-    stage: async (version, deadline = 1_800_000) => {
-      const output = await asRoot(stageScript, [`${serverPackage}-${version}`], deadline);
-      if (output.code !== 0) throw downloadError(host, `${serverPackage} ${version}`, output);
+    stage: async (version, deadline = 1_800_000, erlang = []) => {
+      const output = await asRoot(stageScript, specsOf(version, erlang), deadline);
+      if (output.code !== 0) throw downloadError(host, withErlangText(version, erlang), output);
     },
-    installArgv: (version) => ['sh', '-c', installScript, 'rabbitctl', brokerUnit, `${serverPackage}-${version}`],
+    installArgv: (version, erlang = []) => [
+      'sh',
+      '-c',
+      installScript,
+      'rabbitctl',
+      brokerUnit,
+      ...specsOf(version, erlang),
+    ],
     restoreArgv: (packages) => ['sh', '-c', restoreScript, 'rabbitctl', brokerUnit, ...packages.map(packageSpec)],
-    wayBack: (packages) => [
-      ['dnf', 'versionlock', 'delete', serverPackage],
+    wayBack: (packages, erlang = []) => [
+      ['dnf', 'versionlock', 'delete', serverPackage, ...erlang.map(({ name }) => name)],
       ['dnf', 'install', '--allowerasing', ...packages.map(packageSpec)],
       ['systemctl', 'unmask', '--runtime', brokerUnit],
     ],
@@ -92,7 +108,9 @@ export async function dnfVersions(host: Host): Promise<readonly string[]> {
 }
 
 const serverPackage = 'rabbitmq-server';
-const packageSpec = ({ name, version }: Package): string => `${name}-${version}`;
+export const packageSpec = ({ name, version }: Package): string => `${name}-${version}`;
+const specsOf = (version: string, erlang: readonly Package[]) =>
+  [{ name: serverPackage, version }, ...erlang].map(packageSpec);
 
 const dnfError = ({ name }: Host, what: string, output: Output): CheckFailed =>
   new CheckFailed(`dnf on ${name} ${what}`, { hint: dnfErrorText(output) });
@@ -119,10 +137,12 @@ export function parseInstalled(text: string, packageName: string, host: string):
       hint: 'If it was installed another way, use --packages command.',
     });
   }
+  const runtime = erlangRuntime(packages);
   return {
     version: servers.map(({ version }) => version).join(' and '),
     rabbitmq: rabbitVersion(first.version),
     installedAt: Math.max(...servers.map(({ time }) => time)),
+    ...(runtime !== undefined && { erlangInstalledAt: runtime.time }),
     held: isLocked(text, packageName),
     packages: packages.map(({ name, version }) => ({ name, version })),
   };

@@ -21,10 +21,20 @@ export interface InstalledPackages {
   readonly rabbitmq: string;
   /** When the package was last installed: seconds since 1970, on that machine's clock. */
   readonly installedAt: number;
+  /** The same for the package of the Erlang VM, if there is one. */
+  readonly erlangInstalledAt?: number;
   /** True if system-wide upgrades skip the package. */
   readonly held: boolean;
   /** rabbitmq-server and all Erlang packages. A rollback restores these. */
   readonly packages: readonly Package[];
+}
+
+/** The packages that a run installs on one machine, in one transaction. */
+export interface PackageTarget {
+  /** The package version of rabbitmq-server. */
+  readonly candidate?: string | undefined;
+  /** Absent if the run leaves Erlang to the package manager. */
+  readonly erlang?: readonly Package[] | undefined;
 }
 
 /**
@@ -40,19 +50,26 @@ export interface PackageManager {
    * lists the available versions. Changes nothing, not even the package lists.
    */
   candidate(target: string): Promise<string>;
-  /** Lists the changes that installing `version` would make, including Erlang. Changes nothing. */
-  changes(version: string): Promise<readonly PackageChange[]>;
+  /** Lists every available version of the Erlang packages. Changes nothing. */
+  erlangOffers(): Promise<readonly Package[]>;
+  /**
+   * Lists the changes that installing `version` and the packages `erlang` would make. Further parts of Erlang come in
+   * the version of those packages, and the other methods must then be given them too. Changes nothing.
+   */
+  changes(version: string, erlang?: readonly Package[]): Promise<readonly PackageChange[]>;
+  /** Returns the older versions to which a pin would return these packages in the next system-wide upgrade. */
+  pinnedDowngrades(packages: readonly Package[]): Promise<readonly Package[]>;
   /** Downloads the required packages without changing installed files. `deadline` is in ms; default: 30 minutes. */
-  stage(version: string, deadline?: number): Promise<void>;
+  stage(version: string, deadline?: number, erlang?: readonly Package[]): Promise<void>;
   /**
    * Returns the command that installs exactly `version`. Run it as root while the broker is stopped. It downloads
    * nothing, keeps the broker down and preserves holds. Running it again completes an interrupted installation.
    */
-  installArgv(version: string): readonly string[];
+  installArgv(version: string, erlang?: readonly Package[]): readonly string[];
   /** Returns the command that rolls back to exactly these packages. Run it like `installArgv`. May download. */
   restoreArgv(packages: readonly Package[]): readonly string[];
-  /** Returns the commands for a manual rollback of the packages. They do not start the broker. */
-  wayBack(packages: readonly Package[]): readonly (readonly string[])[];
+  /** Returns the commands for a manual rollback of a run that installed `erlang`. They do not start the broker. */
+  wayBack(packages: readonly Package[], erlang?: readonly Package[]): readonly (readonly string[])[];
   hold(held: boolean): Promise<void>;
 }
 
@@ -78,6 +95,16 @@ esac
 rpm -q rabbitmq-server >/dev/null 2>&1 || exit 0
 command -v dnf >/dev/null 2>&1 && echo dnf || echo 'an RPM, but dnf is missing'
 `;
+
+/** Whether every package of the target is completely installed. */
+export function hasTarget(
+  { version, packages }: Pick<InstalledPackages, 'version' | 'packages'>,
+  { candidate, erlang = [] }: PackageTarget,
+): boolean {
+  // After an interrupted transaction, rpm may list two versions of one package.
+  const versionsOf = (wanted: Package) => packages.flatMap((one) => (one.name === wanted.name ? one.version : []));
+  return version === candidate && erlang.every((wanted) => versionsOf(wanted).join() === wanted.version);
+}
 
 /** Extracts the RabbitMQ version from a package version: `1:4.1.0~rc.1-1` gives 4.1.0-rc.1, `4.0.5-6+deb13u2` gives 4.0.5. */
 export function rabbitVersion(version: string): string {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { erlang } from '../../../src/checks/preflight/versions.js';
+import { erlang } from '../../../src/checks/preflight/erlang.js';
 import { type Facts, restart, three, upgradeTo, verdictLines } from './surveys.js';
 
 const runs = (version: string): Facts => ({ overview: { rabbitmq_version: '4.0.5', erlang_version: version } });

@@ -27,6 +27,7 @@ function cluster({ answers = {}, run = async () => ({ code: 0, stdout: facts, st
     service: { probe: async () => ({ ...(await run()), service: 'active' }) },
     packages: {
       ...{ installed: async () => run(), candidate: async () => '4.0.9-1', changes: async () => [] },
+      pinnedDowngrades: async () => [],
       ...packages,
     },
   };

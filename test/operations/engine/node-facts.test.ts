@@ -39,7 +39,7 @@ it.each<[string, BrokerProbe, InstalledPackages | undefined, boolean]>([
   ['in a restart: the same process', runs, undefined, false],
   ['in a restart: another process', restarted, undefined, true],
 ])('detects whether the broker was replaced: %s', (_, probe, installed, replaced) => {
-  expect(isReplaced(probe, 'b:1:1', installed, '4.0.9-1')).toBe(replaced);
+  expect(isReplaced(probe, 'b:1:1', installed, { candidate: '4.0.9-1' })).toBe(replaced);
 });
 
 interface Shown {

@@ -18,6 +18,8 @@ export function simulatedPackages(host: Host, offered: string): PackageManager {
     name: 'apt',
     installed,
     candidate: async () => offered,
+    erlangOffers: async () => [],
+    pinnedDowngrades: async () => [],
     changes: async (to) => [{ name: 'rabbitmq-server', from: (await installed()).version, to }],
     stage: async (version) => {
       const { code } = await runAsRoot(host, [installer, 'stage', version], { deadline: 1_800_000 });

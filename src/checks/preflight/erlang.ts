@@ -1,0 +1,153 @@
+import { compareVersions } from '../../cluster/capabilities.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { erlangIn, incomingErlang } from '../../ssh/packages/erlang-packages.js';
+import { type MemberSurvey, pendingMembers, sourceVersion, targetVersion } from '../survey/survey.js';
+import { lastKnownPatchBefore } from '../tables/upgrade-path.js';
+import { erlangRange, isErlangSupported, unmetErlangMinimum } from '../tables/version-requirements.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
+
+/**
+ * Checks the Erlang version that will run the broker: installed by the run, or already on disk but not yet started.
+ * An unsupported version that already runs is the operator's responsibility, unless the broker cannot start on it.
+ */
+export const erlang: Check = (survey, options) => {
+  const to = isUpgrade(options.kind) ? targetVersion(survey, options) : sourceVersion(survey);
+  // The check `packages` reports a wanted Erlang that is unavailable.
+  const all = pendingMembers(survey, options).filter((member) => options.erlang === undefined || member.erlang);
+  const turns = isUpgrade(options.kind) ? all : all.filter(isChanged);
+  const found = survey.members.filter(({ name }) => options.nodes?.includes(name) ?? true).flatMap(unusedPackage);
+  if (to === undefined || turns.length === 0) return toVerdicts('erlang', found, '', false);
+  const isKnown = erlangRange(to) !== undefined;
+  found.push(
+    ...turns.flatMap((member) => tooOld(member, to, options) ?? (isKnown ? erlangFinding(member, to, options) : [])),
+  );
+  if (!isKnown) {
+    found.push({ level: 'warning', message: `rabbitctl does not know which Erlang versions RabbitMQ ${to} supports` });
+  }
+  const afterwards = versionsOn(survey.members);
+  if (afterwards.length > 1 && options.nodes === undefined && turns.some((member) => member.erlang)) {
+    const message = `the nodes will run different versions of Erlang: ${afterwards.join(' and ')}. Give all hosts the same repositories, and specify the version with --erlang`;
+    found.push({ level: 'warning', message });
+  }
+  return toVerdicts('erlang', found, `Erlang ${versionsOn(turns).join(' and ')} is supported by ${to}`);
+};
+
+const versionsOn = (members: readonly MemberSurvey[]): readonly string[] =>
+  [...new Set(members.flatMap((member) => nextErlang(member) ?? runningErlang(member) ?? []))].toSorted(
+    compareVersions,
+  );
+
+/** A broker that started after the Erlang package was installed, and runs another version, does not use that package. */
+function unusedPackage(member: MemberSurvey): readonly RunFinding[] {
+  const [running, packaged] = [runningErlang(member), installedErlang(member)];
+  const [startedAt, installedAt] = [member.probe?.startedAt, member.installed?.erlangInstalledAt];
+  if (!member.erlang || !running || !packaged || isRunning(packaged, member)) return [];
+  if (startedAt === undefined || installedAt === undefined || startedAt <= installedAt) return [];
+  const message = `runs Erlang ${running}, not ${packaged} from its package, so a new package would not change its Erlang. Correct the PATH of its service, or use --packages command`;
+  return [{ level: 'blocker', node: member.name, message, override: 'unsupported-erlang' }];
+}
+
+/** Checks the Erlang of a new cluster. */
+export function newClusterErlang(
+  rabbitmq: string,
+  version: string | undefined,
+  options: RunOptions,
+): readonly RunFinding[] {
+  if (version === undefined) return [];
+  const minimum = unmetErlangMinimum(rabbitmq, version);
+  if (minimum !== undefined) {
+    return [{ level: 'blocker', message: `${tooOldText(rabbitmq, version, minimum)}. ${remedy(options)}` }];
+  }
+  if (isErlangSupported(rabbitmq, version) !== false) return [];
+  const message = `RabbitMQ ${rabbitmq} supports Erlang ${supportedText(rabbitmq)}, not ${version}. ${remedy(options)}`;
+  return [{ level: 'warning', message }];
+}
+
+const tooOldText = (rabbitmq: string, version: string | undefined, minimum: string): string =>
+  `RabbitMQ ${rabbitmq} does not start on Erlang ${version}: it needs ${minimum} or later`;
+
+function supportedText(rabbitmq: string): string | undefined {
+  const range = erlangRange(rabbitmq);
+  return range?.from === range?.to ? range?.to : `${range?.from} to ${range?.to}`;
+}
+
+/** Never advises installing Erlang by hand: that can stop the broker, or upgrade RabbitMQ outside a run. */
+const remedy = (options: RunOptions): string =>
+  options.erlang === undefined
+    ? 'Add a repository with a supported Erlang and refresh the package lists: the run then installs it with RabbitMQ'
+    : 'Specify a supported version with --erlang';
+
+/** The override applies only if rabbitctl cannot be sure which Erlang will run the broker. */
+function tooOld(member: MemberSurvey, to: string, options: RunOptions): RunFinding | undefined {
+  const { kind, packages } = options;
+  const running = runningErlang(member);
+  const version = nextErlang(member) ?? running;
+  const minimum = version === undefined ? undefined : unmetErlangMinimum(to, version);
+  if (minimum === undefined) return undefined;
+  const blocker = (advice: string): RunFinding => ({
+    ...{ level: 'blocker', node: member.name },
+    message: `${tooOldText(to, version, minimum)}. ${advice}`,
+  });
+  const override = 'unsupported-erlang';
+  if (isUpgrade(kind) && packages === 'command') {
+    return { ...blocker('Continue only if your install command also upgrades Erlang'), override };
+  }
+  if (packagedErlang(member) === undefined && running !== undefined && unmetErlangMinimum(to, running) === undefined) {
+    return {
+      ...blocker(`The node runs ${running}: reinstall that version, unless the node does not use the Erlang package`),
+      override,
+    };
+  }
+  if (member.installed !== undefined && nextErlang(member) === undefined) {
+    return blocker('Its Erlang does not come from a package: upgrade both with --packages command');
+  }
+  return blocker(remedy(options));
+}
+
+function erlangFinding(member: MemberSurvey, to: string, options: RunOptions): readonly RunFinding[] {
+  const coming = nextErlang(member);
+  const version = coming ?? runningErlang(member);
+  if (version === undefined) return [];
+  const supported = supportedText(to);
+  const known = lastKnownPatchBefore(to);
+  const isSupported = isErlangSupported(to, version);
+  if (known !== undefined || isSupported === undefined) {
+    const detail =
+      known === undefined
+        ? 'earlier patches support it only for new clusters'
+        : `the last known patch, ${known}, supports ${supported}`;
+    const message = `rabbitctl does not know whether RabbitMQ ${to} supports Erlang ${version}: ${detail}. See https://www.rabbitmq.com/docs/which-erlang`;
+    return [{ level: 'warning', node: member.name, message }];
+  }
+  if (isSupported) return [];
+  const message = `RabbitMQ ${to} supports Erlang ${supported}, not ${version}`;
+  if (coming === undefined || isRunning(coming, member)) {
+    return [{ level: 'warning', node: member.name, message: `${message}, which is already running` }];
+  }
+  return [
+    {
+      ...{ level: 'blocker', node: member.name, override: 'unsupported-erlang' },
+      message: `${message}, which ${packagedErlang(member) === undefined ? 'is installed and takes effect at the next start. Reinstall the running version' : `the upgrade would install. ${remedy(options)}`}`,
+    },
+  ];
+}
+
+const runningErlang = ({ overview }: MemberSurvey): string | undefined => overview?.erlang_version;
+
+/** Compares by prefix: 27 or 27.3.4 may be a truncated version. */
+function isRunning(version: string, member: MemberSurvey): boolean {
+  const running = runningErlang(member) ?? '';
+  return running === version || running.startsWith(`${version}.`) || version.startsWith(`${running}.`);
+}
+
+function isChanged(member: MemberSurvey): boolean {
+  const coming = nextErlang(member);
+  return coming !== undefined && runningErlang(member) !== undefined && !isRunning(coming, member);
+}
+
+const nextErlang = (member: MemberSurvey): string | undefined => packagedErlang(member) ?? installedErlang(member);
+
+const packagedErlang = ({ changes = [] }: MemberSurvey): string | undefined => erlangIn(incomingErlang(changes));
+
+const installedErlang = ({ installed }: MemberSurvey): string | undefined => erlangIn(installed?.packages);

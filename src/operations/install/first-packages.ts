@@ -1,0 +1,43 @@
+import { chooseErlang, distinctPackages } from '../../checks/survey/erlang-choice.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { DataError } from '../../errors.js';
+import type { Host } from '../../ssh/host.js';
+import { previewInstall } from '../../ssh/packages/apt.js';
+import { permittedPackages } from '../../ssh/packages/apt-policy.js';
+import { erlangRuntime, incomingErlang, isErlangPackage } from '../../ssh/packages/erlang-packages.js';
+import { findVersion, type Package } from '../../ssh/packages/package-manager.js';
+
+/**
+ * Chooses the packages of a new cluster on its first machine: rabbitmq-server in the wanted or the preferred version,
+ * then its Erlang packages. Throws DataError for an unavailable version, and the errors of `previewInstall`.
+ */
+export async function choosePackages(host: Host, options: RunOptions): Promise<readonly Package[]> {
+  const { installVersion } = options;
+  const { versions, preferred, policy } = await previewInstall(host, []);
+  const version = findVersion(versions, installVersion ?? preferred);
+  if (version === undefined) {
+    throw new DataError(
+      `rabbitmq-server${installVersion ? ` ${installVersion}` : ''} is not available on ${host.name}`,
+      {
+        hint: `Its repositories offer ${versions.join(', ') || 'no version'}. Check its apt sources and its network.`,
+      },
+    );
+  }
+  const server = { name: 'rabbitmq-server', version };
+  const installed = policy.filter(({ name, isInstalled }) => isErlangPackage(name) && isInstalled);
+  const { erlang, changes } = await chooseErlang({
+    host: host.name,
+    candidate: version,
+    wanted: options.erlang,
+    installed,
+    isBare: true,
+    offers: async () => permittedPackages(policy),
+    simulate: async (named) => (await previewInstall(host, [server, ...named], erlangRuntime(named)?.version)).changes,
+  });
+  if (erlang !== undefined) return [server, ...erlang];
+  // The other machines also need the Erlang that this one already has, as after an aborted run.
+  const incoming = incomingErlang(changes);
+  const runtime = erlangRuntime(incoming) ?? erlangRuntime(installed);
+  const kept = installed.filter((entry) => entry.inRepository && entry.version === runtime?.version);
+  return distinctPackages([server, ...kept, ...incoming]);
+}
