@@ -19,6 +19,7 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
     'rabbitctl -C prod rolling-upgrade plan --to 4.0.9 --trial',
     'rabbitctl -C prod rolling-upgrade --to 4.0.9 --canary 1 --soak 60',
     'rabbitctl -C prod rolling-upgrade --to 4.0.9 --all-at-once --drain-queues',
+    'rabbitctl -C prod rolling-upgrade --erlang 27.3.4',
     'rabbitctl -C prod rolling-upgrade resume',
   ];
 

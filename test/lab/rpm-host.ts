@@ -2,6 +2,7 @@
 import type { Lab } from './lab.js';
 import type { LabHost } from './lab-host.js';
 import { dnfToolPackages } from './packages.js';
+import { erlangPackages } from './repacked.js';
 import { publish } from './repository.js';
 
 /** Each RPM's %post script appends its release to this file. */
@@ -26,6 +27,45 @@ rm /usr/lib/python3/dist-packages/dnf-plugins/local.py`;
   const { code, stderr } = await host.run(['sh', '-ec', install]);
   if (code !== 0) throw new Error(`${host.name}: cannot install the versionlock plugin: ${stderr}`);
 }
+
+/** After `switchToDnf`: offers each Erlang version as one RPM, like Team RabbitMQ's, and restarts the broker on the first. */
+export async function switchErlangToDnf(lab: Lab, versions: readonly string[]): Promise<void> {
+  await publish(lab, (await Promise.all(versions.map((version) => erlangPackages(version)))).flat());
+  for (const host of lab.hosts) {
+    const { code, stderr } = await host.run(['sh', '-ec', erlangScript, 'sh', ...versions], { input: erlangSpec });
+    if (code !== 0) throw new Error(`${host.name}: cannot switch Erlang to dnf: ${stderr}`);
+  }
+}
+
+const erlangSpec = `
+%global __os_install_post %{nil}
+%global debug_package %{nil}
+%global _build_id_links none
+%global _binary_payload w0.ufdio
+Name: erlang
+Version: %{lab_version}
+Release: 1.el9
+Summary: The files of the lab's Erlang
+License: Apache-2.0
+AutoReqProv: no
+%description
+%{summary}
+%install
+for file in /srv/repository/erlang*_%{version}-1_*.deb; do dpkg-deb -x "$file" %{buildroot}; done
+%files
+/usr/bin/*
+/usr/lib/erlang
+`;
+
+const erlangScript = `
+cat >/root/erlang.spec
+for version; do rpmbuild -bb --quiet -D "lab_version $version" -D '_rpmdir /srv/rpms' /root/erlang.spec; done
+createrepo_c /srv/rpms
+systemctl stop rabbitmq-server
+apt-get --yes purge '^erlang'
+dnf --assumeyes --refresh install "erlang-$1"
+systemctl start rabbitmq-server
+`;
 
 const spec = `
 %global __os_install_post %{nil}

@@ -4,6 +4,7 @@ import { compareVersions } from '../../cluster/capabilities.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../cluster/definitions/mirroring-policies.js';
 import { migrationAdvice } from '../../cluster/mirroring.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import { isErlangOnly } from '../../cluster/runs/run-options.js';
 import { comparePackageVersions } from '../../ssh/packages/package-manager.js';
 import {
   checkStableFlags,
@@ -53,7 +54,7 @@ export const flags: Check = (survey, options) => {
     ...missingDataBlockers(survey, 'flags'),
     ...(khepri.length === 0 ? [] : [khepriOff(to ?? '', enableFlagsText(khepri))]),
     ...(needed.length === 0 ? [] : [blocker(`${to} requires feature flags that are off: ${turnOn(needed)}`)]),
-    ...stable.map(({ message }) => (isUpgrading ? blocker(message) : warning(message))),
+    ...stable.map(({ message }) => (isUpgrading && !isErlangOnly(options) ? blocker(message) : warning(message))),
     ...onMnesia.map(({ message }) => warning(message)),
   ];
   return toVerdicts(

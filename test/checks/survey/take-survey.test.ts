@@ -26,7 +26,11 @@ function cluster({ answers = {}, run = async () => ({ code: 0, stdout: facts, st
     ...{ name: 'rabbit@mq1', node: { name: 'rabbit@mq1', api: http, host } },
     service: { probe: async () => ({ ...(await run()), service: 'active' }) },
     packages: {
-      ...{ installed: async () => run(), candidate: async () => '4.0.9-1', changes: async () => [] },
+      ...{
+        installed: async () => ({ ...(await run()), packages: [] }),
+        candidate: async () => '4.0.9-1',
+        changes: async () => [],
+      },
       pinnedDowngrades: async () => [],
       ...packages,
     },

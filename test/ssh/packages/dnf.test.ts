@@ -13,6 +13,7 @@ describe.each(['dnf4', 'dnf5'])('%s', (dnf) => {
     expect(await says('installed').installed()).toEqual({
       version: '4.0.5-1.el8',
       rabbitmq: '4.0.5',
+      erlangInstalledAt: expect.any(Number),
       installedAt: expect.any(Number),
       held: false,
       packages: [
