@@ -49,7 +49,7 @@ test('warns if the hosts get different versions', async () => {
 
 test.each([rollingUpgradeChecks, allAtOnceChecks])('never starts another RabbitMQ: %#', async ({ versions }) => {
   expect(await versions?.(three({ ...having(old), version: '4.0.4' }), optionsOf())).toMatchObject([
-    { level: 'blocker', message: expect.stringMatching(/plan --to 4.0.5 --erlang 27$/) },
+    { level: 'blocker', message: expect.stringMatching(/--to 4.0.5 --erlang 27 plan$/) },
   ]);
 });
 

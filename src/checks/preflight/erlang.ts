@@ -17,7 +17,7 @@ export const erlang: Check = (survey, options) => {
   const all = pendingMembers(survey, options).filter((member) => options.erlang === undefined || member.erlang);
   const turns = isUpgrade(options.kind) ? all : all.filter(isChanged);
   const found = survey.members.filter(({ name }) => options.nodes?.includes(name) ?? true).flatMap(unusedPackage);
-  if (to === undefined || turns.length === 0) return toVerdicts('erlang', found, '', false);
+  if (to === undefined || turns.length === 0) return found.map((finding) => ({ check: 'erlang', ...finding }));
   const isKnown = erlangRange(to) !== undefined;
   found.push(
     ...turns.flatMap((member) => tooOld(member, to, options) ?? (isKnown ? erlangFinding(member, to, options) : [])),

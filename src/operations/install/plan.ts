@@ -94,7 +94,7 @@ async function planInstallation(plan: Plan, runNodes: RunNodes, bare: readonly s
   ]);
   if (members.length === 0) {
     const found = newClusterErlang(rabbitVersion(wanted.version), erlangIn(wanted.packages), plan.options);
-    verdicts.push(...toVerdicts('erlang', found, '', false));
+    verdicts.push(...found.map((finding) => ({ check: 'erlang', ...finding })));
   }
   const offers = await Promise.all(targets.map(({ member }) => checkPackages(member, wanted)));
   const names = targets.map(({ machine }) => planHostNames(machine, machines));

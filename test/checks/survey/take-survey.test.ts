@@ -66,7 +66,7 @@ test('reports each cause once and in its own category, whichever probe hits it f
 
 test('reports missing root access separately, and still queries packages that do not need it', async () => {
   const run = () => Promise.reject(new NotPermitted('sudo does not allow sh'));
-  const installed = async () => ({ version: '4.0.5-1' });
+  const installed = async () => ({ version: '4.0.5-1', packages: [] });
   const { members } = await takeSurvey(...cluster({ run, packages: { installed } }), upgradeTo('4.0.9'));
   expect(members).toMatchObject([{ installed: { version: '4.0.5-1' }, problems: [{ what: 'sudo' }] }]);
 });

@@ -72,6 +72,8 @@ withLab('trixie', 'the advice about restarts and upgrades', (lab) => {
     await run('declare_queue', 'orders', '--queue-type', 'quorum');
     const report = ['rolling-upgrade', 'plan', '--to', lab().version];
     expect(await follow('rolling-upgrade plan --to --all-at-once', report)).toContain(host(1).node);
+    const withErlang = [...report, '--erlang', '27'];
+    expect(await follow('rolling-upgrade plan --to --erlang --all-at-once', withErlang)).toContain('with Erlang 27');
   });
 
   test('messages that remain before an upgrade of all nodes at once', async () => {

@@ -22,6 +22,8 @@ withLab('trixie', 'the advice about versions, runs and machines', (lab) => {
     await reportVersion(host(2), '4.0.4');
     await sh('touch /var/lib/dpkg/info/rabbitmq-server.list');
     expect(await follow('rolling-upgrade plan --to', ['rolling-restart', 'plan'])).toContain(host(2).node);
+    const erlangAlone = ['rolling-upgrade', 'plan', '--erlang', '27'];
+    expect(await follow('rolling-upgrade plan --to --erlang', erlangAlone)).toContain('with Erlang 27');
     await follow('rolling-upgrade --to', health(), { confirm });
     await expectGone('different versions', health());
   });
