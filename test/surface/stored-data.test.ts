@@ -1,11 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import type { Cluster } from '../../src/cluster/cluster.js';
 import { readManifest } from '../../src/operations/backup-files/backup-directory.js';
 import { verifyBackupParts } from '../../src/operations/backup-files/verify.js';
+import { readMigrations } from '../../src/operations/migrate-queues/plan/record.js';
 import { planText } from '../../src/operations/progress/plan-text.js';
 import { unfinishedRun } from '../../src/operations/records/journal.js';
 import { run } from '../cli/world.js';
+import { fakeApi } from '../commands/fakes.js';
 
 // rabbitctl 0.1.0 wrote these files with a lab node. Users have such files, so never regenerate them.
 
@@ -59,4 +62,18 @@ it('replays every sample of the recording', async () => {
   expect(await answer('watch', '--replay', stored('watch.ndjson'), '--speed', '0')).toMatchObject(
     linesOf('watch.ndjson'),
   );
+});
+
+// test/hosts/migration/stored.ts ends these migrations on a real node.
+it.each([
+  ['replace', 'in-place', 'move-out'],
+  ['move-in', 'in-place', 'replace'],
+  ['beside', 'beside', 'let-in'],
+  ['finish', 'finish', undefined],
+])('reads the record of a migration in %s', async (stage, way, lastDone) => {
+  const { definitions } = JSON.parse(textOf(`migrations/${stage}.json`));
+  const api = fakeApi({ 'GET global-parameters': definitions.global_parameters });
+  const found = await readMigrations({ api, members: async () => [{ name: 'rabbit@m1' }] } as unknown as Cluster);
+  expect(found).toMatchObject([{ way, vhost: 'shop/stored (ü)', queues: [{ name: 'orders', messages: 20 }] }]);
+  expect(found[0]?.done.at(-1)).toBe(lastDone);
 });

@@ -20,11 +20,11 @@ const everything = { configure: '.*', write: '.*', read: '.*' };
 
 /** A virtual host with an application's user, and rabbitctl on two machines that reach only one HTTP address. */
 export class Scene {
-  readonly #id = randomBytes(3).toString('hex');
-  readonly vhost = `shop/${this.#id} (ü)`;
-  readonly into = `new/${this.#id}`;
-  readonly app = `app-${this.#id}`;
-  readonly colleague = `admin-${this.#id}`;
+  readonly #id: string;
+  readonly vhost: string;
+  readonly into: string;
+  readonly app: string;
+  readonly colleague: string;
   version = '';
   readonly host: LabHost;
   readonly ask: AsAdministrator;
@@ -47,7 +47,12 @@ export class Scene {
       .end(body);
   });
 
-  constructor(readonly lab: Lab) {
+  constructor(
+    readonly lab: Lab,
+    id = randomBytes(3).toString('hex'),
+  ) {
+    this.#id = id;
+    [this.vhost, this.into, this.app, this.colleague] = [`shop/${id} (ü)`, `new/${id}`, `app-${id}`, `admin-${id}`];
     this.host = lab.hosts[0] as LabHost;
     this.ask = asAdministrator(lab, this.host);
   }
