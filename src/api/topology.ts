@@ -137,6 +137,9 @@ export interface Binding {
   readonly [column: string]: unknown;
 }
 
+/** True if arguments may have a void value. The HTTP API reports one as this text, and accepts none. */
+export const hasVoidValue = (args: object = {}): boolean => Object.values(args).includes('undefined');
+
 /** Source and destination of a binding. */
 export interface BindingEnds {
   readonly vhost: string;

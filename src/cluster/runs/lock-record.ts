@@ -29,6 +29,8 @@ export const heartbeatIntervalMs = 10_000;
 
 export const lockParameter = 'rabbitctl_lock';
 export const planParameter = 'rabbitctl_plan';
+/** The record of each open queue migration is a global parameter whose name starts like this. */
+export const migrationParameterPrefix = 'rabbitctl_migration_';
 
 /** Returns the user, host and id of this process. */
 export function thisOwner(): LockRecord['owner'] {

@@ -1,5 +1,7 @@
 import { join } from 'node:path';
+import { commandToType } from '../../advice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import {
   assertEmptyDirectory,
@@ -13,6 +15,7 @@ import { backUpConfiguration, listFilesToBackUp } from '../backup-files/configur
 import type { RunConsole } from '../engine/engine.js';
 import { readClusterLock } from '../lock/read-lock.js';
 import { lockedBy } from '../lock/run-lock.js';
+import { readMigrations } from '../migrate-queues/plan/record.js';
 import { openMembers } from '../nodes/open-members.js';
 import { writeDefinitions } from '../steps/before-nodes.js';
 
@@ -27,6 +30,12 @@ export async function takeBackup(console: RunConsole, options: RunOptions, json:
   // A backup during an upgrade would mix two versions.
   const { held } = await readClusterLock(cluster, 'backup');
   if (held !== undefined) throw lockedBy(held);
+  // A migration can outlive its lock.
+  const [closed] = (await readMigrations(cluster)).flatMap(({ access }) => access?.vhost ?? []);
+  if (closed !== undefined)
+    throw new CheckFailed(`a migration keeps clients out of ${closed}, so a backup would lack their permissions`, {
+      hint: `End the migration first. To see how: ${commandToType('migrate-queues status')}`,
+    });
   const isNew = await makeBackupDirectory(directory);
   const take = async () => {
     await writeDefinitions({ cluster, signal }, join(directory, definitionsFile), 600);

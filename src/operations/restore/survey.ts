@@ -1,5 +1,7 @@
 import { join } from 'node:path';
 import { getOverview, identityColumns } from '../../api/overview.js';
+import { asRecord } from '../../api/shapes.js';
+import { hasVoidValue } from '../../api/topology.js';
 import { getCurrentUser } from '../../api/users.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { seriesOf } from '../../checks/tables/upgrade-path.js';
@@ -25,8 +27,10 @@ import {
 } from '../../cluster/definitions/read-definitions.js';
 import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
+import { belongsToMigration, migrationKinds, withoutMigration } from '../../cluster/runs/migration-objects.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
+import { utf8Chunks } from '../../text-input.js';
 import type { BackedUpNode, Manifest } from '../backup-files/backup-directory.js';
 import { listConfigurationFiles } from '../backup-files/configuration.js';
 import { verifyBackupParts } from '../backup-files/verify.js';
@@ -96,17 +100,30 @@ async function versionVerdicts(
 /** The run's lock does not count as a definition. */
 const readOptions = { without: new Set([lockParameter, planParameter]) };
 
-/** The definitions of a backup, without the exchanges of federation links. Throws DataError, FileError. */
-export async function readBackupDefinitions(
-  directory: string,
-  { definitions }: Manifest,
-): Promise<PlacedDefinitions & { readonly source: DefinitionsSource }> {
+export interface BackupDefinitions extends PlacedDefinitions {
+  readonly source: DefinitionsSource;
+  readonly omitsMigration: boolean;
+}
+
+/** The definitions of a backup, without an open migration and the exchanges of federation links. Throws DataError, FileError. */
+export async function readBackupDefinitions(directory: string, { definitions }: Manifest): Promise<BackupDefinitions> {
   const read = async (source: DefinitionsSource) => ({
     source,
     ...placeDefinitions(requireDefinitions(await loadDefinitions(source, readOptions))),
   });
   const whole = await read(await fileSource(join(directory, definitions.path)));
-  return hasLinkExchanges(whole.objects) ? read(withoutLinkExchanges(whole.source)) : whole;
+  const linkless = hasLinkExchanges(whole.objects) ? withoutLinkExchanges(whole.source) : whole.source;
+  const omitsMigration = hasMigration(whole.objects);
+  const source = omitsMigration
+    ? { name: linkless.name, chunks: () => withoutMigration(utf8Chunks(linkless.chunks(), linkless)) }
+    : linkless;
+  return { ...(source === whole.source ? whole : await read(source)), omitsMigration };
+}
+
+function hasMigration(objects: DefinedObjects): boolean {
+  for (const kind of migrationKinds)
+    for (const { record } of objects.ofKind(kind)) if (belongsToMigration(kind, record)) return true;
+  return false;
 }
 
 /** Predicts the effect of an import, without the objects of federation links. Throws if the export fails. */
@@ -120,10 +137,17 @@ export const previewWithoutLinks = (current: DefinedObjects, saved: DefinedObjec
 /** Like `previewRestoreImport`, with warnings about objects that the server would refuse or skip. */
 export async function planRestoreImport(
   cluster: Cluster,
-  { objects }: PlacedDefinitions,
+  { objects, omitsMigration }: BackupDefinitions,
 ): Promise<{ readonly preview: ImportPreview; readonly warnings: readonly Verdict[] }> {
   const current = await fetchImportTarget(cluster.api, objects, {}, readOptions);
   const obstacles = findObstacles(current, objects, await fetchBroker(cluster.api, (await cluster.version()).rabbitmq));
+  const preview = previewWithoutLinks(current, objects);
+  const voidBindings = preview.added
+    .filter(({ kind, record }) => kind === 'bindings' && hasVoidValue(asRecord(record.arguments)))
+    .map(
+      (binding) =>
+        `${objectText(binding)} gets the text "undefined"; if that was a void value, bind it again with an AMQP client`,
+    );
   const warnings = (['refused', 'skipped'] as const)
     .flatMap((effect) =>
       firstLines(
@@ -131,8 +155,14 @@ export async function planRestoreImport(
         20,
       ),
     )
+    .concat(firstLines(voidBindings, 20))
+    .concat(
+      omitsMigration
+        ? 'the backup was taken during migrate-queues: the record and the temporary objects of that migration are not restored'
+        : [],
+    )
     .map((message): Verdict => ({ check: 'definitions', level: 'warning', message }));
-  return { preview: previewWithoutLinks(current, objects), warnings };
+  return { preview, warnings };
 }
 
 /** True if nothing is left to import. */

@@ -1,11 +1,12 @@
 import { existsSync } from 'node:fs';
 import { copyFile, open, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { exportDefinitions } from '../../api/definitions.js';
+import { exportDefinitions, type Fields } from '../../api/definitions.js';
 import { parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
-import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
+import { lockParameter, migrationParameterPrefix, planParameter } from '../../cluster/runs/lock-record.js';
 import type { Member } from '../../cluster/runs/member.js';
+import { belongsToMigration, migrationKinds, temporaryPrefix } from '../../cluster/runs/migration-objects.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CliError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
@@ -114,15 +115,18 @@ async function forEachLimited<T>(
   if (failure) throw failure.reason;
 }
 
-/** Exported definitions without the lock and the plan of a run: imported elsewhere, they would lock that cluster. */
+/** Exported definitions without the lock, the plan and the temporary objects of a run: an import would revive it. */
 export function withoutLock(definitions: string): string {
-  // Rewrite only if the lock or plan is present; otherwise keep the server's exact text.
-  if (!definitions.includes(lockParameter) && !definitions.includes(planParameter)) return definitions;
-  const parsed = asRecord(parseJson(definitions, true));
-  const parameters = Array.isArray(parsed.global_parameters) ? parsed.global_parameters : [];
-  const kept = parameters.filter((parameter) => {
-    const { name } = asRecord(parameter);
-    return name !== lockParameter && name !== planParameter;
-  });
-  return printJson({ ...parsed, global_parameters: kept });
+  // Without such objects, keep the server's exact text.
+  const marks = [lockParameter, planParameter, migrationParameterPrefix, temporaryPrefix];
+  if (!marks.some((mark) => definitions.includes(mark))) return definitions;
+  const parsed = { ...asRecord(parseJson(definitions, true)) };
+  for (const kind of migrationKinds) {
+    const isOfRun = (item: Fields) =>
+      belongsToMigration(kind, item) ||
+      (kind === 'global_parameters' && (item.name === lockParameter || item.name === planParameter));
+    const list = parsed[kind];
+    if (Array.isArray(list)) parsed[kind] = list.filter((item) => !isOfRun(asRecord(item)));
+  }
+  return printJson(parsed);
 }
