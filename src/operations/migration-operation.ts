@@ -34,7 +34,15 @@ export async function migrationCommand(
   const action = subcommand === 'finish' || goesBack ? 'run' : subcommand;
   const options = (): RunOptions => ({
     ...runOptionsOf('migrate-queues', { ...defaultOperationFlags, ...flags }),
-    migration: { vhost, pattern, policy, into, drop, end },
+    migration: {
+      vhost,
+      pattern,
+      policy,
+      into,
+      drop,
+      end,
+      ...(flags['skip-federation'] && { 'skip-federation': true }),
+    },
   });
   // A spread would call the getters of the context.
   const context = Object.assign(Object.create(input), { flags });

@@ -4,6 +4,7 @@ import plan from '../../src/commands/migrate-queues/plan.js';
 import { Unavailable } from '../../src/errors.js';
 import { planFromSurvey } from '../../src/operations/migrate-queues/plan/migration-plan.js';
 import { migrationText } from '../../src/operations/migrate-queues/plan/report.js';
+import type { RoutingExchange } from '../../src/operations/migrate-queues/plan/routes.js';
 import { measureSpeed, referenceSpeed } from '../../src/operations/migrate-queues/plan/speed.js';
 import {
   type MigrationSurvey,
@@ -18,6 +19,8 @@ const node = {
   name: 'rabbit@mq1',
   enabled_plugins: ['rabbitmq_shovel', 'rabbitmq_federation'],
   disk_free: 1e9,
+  disk_free_limit: 0,
+  mem_used: 0,
   mem_limit: 1e9,
 };
 
@@ -26,7 +29,7 @@ function planned(vhost: Partial<VhostSurvey> = {}, cluster: Partial<MigrationSur
     ...{ name: 'shop', defaultQueueType: undefined, queues: [orders, { ...orders, name: 'other' }] },
     policies: [{ name: 'ha', pattern: '^orders', definition: { 'ha-mode': 'all' } }],
     permissions: [{ user: 'ops', configure: '.*', write: '.*', read: '.*' }],
-    ...{ operatorPolicies: [], limits: {}, connections: [], channels: [], consumers: [] },
+    ...{ operatorPolicies: [], limits: {}, connections: [], channels: [], consumers: [], routes: new Map() },
     ...vhost,
   };
   const survey = {
@@ -45,6 +48,7 @@ it('a healthy cluster passes every check, and the text says which speed it uses'
 it.each<[string, ...Parameters<typeof planned>]>([
   ['conversion', withArguments({ 'x-max-priority': 5 })],
   ['limits', withArguments({ 'x-max-length': 9 })],
+  ['limits', withArguments({ 'x-max-length-bytes': 2000 }), { version: '4.3.6' }],
   ['limits', withArguments({ 'x-expires': 1000 })],
   [
     'limits',
@@ -138,4 +142,60 @@ it.each([
 ])('does not pass the plugins of a node without statistics: %s', (level, settings) => {
   const { verdicts } = planned({}, { nodes: [{ name: node.name }], settings });
   expect(verdicts.filter(({ message }) => message.includes('rabbitmq_shovel'))).toMatchObject([{ level }]);
+});
+
+it('refuses --skip-federation in place, and needs no federation plugin with it', () => {
+  expect(() => instanceOf(plan, { flags: { 'skip-federation': true } }).validate()).toThrow('needs --into');
+  const nodes = [{ ...node, enabled_plugins: ['rabbitmq_shovel'] }];
+  expect(migrationText(planned({}, { nodes }, { into: 'new', 'skip-federation': true }))).toMatch(
+    /To start:\n.*--skip-federation/,
+  );
+});
+
+it('reports an unknown backlog as unknown, and passes no check that needs it', () => {
+  const found = planned({ queues: [{ name: 'orders', durable: true, state: 'down' }] });
+  expect(found.vhosts).toMatchObject([{ messages: null, bytes: null, diskBytes: null, queues: [{ messages: null }] }]);
+  expect(migrationText(found)).toContain('orders (mirrored, an unknown number of messages, size unknown)');
+  for (const check of ['disk', 'memory', 'limits'])
+    expect(found.verdicts.filter((verdict) => verdict.check === check)).toMatchObject([
+      { message: expect.stringContaining('not checked') },
+    ]);
+});
+
+const bound = (type: string, routing_key: string, destination = 'dead', destination_type = 'queue') => ({
+  type,
+  bindings: [{ routing_key, destination, destination_type }],
+});
+
+it.each<[string, boolean, Record<string, RoutingExchange>, Queue['arguments']?]>([
+  ['a direct exchange', true, { dlx: bound('direct', 'order.new') }],
+  ['a topic exchange', true, { dlx: bound('topic', 'order.*') }],
+  [
+    'a direct exchange behind a fanout',
+    true,
+    { dlx: bound('fanout', '', 'next', 'exchange'), next: bound('direct', 'order.new') },
+  ],
+  ['a retry queue', true, { dlx: bound('fanout', '', 'retry') }],
+  ['the default exchange', true, {}, { 'x-dead-letter-exchange': '' }],
+  ['a fixed key', false, { dlx: bound('direct', 'x') }, { 'x-dead-letter-routing-key': 'x' }],
+  ['a fanout', false, { dlx: bound('fanout', 'x') }],
+  ['a binding for all keys', false, { dlx: bound('topic', '#') }],
+  ["a binding for the queue's name", false, { dlx: bound('direct', 'orders') }],
+  ['an alternate exchange', false, { dlx: { ...bound('direct', 'x'), alternate: 'rest' }, rest: bound('fanout', '') }],
+])('dead letters through %s block federation: %s', (_, blocks, exchanges, args = {}) => {
+  const vhost = {
+    queues: [
+      { ...orders, arguments: { 'x-dead-letter-exchange': 'dlx', ...args } },
+      { ...orders, name: 'retry', arguments: { 'x-dead-letter-exchange': 'in' } },
+    ],
+    routes: new Map(Object.entries({ in: bound('topic', 'order.*', 'orders'), ...exchanges })),
+  };
+  const routing = (selection: Selection) =>
+    planned(vhost, {}, selection).verdicts.filter(({ check }) => check === 'routing');
+  const naming = (level: string) => ({ level, message: expect.stringContaining(': orders') });
+  expect(routing({ into: 'new' })).toMatchObject([...(blocks ? [naming('blocker')] : []), naming('warning')]);
+  expect([...routing({ into: 'new', 'skip-federation': true }), ...routing({})]).toMatchObject([
+    { level: 'ok' },
+    { level: 'ok' },
+  ]);
 });

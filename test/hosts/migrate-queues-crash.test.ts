@@ -1,10 +1,11 @@
-import { beforeAll, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import type { Queue } from '../../src/api/queues.js';
 import { temporaryName } from '../../src/operations/migrate-queues/plan/record.js';
 import { reportToStderr } from '../lab/report.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { describeLosses } from './migration/losses.js';
+import { describeRoutes } from './migration/routes.js';
 import { bodies, enablePlugins, numbers, Scene } from './migration/scene.js';
 import { Traffic } from './migration/traffic.js';
 import { runningMembers } from './states.js';
@@ -74,4 +75,5 @@ withLab('bookworm', 'migrate-queues with mirrored queues on three nodes', (lab) 
   });
 
   describeLosses(lab);
+  describe('routes', () => describeRoutes(lab));
 });

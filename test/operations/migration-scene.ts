@@ -50,7 +50,7 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
   } as unknown as Engine;
   const oldArguments = { 'x-dead-letter-exchange': 'dead' };
   const record = {
-    ...{ way: 'in-place', vhost: 'shop', copies: [], counted: [], done: ['prepare', 'move-out'] },
+    ...{ way: 'in-place', vhost: 'shop', copies: [], counted: [0, 0], done: ['prepare', 'move-out'] },
     queues: ['orders', 'mail'].map((name) => ({ name, oldArguments, before: {}, after: {} })),
     bindings: [{ source: 'amq.topic', destination: 'orders', destination_type: 'queue' }],
     access: { vhost: 'shop', since: 0, permissions: [{ user: 'app' }] },

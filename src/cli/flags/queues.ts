@@ -1,6 +1,6 @@
 import { droppableFeatures } from '../../cluster/definitions/quorum/settings.js';
 import { DataError, UsageError } from '../../errors.js';
-import { option, parsedOption, rabbitctlOnly } from './input.js';
+import { flag, option, parsedOption, rabbitctlOnly } from './input.js';
 
 /** `promotable` becomes a voter once it has caught up; `non_voter` never does. */
 const memberships = ['promotable', 'voter', 'non_voter'];
@@ -49,6 +49,7 @@ export const selectionFlags = {
   pattern: rabbitctlOnly(parsedOption('only the queues whose names match this regular expression', parsePattern)),
   policy: rabbitctlOnly(option('only the queues that have this policy or operator policy')),
   into: rabbitctlOnly(option('move the queues to this new virtual host, instead of converting them in place')),
+  'skip-federation': rabbitctlOnly(flag('with --into: move messages only with finish, which keeps their routing keys')),
   drop: someOf('features to give up where quorum queues lack them', droppableFeatures),
 };
 
@@ -56,10 +57,14 @@ export const selectionFlags = {
 export function checkSelection({
   vhost,
   into,
+  'skip-federation': skipsFederation,
 }: {
+  readonly 'skip-federation'?: boolean;
   readonly vhost: string | undefined;
   readonly into: string | undefined;
 }): void {
+  if (into === undefined && skipsFederation)
+    throw new UsageError('--skip-federation needs --into: a run in place sets up no federation');
   if (into === undefined) return;
   if (vhost === undefined) throw new UsageError('--into needs --vhost, the virtual host that has the queues now');
   if (into === vhost || into === '')

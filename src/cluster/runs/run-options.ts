@@ -77,6 +77,7 @@ export interface RunOptions {
   /** For migrate-queues: the selected queues, or how a migration to a new virtual host ends. */
   readonly migration?: Readonly<Partial<Record<'vhost' | 'pattern' | 'policy' | 'into', string | undefined>>> & {
     readonly drop?: readonly string[] | undefined;
+    readonly 'skip-federation'?: boolean | undefined;
     readonly end?: 'finish' | 'return' | undefined;
   };
   /** Name of the new cluster. */

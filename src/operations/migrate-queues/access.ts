@@ -1,5 +1,5 @@
 // Keeps clients out of a virtual host and lets them in again. Removed permissions stop clients but not rabbitctl's
-// shovels, which have no user. A connection limit of 0 stops everything, so it is set only while no message moves.
+// shovels, which have no user. A connection limit of 0 refuses them too, so it is lifted before they connect.
 
 import { type ClientConnection, listClientConnections, listUserConnections } from '../../api/connections.js';
 import { listVhostLimits } from '../../api/limits.js';
@@ -96,7 +96,8 @@ export async function setConnectionLimit(api: ManagementApi, vhost: string, valu
   await (value === undefined ? api.request('DELETE', limit) : api.request('PUT', limit, { body: { value } }));
 }
 
-async function disconnect(run: MigrationRun, vhost: string, selects: (connection: ClientConnection) => boolean) {
+/** Closes the selected connections, and waits until they are gone. */
+export async function disconnect(run: MigrationRun, vhost: string, selects: (connection: ClientConnection) => boolean) {
   const users = run.record.access?.permissions ?? [];
   const { clock, signal } = run.engine;
   const close = connectionCloser(run.api, {

@@ -5,7 +5,7 @@ import { listVhostPermissions, listVhostTopicPermissions, putTopicPermission } f
 import { listPolicies, type Policy } from '../../api/policies.js';
 import type { Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
-import { declareExchange, declareQueue, exchangeItems, listExchangeNames } from '../../api/topology.js';
+import { declareExchange, declareQueue, exchangeItems, hasVoidValue, listExchangeNames } from '../../api/topology.js';
 import { getVhost, putVhost } from '../../api/vhosts.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { exactPatterns, noLimit } from '../../cluster/definitions/quorum/policies.js';
@@ -17,8 +17,9 @@ import { grant, returnPermissions, setConnectionLimit } from './access.js';
 import { policyKinds, removeTemporaryPolicies, writePolicy } from './holding.js';
 import type { MigrationRun } from './migration-run.js';
 import { localUri, priorityAbove } from './move.js';
-import { federatesQuorumQueues } from './plan/cluster-checks.js';
 import { type Migration, temporaryPrefix } from './plan/record.js';
+import { subscribersText } from './plan/report.js';
+import { federatesQuorumQueues, isCopied, isDeclarable } from './plan/vhost-plan.js';
 import { addBinding, compareWithPlan, explicitBindings, grouped, missingBindings } from './replace.js';
 
 export const besideStates = ['copy', 'federate', 'let-in'] as const;
@@ -30,14 +31,17 @@ export async function buildBeside(run: MigrationRun, into: string): Promise<Clos
   await run.once('federate', () => federate(run, into));
   await run.once('let-in', () => copyAccess(run, into));
   await returnPermissions(run);
-  const order = federatesQuorumQueues(run.version)
-    ? `Move the consumers to ${into}, then the publishers. Consumers there also get the messages of ${vhost}.`
+  const order = federates(run)
+    ? `Move the consumers to ${into}, then the publishers. Consumers of the copied queues also get the messages of ${vhost}, with the queue's name as the routing key.`
     : `Move the clients to ${into}. Consumers there get the messages of ${vhost} only when you finish.`;
   return {
     message: `virtual host ${into} is ready, with ${counted(queues.length, 'converted queue')}`,
-    hint: [order, ...nextCommands(run.record)].join('\n'),
+    hint: [order, subscribersText, ...nextCommands(run.record)].join('\n'),
   };
 }
+
+const federates = ({ record, version }: MigrationRun): boolean =>
+  !record.skipsFederation && federatesQuorumQueues(version);
 
 export const nextCommands = ({ vhost }: Migration): readonly string[] => [
   `To finish:   ${commandToType('migrate-queues finish', [], { vhost })}`,
@@ -56,7 +60,7 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
   const present = await run.queues();
   const converted = new Map(record.queues.map((queue) => [queue.name, queue.arguments]));
   const others = [...present.values()].filter(({ name = '' }) => !converted.has(name));
-  const lasting = [...present.values()].filter((queue) => queue.durable && !queue.auto_delete && isDeclarable(queue));
+  const lasting = [...present.values()].filter(isCopied);
   const declared = lasting.map((queue) => ({
     ...queue,
     arguments: converted.get(queue.name ?? '') ?? { ...queue.arguments },
@@ -91,10 +95,6 @@ const isSuperseded = ({ name, definition = {} }: Policy, { queues }: Migration, 
 const without = (keys: RegExp, settings: Settings = {}): Settings =>
   Object.fromEntries(Object.entries(settings).filter(([key]) => !keys.test(key)));
 
-/** False for an object that belongs to a connection, the server or a plugin, or whose name HTTP cannot carry. */
-export const isDeclarable = ({ name = '', exclusive, arguments: args }: Queue): boolean =>
-  !exclusive && !/^amq\.|^\.{0,2}$|[\r\n]/.test(name) && args?.['x-internal-purpose'] === undefined;
-
 /** Declares queues in another virtual host with their bindings and exchanges; with `whole`, all other exchanges too. */
 export async function copyTopology(
   run: MigrationRun,
@@ -127,6 +127,10 @@ export async function copyTopology(
   });
   await run.each(await missingBindings(run, to, bindings), async (binding) => {
     const { source = '', destination = '', destination_type } = binding;
+    if (hasVoidValue(binding.arguments))
+      run.warn(
+        `the binding from ${source} to ${destination} gets the text "undefined" in ${to}; if that is a void value in ${from}, bind it again with an AMQP client`,
+      );
     if (exchanges.has(source) && (destination_type === 'queue' || exchanges.has(destination)))
       await addBinding(run, to, binding);
     else
@@ -138,7 +142,7 @@ const upstream = { component: 'federation-upstream', name: `${temporaryPrefix}up
 
 /** Lets the new queues pull from the old ones. A queue has only one policy, so each temporary one repeats its keys. */
 export async function federate(run: MigrationRun, into: string): Promise<void> {
-  if (!federatesQuorumQueues(run.version)) return;
+  if (!federates(run)) return;
   const { api, record } = run;
   await removeTemporaryPolicies(run, into);
   const value = { uri: localUri(record.vhost), 'ack-mode': 'on-confirm', 'trust-user-id': true };

@@ -9,7 +9,7 @@ import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/setti
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { type MigrationRun, messagesIn, quorumCountSeconds, sum } from './migration-run.js';
-import { type ExpectedCount, limitOf } from './plan/record.js';
+import { type ExpectedCount, isTemporary, limitOf } from './plan/record.js';
 import { policyDefinitionOf } from './plan/window-checks.js';
 
 export interface Difference {
@@ -20,16 +20,28 @@ export interface Difference {
   readonly text: string;
 }
 
-export const compareCounts = (
+/** Returns the queues whose counts differ. Expired messages that are found in their dead letter queues make no difference. */
+export function compareCounts(
   expected: readonly ExpectedCount[],
   count: (name: string) => number,
   now: number,
-): readonly Difference[] =>
-  expected.flatMap(({ name, messages, hasTtl, expiresFrom = Number.POSITIVE_INFINITY }) => {
-    const found = count(name);
-    const text = `${name} (${messages} before the move, ${found} after it)`;
-    return found === messages ? [] : [{ isTtlDue: hasTtl || now >= expiresFrom, missing: messages - found, text }];
-  });
+): readonly Difference[] {
+  const rows = expected.map(
+    ({ name, messages, hasTtl, expiresFrom = Number.POSITIVE_INFINITY, deadLettersTo = [] }) => ({
+      ...{ name, deadLettersTo, isTtlDue: hasTtl || now >= expiresFrom, missing: messages - count(name) },
+      text: `${name} (${messages} before the move, ${count(name)} after it)`,
+    }),
+  );
+  const byName = new Map(rows.map((row) => [row.name, row]));
+  for (const row of rows.filter(({ isTtlDue }) => isTtlDue)) {
+    for (const target of row.deadLettersTo.flatMap((name) => byName.get(name) ?? [])) {
+      const found = Math.max(0, Math.min(row.missing, -target.missing));
+      row.missing -= found;
+      target.missing += found;
+    }
+  }
+  return rows.filter(({ missing }) => missing !== 0);
+}
 
 /** Repeats a comparison until nothing is missing or the quorum queues have had time to publish their counts. */
 export async function settledDifferences(run: MigrationRun, compare: () => Promise<readonly Difference[]>) {
@@ -66,7 +78,10 @@ export function checkComplete(
 /** Returns the number of missing messages. */
 export function reportDifferences(run: MigrationRun, differences: readonly Difference[]): number {
   for (const { isTtlDue, missing, text } of differences) {
-    if (missing < 0) run.warn(`queue ${text} has gained messages: dead letters, or duplicates from a restarted shovel`);
+    if (missing < 0)
+      run.warn(
+        `queue ${text} has gained messages: dead letters, federated messages, or duplicates from a restarted shovel`,
+      );
     else run.warn(`queue ${text} has fewer messages: ${isTtlDue ? 'it has a message TTL' : 'they may have expired'}`);
   }
   return sum(differences.map(({ missing }) => Math.max(0, missing)));
@@ -85,18 +100,22 @@ export function checkRoom(run: MigrationRun, name: string, needed: number, limit
   );
 }
 
-function refuseUnlessAllowed({ engine }: MigrationRun, message: string, explanation: string): void {
-  if (engine.plan.options.overrides.includes('missing-messages')) return;
+export const allowsLoss = ({ engine }: MigrationRun): boolean =>
+  engine.plan.options.overrides.includes('missing-messages');
+
+function refuseUnlessAllowed(run: MigrationRun, message: string, explanation: string): void {
+  if (allowsLoss(run)) return;
   const resume = commandToType('migrate-queues resume', [], { 'allow-missing-messages': true });
   throw new CheckFailed(message, { hint: `${explanation}\nTo accept this: ${resume}` });
 }
 
-/** Returns a function that gives the keys of a queue's current policy and operator policy. */
+/** Returns a function that gives the keys of a queue's policy and operator policy, ignoring the temporary ones. */
 export async function readPolicies({ api, version }: MigrationRun, vhost: string): Promise<(queue: Queue) => Settings> {
-  const [policies, operatorPolicies] = await Promise.all([
+  const [all, operatorPolicies] = await Promise.all([
     listPolicies(api, vhost),
     listPolicies(api, vhost, 'operator-policies'),
   ]);
+  const policies = all.filter((policy) => !isTemporary(policy));
   return (queue) => policyDefinitionOf(queue, { policies, operatorPolicies }, version);
 }
 

@@ -8,7 +8,6 @@ import { joinNames } from '../../checks/finding.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { isServing } from '../../cluster/shards.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
-import { counted } from '../../format/prose.js';
 import type { ClosingWords } from '../engine/procedure.js';
 import {
   connectionsIn,
@@ -20,7 +19,7 @@ import {
   setConnectionLimit,
   shovelsWithoutUser,
 } from './access.js';
-import { besideStates, copyTopology, federate, isDeclarable, nextCommands, stopFederation } from './beside.js';
+import { besideStates, copyTopology, federate, nextCommands, stopFederation } from './beside.js';
 import { bufferOf, leadersAreEmpty, moveAcross, refusesFetch, removeBuffers, returnBuffered } from './buffers.js';
 import {
   awaitQuorumCounts,
@@ -34,7 +33,11 @@ import {
 } from './counts.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { removeEntrances, stopShovels } from './move.js';
-import { directionOf, isTemporary, limitOf, type Migration } from './plan/record.js';
+import { refuseOverflow, restoreOverflow } from './overflow.js';
+import { deadLetterRoute, directionOf, isTemporary, limitOf, type Migration } from './plan/record.js';
+import { messagesText } from './plan/report.js';
+import { reachedQueues, readRoutes } from './plan/routes.js';
+import { isDeclarable } from './plan/vhost-plan.js';
 
 /**
  * Ends a migration to a new virtual host: closes one of the two and moves its messages to the other. The closed one is
@@ -54,13 +57,14 @@ export async function emptyVhost(run: MigrationRun, into: string): Promise<Closi
     await removeEntrances(run, to);
     if (exists) await removeBuffers(run, from);
     if (exists) await restoreAccess(run, { staysClosed: true });
+    await restoreOverflow(run, to);
     await returnPermissions(run);
     await run.deleteRecord();
   });
   if (!exists) return { message: `virtual host ${from} does not exist, so no message was moved to ${to}` };
   const left = namesOf(rest.filter((queue) => typeOfQueue(queue) === 'stream' || queue.messages !== 0));
   return {
-    message: `moved ${counted(sum(run.record.counted ?? []), 'message')} from ${from} to ${to}; ${from} now refuses all connections`,
+    message: `${movedText(run.record, from, to)}; ${from} now refuses all connections`,
     hint: [
       proofText(run.record, to),
       left.length === 0
@@ -71,9 +75,16 @@ export async function emptyVhost(run: MigrationRun, into: string): Promise<Closi
   };
 }
 
-function proofText({ expected, missing = 0 }: Migration, to: string): string {
+/** Names a number of moved messages only if they were counted in their targets. */
+function movedText({ counted, expected, missing = 0 }: Migration, from: string, to: string): string {
+  if (counted !== undefined && expected !== undefined)
+    return `moved ${messagesText(Math.max(0, sum(counted) - missing))} from ${from} to ${to}`;
+  return `emptied ${from}, which had ${messagesText(counted === undefined ? null : sum(counted))}, into ${to}`;
+}
+
+function proofText({ expected, missing = 0, mayDrop = true }: Migration, to: string): string {
   if (expected === undefined)
-    return `Counts were not compared, because clients use ${to}. Each moved message left its queue only after ${to} had confirmed it. Messages that expired, or that a length limit dropped, would go unnoticed.`;
+    return `Counts were not compared, because clients use ${to}. Each moved message left its queue only after ${to} had confirmed it. Messages that expired${mayDrop ? ', or that a length limit dropped,' : ''} would go unnoticed.`;
   return missing > 0 ? missingText(missing) : `Counts were compared: no message is missing in ${to}.`;
 }
 
@@ -118,10 +129,17 @@ async function moveRest(run: MigrationRun, from: string, to: string): Promise<tr
   const found = new Map((await movable()).map((queue) => [queue.name ?? '', queue]));
   const sources = [...found.values()].filter((queue) => !isTemporary(queue));
   const isFull = ({ messages }: Queue) => messages !== 0;
-  const pending = sources
-    .map(({ name = '', ...queue }) => ({ ...queue, name, messages: messagesIn(found, name, bufferOf(name)) }))
-    .filter(isFull);
-  const targets = await prepareTargets(run, from, to, pending);
+  const all = sources.map(({ name = '', ...queue }) => ({
+    ...queue,
+    name,
+    messages: messagesIn(found, name, bufferOf(name)),
+  }));
+  const pending = all.filter(isFull);
+  const targets = await prepareTargets(run, from, to, all);
+  const isSafe = await refuseOverflow(run, to, namesOf(targets));
+  // A record with counts but without this field began its move unprotected.
+  const mayDrop = !isSafe || (run.record.counted !== undefined && run.record.mayDrop !== false);
+  if (mayDrop !== run.record.mayDrop) await run.save({ mayDrop });
   if (run.record.counted === undefined) {
     const expected = (await hasClients(run, to)) ? undefined : targets.map((target) => target.expected);
     await run.save({ counted: pending.map(({ messages }) => messages), expected, missing: 0 });
@@ -150,9 +168,23 @@ export const isMovable = (queue: Queue): boolean =>
   typeOfQueue(queue) !== 'stream' && !queue.auto_delete && isDeclarable(queue);
 
 /** Declares the missing targets and checks the length limits of all. Returns backlogs and expected counts. */
-async function prepareTargets(run: MigrationRun, from: string, to: string, sources: readonly Queue[]) {
+async function prepareTargets(
+  run: MigrationRun,
+  from: string,
+  to: string,
+  all: readonly (Queue & { name: string; messages: number })[],
+) {
   const { api } = run;
-  const before = await run.queues(to);
+  const [before, routes, sourcePolicyOf] = await Promise.all([
+    run.queues(to),
+    readRoutes(api, from),
+    readPolicies(run, from),
+  ]);
+  const deadLettersOf = (queue: Queue) =>
+    reachedQueues(routes, deadLetterRoute(queue.arguments, sourcePolicyOf(queue)));
+  // Messages that expire on the way are found in these queues.
+  const receivers = new Set(all.filter(({ messages }) => messages > 0).flatMap(deadLettersOf));
+  const sources = all.filter(({ name, messages }) => messages > 0 || (receivers.has(name) && before.has(name)));
   const missing = sources.filter(({ name = '' }) => !before.has(name));
   if (missing.length > 0) {
     run.warn(
@@ -160,29 +192,26 @@ async function prepareTargets(run: MigrationRun, from: string, to: string, sourc
     );
     await copyTopology(run, [from, to], missing);
   }
-  const [targets, policyOf, sourcePolicyOf] = await Promise.all([
-    run.countedQueues(namesOf(sources), to),
-    readPolicies(run, to),
-    readPolicies(run, from),
-  ]);
+  const [targets, policyOf] = await Promise.all([run.countedQueues(namesOf(sources), to), readPolicies(run, to)]);
   const statistics = (await hasStatisticsDisabled(api))
     ? []
     : await listQueues(api, from, ['messages', 'message_bytes']);
   const sizes = new Map(statistics.map((queue) => [queue.name, Number(queue.message_bytes) / Number(queue.messages)]));
   return sources.map((source) => {
-    const { name = '', messages = 0 } = source;
+    const { name, messages } = source;
     const target = targets.get(name) ?? {};
     const policy = policyOf(target);
-    const size = Number.isFinite(sizes.get(name)) ? Number(sizes.get(name)) : 0;
+    const size = Number.isFinite(sizes.get(name)) ? Number(sizes.get(name)) : null;
     const total = messages + messagesIn(targets, name);
-    checkRoom(run, name, total, limitOf('max-length', target.arguments, policy));
-    checkRoom(run, name, Math.round(total * size), limitOf('max-length-bytes', target.arguments, policy), 'byte');
+    if (messages > 0) checkRoom(run, name, total, limitOf('max-length', target.arguments, policy));
+    if (messages > 0 && size !== null)
+      checkRoom(run, name, Math.round(total * size), limitOf('max-length-bytes', target.arguments, policy), 'byte');
     const sourceTtl = limitOf('message-ttl', source.arguments, sourcePolicyOf(source));
     const targetTtl = limitOf('message-ttl', target.arguments, policy);
     const hasTtl = Number.isFinite(sourceTtl) || (Number.isFinite(targetTtl) && total > messages);
     const expiresFrom = Number.isFinite(targetTtl) ? run.engine.clock.now() + targetTtl : undefined;
-    const expected = { name, messages: total, hasTtl, expiresFrom };
-    return { name, expected, backlog: { messages, bytes: messages * size } };
+    const expected = { name, messages: total, hasTtl, expiresFrom, deadLettersTo: deadLettersOf(source) };
+    return { name, expected, backlog: { messages, bytes: size === null ? null : messages * size } };
   });
 }
 
@@ -204,6 +233,7 @@ export async function reopenVhost(run: MigrationRun, into: string): Promise<Clos
     }
     if (hasSource) await restoreAccess(run);
     if (hasTarget) await removeEntrances(run, to);
+    if (hasTarget) await restoreOverflow(run, to);
   });
   if (!hasSource || !hasTarget) {
     if (await exists(into)) await stopFederation(run, into);

@@ -11,6 +11,7 @@ import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/setti
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
+import { fedByLinks } from './federated.js';
 import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
 import { declareEntrance, type Move, moveMessages, priorityAbove, removeEntrances } from './move.js';
 import { deadLetterRoute, temporaryName, temporaryPrefix } from './plan/record.js';
@@ -93,14 +94,21 @@ export const heldFor = (queues: QueuesByName, name: string): number => messagesI
 export const countAll = (run: MigrationRun): Promise<QueuesByName> =>
   run.countedQueues(run.record.queues.flatMap(({ name }) => [name, ...holdingNames(name)]));
 
-export const moveToHolding = (run: MigrationRun, queues: readonly PlannedQueue[]): Promise<void> =>
-  moveMessages(
+/** Empties the queues. If federation links fill some of them, the connection limit can be 0 afterwards. */
+export async function moveToHolding(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<void> {
+  const { vhost } = run.record;
+  const moves = queues.map((queue) => ({
+    ...{ name: temporaryName(queue.name, 'out'), backlog: queue },
+    ...{ source: queue.name, target: { queue: temporaryName(queue.name, 'holding') } },
+  }));
+  const fed = await fedByLinks(run);
+  const linked = moves.filter(({ source }) => fed.has(source));
+  await moveMessages(
     run,
-    queues.map((queue) => ({
-      ...{ name: temporaryName(queue.name, 'out'), backlog: queue },
-      ...{ source: queue.name, target: { queue: temporaryName(queue.name, 'holding') } },
-    })),
+    moves.filter(({ source }) => !fed.has(source)),
   );
+  if (linked.length > 0) await moveMessages(run, linked, { from: vhost, to: vhost }, { keepsLinksOut: true });
+}
 
 export const moveFromHolding = (run: MigrationRun, queues = run.record.queues): Promise<void> =>
   moveMessages(

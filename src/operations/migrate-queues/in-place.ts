@@ -1,3 +1,4 @@
+import { commandToType } from '../../advice.js';
 import { deletePolicy } from '../../api/policies.js';
 import { isFound } from '../../api/refusals.js';
 import { sameArguments } from '../../api/topology.js';
@@ -32,7 +33,10 @@ import {
 } from './holding.js';
 import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { stopShovels } from './move.js';
-import { type ExpectedCount, limitOf, type Migration } from './plan/record.js';
+import { refuseOverflow, restoreOverflow } from './overflow.js';
+import { deadLetterRoute, type ExpectedCount, limitOf, type Migration } from './plan/record.js';
+import { messagesText } from './plan/report.js';
+import { reachedQueues, readRoutes } from './plan/routes.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { ofType, replaceQueues, restoreQueues, saveBindings } from './replace.js';
 
@@ -53,7 +57,7 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
     await replaceQueues(run);
     const now = await countAll(run);
     // A loss during the replacement must show in the next comparison.
-    return { held: queues.map(({ name }, index) => Math.max(heldFor(now, name), run.record.held?.[index] ?? 0)) };
+    return { held: queues.map(({ name }, index) => Math.max(heldFor(now, name), recorded(run.record.held, index))) };
   });
   await run.once('move-in', () => moveIn(run));
   await run.once('let-in', async () => {
@@ -62,13 +66,15 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
   });
   const mirroring = await mirroringHint(run);
   await run.always('clean-up', () => cleanUp(run));
-  const { counted: counts = [], windowSeconds = 0, missing = 0 } = run.record;
+  const { counted: counts, windowSeconds = 0, missing = 0 } = run.record;
+  // Older records have only the counts before the move.
+  const arrived = run.record.arrived ?? (counts === undefined ? null : sum(counts) - missing);
   const hints = [
     `Clients were kept out for ${duration(windowSeconds)}; the plan predicted ${duration(predictedSeconds)}.`,
     ...(missing > 0 ? [missingText(missing)] : []),
     ...mirroring,
   ];
-  const message = `converted ${counted(queues.length, 'queue')} of ${vhost} with ${counted(sum(counts), 'message')} to quorum queues`;
+  const message = `converted ${counted(queues.length, 'queue')} of ${vhost} with ${messagesText(arrived)} to quorum queues`;
   return { message, hint: hints.join('\n') };
 }
 
@@ -105,9 +111,9 @@ const fewerHeld = 'fewer messages are held than were counted';
 const lossCauses = 'Messages may have expired, or been transient on a node that restarted.';
 
 async function moveIn(run: MigrationRun): Promise<Partial<Migration>> {
-  const { held, missing = 0, movingInSince = run.engine.clock.now() } = run.record;
+  const { queues, held, missing = 0, movingInSince = run.engine.clock.now() } = run.record;
   if (run.record.movingInSince === undefined) await run.save({ movingInSince });
-  await moveFromHolding(run);
+  await moveHeld(run, queues);
   // The queues are new and have no consumers, so an old count can only be too low.
   const differences = await settledDifferences(run, () => compareWith(run, held, inNewQueue(movingInSince)));
   checkComplete(
@@ -116,21 +122,41 @@ async function moveIn(run: MigrationRun): Promise<Partial<Migration>> {
     'fewer messages arrived than were held',
     `No holding queue was deleted. ${lossCauses}`,
   );
-  return { missing: missing + reportDifferences(run, differences) };
+  const arrived = messagesIn(await countAll(run), ...queues.map(({ name }) => name));
+  return { arrived, missing: missing + reportDifferences(run, differences) };
+}
+
+async function moveHeld(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<void> {
+  await refuseOverflow(
+    run,
+    run.record.vhost,
+    queues.map(({ name }) => name),
+  );
+  await moveFromHolding(run, queues);
 }
 
 /** Compares earlier counts with the messages in each queue and its holding queues. */
 async function compareWith(run: MigrationRun, before: readonly number[] | undefined, expiryOf: Expiry) {
+  const routes = await readRoutes(run.api, run.record.vhost);
   const found = await countAll(run);
   return compareCounts(
     run.record.queues.map((queue, index) => ({
       name: queue.name,
-      messages: before?.[index] ?? 0,
+      messages: recorded(before, index),
+      deadLettersTo: reachedQueues(routes, deadLetterRoute(queue.oldArguments, queue.before.definition)),
       ...expiryOf(queue),
     })),
     (name) => messagesIn(found, name) + heldFor(found, name),
     run.engine.clock.now(),
   );
+}
+
+function recorded(counts: readonly number[] | undefined, index: number): number {
+  const count = counts?.[index];
+  if (count !== undefined) return count;
+  throw new CheckFailed('the record of the migration lacks a count, so a loss would go unnoticed', {
+    hint: `Return the held messages to their queues: ${commandToType('migrate-queues abort')}`,
+  });
 }
 
 /** Returns whether messages can expire between two counts, and from when. Each queue that holds them has its own TTL. */
@@ -156,14 +182,14 @@ async function letIn(run: MigrationRun): Promise<void> {
 }
 
 async function cleanUp(run: MigrationRun): Promise<void> {
+  await restoreOverflow(run, run.record.vhost);
   await removeHolding(run);
   await returnPermissions(run);
   await run.deleteRecord();
 }
 
-async function mirroringHint({ api, engine, record }: MigrationRun): Promise<readonly string[]> {
-  const { rabbitmq } = await engine.cluster.version();
-  return leftoverPolicyAdvice(await findMirroringPolicies(api, rabbitmq, record.vhost), rabbitmq);
+async function mirroringHint({ api, version, record }: MigrationRun): Promise<readonly string[]> {
+  return leftoverPolicyAdvice(await findMirroringPolicies(api, version, record.vhost), version);
 }
 
 /** Moves held messages to the queues that have room for them. Returns the names of the other queues. */
@@ -174,7 +200,7 @@ async function returnHeld(run: MigrationRun, queues: readonly PlannedQueue[]): P
     queues.map(({ name }) => name),
     holdingNames,
   );
-  await moveFromHolding(
+  await moveHeld(
     run,
     queues.filter(({ name }) => !full.includes(name)),
   );

@@ -3,6 +3,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
 import { listEveryQueue, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
+import { quorumCountLagMs } from '../../cluster/message-counts.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { type CliError, TimedOut, Unavailable } from '../../errors.js';
 import { type Engine, runClusterState } from '../engine/engine.js';
@@ -99,7 +100,8 @@ export class MigrationRun {
 
   /**
    * Lists queues without the statistics. A classic queue answers itself, so `messages` is exact and includes the
-   * unacknowledged ones; it is absent if the queue is down. A quorum queue publishes its count every 5 s.
+   * unacknowledged ones; it is absent if the queue is down. A quorum queue publishes its count every 5 s, whatever
+   * collect_statistics_interval is.
    */
   async queues(vhost = this.record.vhost): Promise<QueuesByName> {
     const columns = ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages', 'state'];
@@ -123,10 +125,17 @@ export const isSilent = (queues: QueuesByName, name: string): boolean =>
   queues.has(name) && typeof queues.get(name)?.messages !== 'number';
 
 /** Seconds after which a quorum queue has published its count twice. */
-export const quorumCountSeconds = 11;
+export const quorumCountSeconds = quorumCountLagMs / 1000;
 
 export const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0);
 
-/** Adds up the messages of the named queues. */
+/** Adds up the messages of those named queues that exist. Throws Unavailable if one gives no count. */
 export const messagesIn = (queues: QueuesByName, ...names: readonly string[]): number =>
-  sum(names.map((name) => queues.get(name)?.messages ?? 0));
+  sum(
+    names
+      .flatMap<Queue>((name) => queues.get(name) ?? [])
+      .map(({ name, messages }) => {
+        if (typeof messages !== 'number') throw new Unavailable(`queue ${name} does not answer`);
+        return messages;
+      }),
+  );

@@ -16,6 +16,7 @@ import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/setti
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
+import { admitOnly } from './federated.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { isTemporary, temporaryPrefix } from './plan/record.js';
 import type { Backlog } from './plan/speed.js';
@@ -36,36 +37,60 @@ export interface Route {
 }
 
 const parallelShovels = 4;
+/** A shovel that has moved nothing for this long is started again. After a node failure it can hang for good. */
+const stalledSeconds = 30;
 /** The unconfirmed messages of a shovel are held in memory. */
 const bytesInFlight = 16 * 2 ** 20;
 
 /**
  * Runs shovels until every source is empty and no shovel is left. A shovel acknowledges a message only after its target
  * confirmed it, and its own state is never taken as proof. The shovels of a killed run are kept, because a restart
- * would duplicate messages. Throws TimedOut if nothing moves within the time limit of the state.
+ * would duplicate messages. Throws TimedOut if nothing moves within the time limit of the state. With `keepsLinksOut`,
+ * all shovels start together, and the virtual host then refuses every connection.
  */
 export async function moveMessages(
   run: MigrationRun,
   moves: readonly Move[],
   route: Route = { from: run.record.vhost, to: run.record.vhost },
+  { keepsLinksOut = false } = {},
 ): Promise<void> {
   const { clock, signal } = run.engine;
   const active = await stopShovels(run, route, new Set(moves.map(({ name }) => name)));
   const sources = moves.map(({ source }) => source);
   const startedAt = clock.now();
   let [total, fewest, isDone, isGuarded] = [0, Number.POSITIVE_INFINITY, false, !needsGuard(run)];
+  const stalls = new Stalls();
+  const [everEmptied, refilled] = [new Set<string>(), new Set<string>()];
+  const stop = (some: readonly Move[]) =>
+    run.each(some, ({ name }) => stopShovel(run, route, name).then(() => active.delete(name)));
+  const start = (some: readonly Move[]) =>
+    run.each(some, async (move) => {
+      await startShovel(run, route, move, bytesInFlight * Math.min(1, parallelShovels / some.length));
+      active.add(move.name);
+    });
   const advance = async (): Promise<true | string> => {
     const queues = await run.countedQueues(sources, route.from);
     const waiting = moves.filter(({ source }) => messagesIn(queues, source) > 0);
     const emptied = moves.filter(({ name, source }) => active.has(name) && messagesIn(queues, source) === 0);
     isDone = waiting.length === 0 && active.size === 0;
-    await run.each(emptied, ({ name }) => stopShovel(run, route, name).then(() => active.delete(name)));
-    const next = waiting.filter(({ name }) => !active.has(name)).slice(0, Math.max(0, parallelShovels - active.size));
+    for (const { source } of waiting) if (everEmptied.has(source)) refilled.add(source);
+    for (const { source } of emptied) everEmptied.add(source);
+    const stalled = waiting.filter(
+      ({ name, source }) => active.has(name) && stalls.isNew(name, messagesIn(queues, source), clock.now()),
+    );
+    for (const { source } of stalled)
+      run.warn(`queue ${source} has not become shorter for ${stalledSeconds} s, so its shovel is started again`);
+    await stop([...emptied, ...stalled]);
+    const idle = waiting.filter(({ name }) => !active.has(name));
     if (!isGuarded && waiting.length > 0) {
       await declareGuard(run, route.to);
       isGuarded = true;
     }
-    await run.each(next, (move) => startShovel(run, route, move).then(() => active.add(move.name)));
+    if (!keepsLinksOut) await start(idle.slice(0, Math.max(0, parallelShovels - active.size)));
+    else if (idle.length > 0) {
+      await stop(moves.filter(({ name }) => active.has(name)));
+      await admitOnly(run, moves.length, () => start(moves));
+    }
     const left = sum(waiting.map(({ source }) => messagesIn(queues, source)));
     const hasAdvanced = left < fewest;
     [total, fewest] = [Math.max(total, left), Math.min(fewest, left)];
@@ -83,10 +108,32 @@ export async function moveMessages(
   } catch (cause) {
     if (!(cause instanceof TimedOut)) throw cause;
     // A shovel can hang with unacknowledged messages. Deleting it returns them to their queue.
-    await stopShovels(run, route);
+    await run.wait(() => stopShovels(run, route).then(() => true), { timeout: stalledSeconds });
+    if (refilled.size > 0 && fewest === 0) {
+      const hint =
+        'A static shovel, a plugin or the dead letters of another queue fill them. Stop that source, then continue.';
+      throw new TimedOut(`messages still arrive in ${joinNames([...refilled])}`, { hint, cause });
+    }
     const stuck = moves.filter(({ name }) => active.has(name)).map(({ source }) => source);
-    const hint = `An alarm or a full target queue stops a shovel; the broker's log has the reason. Check: ${commandToType('health')}`;
+    const hint = `An alarm or a full target queue stops a shovel; the broker's log has the reason. A static shovel can also keep the source filled. Check: ${commandToType('health')}`;
     throw new TimedOut(`messages do not leave ${joinNames(stuck) || route.from}: ${cause.message}`, { hint, cause });
+  }
+}
+
+/** Finds the shovels whose source has stopped shrinking. */
+class Stalls {
+  readonly #lowest = new Map<string, { count: number; since: number }>();
+
+  /** True only once until the source shrinks again: each restart can duplicate messages, and none ends an alarm. */
+  isNew(shovel: string, count: number, now: number): boolean {
+    const lowest = this.#lowest.get(shovel);
+    if (lowest === undefined || count < lowest.count) {
+      this.#lowest.set(shovel, { count, since: now });
+      return false;
+    }
+    if (now - lowest.since < stalledSeconds * 1000) return false;
+    lowest.since = Number.POSITIVE_INFINITY;
+    return true;
   }
 }
 
@@ -96,19 +143,24 @@ export function progressText(total: number, left: number, seconds: number): stri
   return `${moved} of ${counted(total, 'message')} moved${moved === 0 ? '' : `, about ${duration((seconds * left) / moved)} left`}`;
 }
 
-async function startShovel(run: MigrationRun, { from, to }: Route, { name, source, target, backlog }: Move) {
+async function startShovel(
+  run: MigrationRun,
+  { from, to }: Route,
+  { name, source, target, backlog }: Move,
+  memory: number,
+) {
   if ('queue' in target)
     await declareEntrance(run, to, name, target.queue, {
       args: needsGuard(run) ? { 'alternate-exchange': guard } : {},
     });
   // A shovel may not publish to an internal exchange.
   else if (target.internal) await declareEntrance(run, to, name, target.exchange, { kind: 'exchange' });
-  const size = backlog?.bytes ? backlog.bytes / backlog.messages : 32 * 1024;
+  const size = backlog?.bytes && backlog.messages ? backlog.bytes / backlog.messages : 32 * 1024;
   const value = {
     ...{ 'src-uri': localUri(from), 'src-queue': source },
     ...{ 'dest-uri': localUri(to), 'dest-exchange': 'queue' in target || target.internal ? name : target.exchange },
     ...{ 'ack-mode': 'on-confirm', 'reconnect-delay': 1 },
-    'src-prefetch-count': Math.min(1000, Math.ceil(bytesInFlight / size)),
+    'src-prefetch-count': Math.min(1000, Math.ceil(memory / size)),
   };
   await putParameter(run.api, { component: 'shovel', vhost: from, name, value });
 }

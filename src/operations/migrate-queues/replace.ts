@@ -5,6 +5,7 @@ import {
   type Binding,
   bind,
   deleteExchange,
+  hasVoidValue,
   listBindings,
   listExchangeNames,
   sameArguments,
@@ -17,8 +18,9 @@ import { CheckFailed } from '../../errors.js';
 import { refuseAllConnections, setConnectionLimit } from './access.js';
 import { countAll, declareDurable, moveToHolding } from './holding.js';
 import { isSilent, type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
-import { declareEntrance } from './move.js';
+import { declareEntrance, stopShovels } from './move.js';
 import { isTemporary, temporaryName } from './plan/record.js';
+import { bindingText, readRoutes, voidAdvice, voidBindings, voidProblem } from './plan/routes.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 
 /**
@@ -31,13 +33,16 @@ export async function replaceQueues(run: MigrationRun): Promise<void> {
   await restoreQueues(run, ({ arguments: args }) => args);
   const old = ofType('classic', queues, await run.queues());
   await run.wait(async () => {
-    await setConnectionLimit(api, vhost, undefined);
-    await moveToHolding(run, old);
     await refuseAllConnections(run, vhost);
     const now = await countAll(run);
     const refilled = old.map(({ name }) => name).filter((name) => messagesIn(now, name) > 0);
-    return refilled.length === 0 || `messages still arrive in ${joinNames(refilled)}`;
+    if (refilled.length === 0) return true;
+    await setConnectionLimit(api, vhost, undefined);
+    await moveToHolding(run, old);
+    return `messages still arrive in ${joinNames(refilled)}`;
   });
+  // A shovel of a killed run would declare its source again.
+  await stopShovels(run, { from: vhost, to: vhost });
   const bindings = byQueue(await saveBindings(run, old));
   let replaced = queues.length - old.length;
   await run.each(old, async (queue) => {
@@ -97,12 +102,19 @@ export async function restoreQueues(
   await run.each(relays, (name) => isFound(deleteExchange(api, vhost, name)));
 }
 
-/** Records the current bindings of the queues that are about to be deleted, and returns them. */
+/** Records the current bindings of the queues that are about to be deleted, and returns them. Throws CheckFailed for a void value. */
 export async function saveBindings(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<readonly Binding[]> {
   const names = new Set(queues.map(({ name }) => name));
   const isOwn = ({ destination = '', destination_type }: Binding) =>
     destination_type === 'queue' && names.has(destination);
   const current = (await explicitBindings(run, run.record.vhost)).filter(isOwn);
+  if (current.some((binding) => hasVoidValue(binding.arguments))) {
+    const lost = voidBindings(await readRoutes(run.api, run.record.vhost))
+      .filter(isOwn)
+      .map(bindingText);
+    if (lost.length > 0)
+      throw new CheckFailed(`${voidProblem}: ${joinNames(lost)}`, { hint: `Abort this run. ${voidAdvice}` });
+  }
   await run.save({ bindings: [...(run.record.bindings ?? []).filter((binding) => !isOwn(binding)), ...current] });
   return current;
 }

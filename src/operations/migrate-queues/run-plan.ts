@@ -12,20 +12,18 @@ import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { CheckFailed } from '../../errors.js';
-import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
 import type { PlanResult } from '../engine/procedure.js';
 import type { Plan } from '../records/plan.js';
 import { shovelsWithoutUser } from './access.js';
 import { besideStates, nextCommands } from './beside.js';
 import { isMovable } from './finish.js';
-import { sum } from './migration-run.js';
 import { clusterVerdicts } from './plan/cluster-checks.js';
 import { entersWithoutConnection } from './plan/link-uris.js';
 import { planMigration } from './plan/migration-plan.js';
 import { directionOf, type Migration, readMigrations } from './plan/record.js';
-import { speedText, vhostLines } from './plan/report.js';
-import { referenceSpeed } from './plan/speed.js';
+import { messagesText, speedText, vhostLines } from './plan/report.js';
+import { referenceSpeed, totalOf } from './plan/speed.js';
 import { takeMigrationSurvey } from './plan/survey.js';
 import { convertedQueues, planVhost } from './plan/vhost-plan.js';
 import { awaitsFinish, connectedClientLines } from './status.js';
@@ -54,9 +52,20 @@ export function planOf(
   cluster: Cluster,
   members: readonly { readonly name: string }[],
   options: RunOptions,
-  { way, vhost, into, queues, copies, defaultQueueType, predictedSeconds, borrowed = [] }: Migration,
+  { way, vhost, into, skipsFederation, queues, copies, defaultQueueType, predictedSeconds, borrowed = [] }: Migration,
 ): Plan {
-  const task: Migration = { way, vhost, into, queues, copies, defaultQueueType, predictedSeconds, borrowed, done: [] };
+  const task: Migration = {
+    way,
+    vhost,
+    into,
+    skipsFederation,
+    queues,
+    copies,
+    defaultQueueType,
+    predictedSeconds,
+    borrowed,
+    done: [],
+  };
   return {
     ...{ cluster: cluster.name, options, nodes: [], members: members.map(({ name }) => name) },
     ...{ toDo: queues.length === 0 ? [] : statesOf[way], task: printJson(task) },
@@ -89,12 +98,13 @@ async function planStart(
   vhost: string,
   { migration: selection, overrides }: RunOptions,
 ): Promise<Planned> {
-  const { vhosts, verdicts, speed } = await planMigration(cluster, { ...selection, vhost }, { overrides });
+  const { vhosts, verdicts, speed, survey } = await planMigration(cluster, { ...selection, vhost }, { overrides });
   const [plan] = vhosts;
   if (plan === undefined) throw new CheckFailed(`virtual host ${vhost} was deleted while the plan was made`);
   const { into, copies, setsDefaultQueueType: defaultQueueType, seconds: predictedSeconds } = plan;
   const queues = convertedQueues(plan).map((queue) => ({ ...queue, changes: [] }));
   const way = into === undefined ? 'in-place' : 'beside';
+  const skipsFederation = selection?.['skip-federation'];
   const all = await listParameters(cluster.api);
   const parameters = all.filter((parameter) => parameter.vhost === vhost);
   const ofKind = (kind: RegExp) => parameters.filter(({ component = '' }) => kind.test(component));
@@ -117,7 +127,7 @@ async function planStart(
             'links',
             'warning',
             ofKind(/^federation-upstream$/),
-            'federation links keep running while messages move, so their messages can overtake older ones. Upstreams',
+            'federation links are disconnected while their queues are emptied and replaced. Their messages wait in the upstream, and can then overtake older ones or arrive twice. Upstreams',
           ),
         ]
       : about(
@@ -127,8 +137,8 @@ async function planStart(
           `shovels and federation upstreams are not copied to ${into}; move them like clients`,
         );
   return {
-    migration: { way, vhost, into, queues, copies, defaultQueueType, predictedSeconds, done: [] },
-    details: [...vhostLines(plan), ...(queues.length === 0 ? [] : [speedText(speed)])],
+    migration: { way, vhost, into, skipsFederation, queues, copies, defaultQueueType, predictedSeconds, done: [] },
+    details: [...vhostLines(plan, survey.version), ...(queues.length === 0 ? [] : [speedText(speed)])],
     verdicts: [...verdicts, ...(queues.length === 0 ? [] : links)],
   };
 }
@@ -148,7 +158,7 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
   const exchanges = await collectItems(exchangeItems(api, from, ['name', 'type']));
   const clients = await connectedClientLines(cluster, from);
   const verdicts: readonly Verdict[] = [
-    ...clusterVerdicts(survey, plans, { into: to }).map(
+    ...clusterVerdicts(survey, plans, { into: to, 'skip-federation': migration.skipsFederation }).map(
       (verdict): Verdict =>
         verdict.override && overrides.includes(verdict.override) ? { ...verdict, level: 'warning' } : verdict,
     ),
@@ -173,11 +183,19 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
       `messages that wait in a delayed-message exchange are not counted or moved, and are lost when ${from} is deleted; let them reach their queues first. Exchanges`,
     ),
   ];
-  const messages = sum(queues.filter(isMovable).map(({ messages = 0 }) => messages));
+  const messages = totalOf(
+    queues.filter(isMovable).map(({ messages = null }) => ({ messages, bytes: null })),
+    'messages',
+  );
   return {
     migration,
     verdicts,
-    details: [`Closes virtual host ${from}, and moves its ${counted(messages, 'message')} to ${to}.`],
+    details: [
+      `Closes virtual host ${from}, and moves ${messagesText(messages)} to ${to}.`,
+      ...(overrides.includes('missing-messages')
+        ? []
+        : [`Meanwhile, a full queue in ${to} refuses new messages instead of dropping old ones.`]),
+    ],
   };
 }
 

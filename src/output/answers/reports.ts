@@ -99,6 +99,7 @@ const migrationPlan = single('json', {
   vhosts: objects({
     ...each(text, 'name into sets_default_queue_type'),
     ...{ ...each(integer, 'messages bytes disk_bytes'), seconds: number, leaves_durable_classic: boolean },
+    federates: boolean,
     queues: objects({
       ...each(text, 'name outcome stays_because'),
       ...{ mirrored: boolean, ...each(integer, 'messages bytes'), ...each(table, 'old_arguments arguments') },

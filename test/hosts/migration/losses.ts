@@ -3,6 +3,7 @@ import { isAtLeast } from '../../../src/cluster/definitions/quorum/settings.js';
 import { localUri } from '../../../src/operations/migrate-queues/move.js';
 import { temporaryName } from '../../../src/operations/migrate-queues/plan/record.js';
 import type { Lab } from '../../lab/lab.js';
+import { until } from '../../lab/until.js';
 import { runsTier } from '../../tiers.js';
 import { type AfterWrite, bodies, numbers, Scene } from './scene.js';
 
@@ -84,6 +85,62 @@ export function describeLosses(lab: () => Lab): void {
       expect(await ends(75, on('finish'))).toContain('orders (8 before the move, 5 after it)');
       await scene.connect(scene.into);
       expect(await ends(0, ['resume'])).toMatch(/Counts were not compared.*had confirmed it/s);
+    });
+
+    // A quorum queue takes more than its limit before it refuses, so the run can pause in the move or in the clean-up.
+    test.each([
+      ['run', 300],
+      ['run', 3000],
+      ['finish', 300],
+    ])('a target that overflows in %s with %i messages drops none', async (subcommand, count) => {
+      const vhost = subcommand === 'run' ? scene.vhost : scene.into;
+      const limitBytes = (bytes: number) =>
+        scene.in(
+          'PUT',
+          'policies/V/short',
+          { pattern: '^orders$', priority: 9, definition: { 'max-length-bytes': bytes } },
+          vhost,
+        );
+      await scene.fill('orders', count, { size: 100 });
+      let isFilled = false;
+      if (subcommand === 'run') await ends(137, on('run'), (write) => write.includes('"state":"move-in"'));
+      else {
+        await ends(0, on('run', '--into', scene.into, '--skip-federation'));
+        await scene.connect(vhost);
+      }
+      await limitBytes(subcommand === 'run' ? 29_950 : 31_000);
+      const argv = [
+        ...(subcommand === 'run' ? ['resume'] : on('finish')),
+        '--state-timeout',
+        'move-in=20,move-out=20,clean-up=20',
+      ];
+      const paused = await ends(75, argv, async (write) => {
+        if (subcommand === 'finish' && !isFilled && /^POST .*\/q\/orders /.test(write)) {
+          isFilled = true;
+          await scene.client(async (channel) => channel.sendToQueue('orders', Buffer.from('0'.padEnd(1050))), vhost);
+        }
+        return false;
+      });
+      expect(paused).toMatch(/could still drop.* bytes, and its limit|messages do not leave/);
+      await limitBytes(10_000_000);
+      expect(await ends(0, ['resume'])).toMatch(new RegExp(`Done.* (with|which had) ${count} messages`));
+      expect(new Set((await contents(vhost)).map((body) => body.trim()))).toEqual(new Set(numbers(count)));
+      expect(JSON.stringify(await scene.in('GET', 'policies/V', undefined, vhost))).not.toContain('reject-publish');
+    });
+
+    test('properties that exceed a byte limit cost no message', async () => {
+      const properties = { headers: { trace: 't'.repeat(2000) } };
+      await scene.fill('orders', 100, { args: { 'x-max-length-bytes': 150_000 }, properties });
+      const countsProperties = isAtLeast(scene.version, '4.3.0');
+      const output = await ends(countsProperties ? 75 : 0, on('run', '--state-timeout', 'move-in=20,clean-up=20'));
+      expect(output.includes('count properties and headers')).toBe(countsProperties);
+      if (countsProperties) expect((await scene.migrate(['abort'])).output).toMatch(/clients may use/i);
+      const missing = new Set(numbers(100));
+      await scene.client(async (channel) => {
+        await channel.consume('orders', (message) => missing.delete(String(message?.content)), { noAck: true });
+        if (countsProperties) await ends(76, ['abort']);
+        await until('all messages', () => missing.size === 0);
+      });
     });
 
     test('the plan warns about a shovel that reads from an exchange', async () => {

@@ -18,6 +18,7 @@ import {
   type Change,
   type ConversionTarget,
   convertSettings,
+  countsProperties,
   foreignKeys,
   isAtLeast,
   mergeDefinitions,
@@ -234,6 +235,10 @@ function changesByType(args: Settings, policy: Settings, version: string): reado
   if (isAtLeast(version, '4.0.0') && !has('delivery-limit')) {
     const reason = `a message is ${has('dead-letter-exchange') ? 'dead-lettered' : 'deleted'} after 20 redeliveries, unless a policy sets delivery-limit (-1 for none)`;
     changes.push({ effect: 'differs', source: 'queue type', key: 'delivery-limit', value: 20, reason });
+  }
+  if (countsProperties(version) && has('max-length-bytes')) {
+    const reason = 'quorum queues count properties and headers towards the limit, so fewer messages fit';
+    changes.push({ effect: 'differs', source: 'queue type', key: 'max-length-bytes', reason });
   }
   if ('x-overflow' in args && 'overflow' in policy && args['x-overflow'] !== policy.overflow) {
     const reason = `on a quorum queue the policy's overflow=${policy.overflow} overrides it`;

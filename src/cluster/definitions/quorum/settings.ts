@@ -64,6 +64,9 @@ export const featureOf = (key: string): string => key.replace(/^x-/, '').replace
 
 export const isAtLeast = (version: string, first: string): boolean => compareVersions(version, first) >= 0;
 
+/** True if a quorum queue counts properties and headers towards max-length-bytes. A classic queue counts only bodies. */
+export const countsProperties = (version: string): boolean => isAtLeast(version, '4.3.0');
+
 /** Returns the keys that each switch a whole policy off for quorum queues. */
 export const foreignKeys = (definition: Settings, version: string): readonly string[] =>
   Object.keys(definition).filter((key) => {

@@ -1,32 +1,47 @@
 import { commandToType } from '../../../advice.js';
 import type { ClusterNode } from '../../../api/nodes.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
+import { hasFeature } from '../../../cluster/capabilities.js';
 import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
 import { counted } from '../../../format/prose.js';
-import { measuringBytes, measuringPrefix } from './speed.js';
+import { about } from './findings.js';
+import { knownPart, measuringBytes, measuringPrefix } from './speed.js';
 import type { MigrationSurvey } from './survey.js';
-import { convertedQueues, type Selection, sizeText, type VhostPlan } from './vhost-plan.js';
+import {
+  convertedQueues,
+  federatesQuorumQueues,
+  leastDiskBytes,
+  type Selection,
+  sizeText,
+  type VhostPlan,
+} from './vhost-plan.js';
 
 /** Checks that the nodes can carry out the plans. */
 export function clusterVerdicts(
   survey: MigrationSurvey,
   plans: readonly VhostPlan[],
-  { into }: Selection,
+  { into, 'skip-federation': skipsFederation }: Selection,
 ): readonly Verdict[] {
   const seen = survey.nodes.every(({ disk_free }) => typeof disk_free === 'number');
-  const diskBytes = plans.reduce((sum, plan) => sum + plan.diskBytes, 0);
+  const diskBytes = plans.reduce((sum, plan) => sum + leastDiskBytes(plan), 0);
+  const unsized = plans.filter(({ bytes }) => bytes === null);
+  const unknown = about('warning', unsized, 'not checked in full, because the size of the backlog is unknown in');
+  const isMemoryKnown = isAtLeast(survey.version, '3.10.0') && plans.every(({ messages }) => messages !== null);
   return [
     ...toVerdicts('nodes', [...unfitNodes(survey), ...nodeWarnings(survey)], 'all nodes run without alarms', seen),
     ...toVerdicts('flags', missingFlag(survey), 'quorum queues are enabled'),
     ...toVerdicts(
       'plugins',
-      [...missingPlugin(survey, 'rabbitmq_shovel'), ...federation(survey, into)],
+      [...missingPlugin(survey, 'rabbitmq_shovel'), ...(skipsFederation ? [] : federation(survey, into))],
       'the plugins are enabled',
-      seen,
     ),
     ...toVerdicts('authorisation', authorisation(survey, into), 'permissions can keep clients out'),
-    ...toVerdicts('disk', smallDisks(survey, diskBytes), 'every disk has enough free space', seen),
-    ...toVerdicts('memory', smallMemory(survey, bytesInMemory(survey, plans)), 'the messages fit into memory', seen),
+    ...toVerdicts('disk', [...smallDisks(survey, diskBytes), ...unknown], 'every disk has enough free space'),
+    ...toVerdicts(
+      'memory',
+      [...smallMemory(survey, bytesInMemory(survey, plans)), ...(isMemoryKnown ? [] : unknown)],
+      'the messages fit into memory',
+    ),
     ...leftovers(survey),
   ];
 }
@@ -50,23 +65,26 @@ const unfitNodes = ({ nodes }: MigrationSurvey): readonly RunFinding[] =>
 function problemOf({
   running,
   being_drained,
-  partitions = [],
+  partitions,
   mem_alarm,
   disk_free_alarm,
 }: ClusterNode): string | undefined {
   if (running === false) return 'is not running, so new quorum queues would lack a replica';
   if (being_drained === true) return 'is in maintenance mode';
-  if (partitions.length > 0) return `is cut off from ${partitions.join(', ')}`;
+  if (partitions !== undefined && partitions.length > 0) return `is cut off from ${partitions.join(', ')}`;
   return mem_alarm || disk_free_alarm
     ? `has a ${mem_alarm ? 'memory' : 'disk'} alarm, which blocks shovels`
     : undefined;
 }
 
-function nodeWarnings({ nodes, hasStatistics }: MigrationSurvey): readonly RunFinding[] {
+function nodeWarnings({ nodes, hasStatistics, version }: MigrationSurvey): readonly RunFinding[] {
   return [
     nodes.length < 3 &&
       `the cluster has ${counted(nodes.length, 'node')}: a quorum queue needs 3 to survive the loss of one`,
-    !hasStatistics && 'statistics are disabled, so alarms, plugins, disks, memory and consumers were not checked',
+    !hasStatistics && 'statistics are disabled, so alarms, partitions and consumers were not checked',
+    !hasStatistics &&
+      !hasFeature(version, 'connection_lookup_across_nodes') &&
+      `RabbitMQ ${version} cannot close connections over HTTP without statistics: disconnect the clients yourself, or the run pauses in lock-out`,
   ].flatMap((message) => (message === false ? [] : [{ level: 'warning', message }]));
 }
 
@@ -97,9 +115,6 @@ function missingPlugin(
   });
 }
 
-/** Whether a quorum queue can pull from a classic queue through federation (release notes of 3.8.18). */
-export const federatesQuorumQueues = (version: string): boolean => isAtLeast(version, '3.8.18');
-
 function federation(survey: MigrationSurvey, into: string | undefined): readonly RunFinding[] {
   if (into === undefined) return [];
   if (federatesQuorumQueues(survey.version))
@@ -127,9 +142,16 @@ const authorisation = ({ settings }: MigrationSurvey, into: string | undefined):
         ];
   });
 
+const notReported = (node: string, figure: string): RunFinding => ({
+  level: 'warning',
+  node,
+  message: `not checked, because the node does not report its ${figure}`,
+});
+
 const smallDisks = ({ nodes }: MigrationSurvey, bytes: number): readonly RunFinding[] =>
-  nodes.flatMap(({ name = '', disk_free: free, disk_free_limit: limit = 0 }) => {
-    if (typeof free !== 'number' || free - limit >= bytes) return [];
+  nodes.flatMap(({ name = '', disk_free: free, disk_free_limit: limit }) => {
+    if (typeof free !== 'number' || typeof limit !== 'number') return [notReported(name, 'free disk space')];
+    if (free - limit >= bytes) return [];
     const message = `the move needs ${sizeText(bytes)} of disk, and ${sizeText(Math.max(0, free - limit))} are free above disk_free_limit: free up space, or let consumers shorten the queues`;
     return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
   });
@@ -140,12 +162,17 @@ const bytesInMemory = ({ version }: MigrationSurvey, plans: readonly VhostPlan[]
     const hasLimit = Object.keys({ ...queue.arguments, ...queue.after.definition }).some((key) =>
       key.includes('max-in-memory-'),
     );
-    return sum + 32 * queue.messages + (hasLimit || isAtLeast(version, '3.10.0') ? 0 : queue.bytes);
+    return (
+      sum +
+      32 * knownPart([queue], 'messages') +
+      (hasLimit || isAtLeast(version, '3.10.0') ? 0 : knownPart([queue], 'bytes'))
+    );
   }, 0);
 
 const smallMemory = ({ nodes }: MigrationSurvey, bytes: number): readonly RunFinding[] =>
-  nodes.flatMap(({ name = '', mem_used: used = 0, mem_limit: limit }) => {
-    if (typeof limit !== 'number' || limit - used >= bytes) return [];
+  nodes.flatMap(({ name = '', mem_used: used, mem_limit: limit }) => {
+    if (typeof used !== 'number' || typeof limit !== 'number') return [notReported(name, 'memory use')];
+    if (limit - used >= bytes) return [];
     const message = `the quorum queues need ${sizeText(bytes)} of memory, and ${sizeText(Math.max(0, limit - used))} are free below the watermark: let consumers shorten the queues`;
     return [{ level: 'blocker', node: name, message, override: 'low-capacity' }];
   });

@@ -7,6 +7,8 @@ import type { Binding } from '../../../api/topology.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import type { PolicyCopy } from '../../../cluster/definitions/quorum/policies.js';
 import type { Settings } from '../../../cluster/definitions/quorum/settings.js';
+import { migrationParameterPrefix } from '../../../cluster/runs/lock-record.js';
+import { temporaryPrefix } from '../../../cluster/runs/migration-objects.js';
 import type { ClusterState } from '../../../cluster/runs/state-name.js';
 import { DataError } from '../../../errors.js';
 import type { PlannedQueue } from './vhost-plan.js';
@@ -20,6 +22,8 @@ export interface Migration {
   readonly way: 'in-place' | 'beside' | 'finish' | 'return';
   readonly vhost: string;
   readonly into?: string | undefined;
+  /** The new virtual host gets the old one's messages only from `finish`. */
+  readonly skipsFederation?: boolean | undefined;
   readonly queues: readonly PlannedQueue[];
   readonly copies: readonly PolicyCopy[];
   readonly defaultQueueType?: string | undefined;
@@ -44,6 +48,10 @@ export interface Migration {
   readonly expected?: readonly ExpectedCount[] | undefined;
   /** Messages that were counted before a move and not after it. */
   readonly missing?: number;
+  /** Messages in the quorum queues after `move-in`. */
+  readonly arrived?: number | undefined;
+  /** False if no length limit could drop a message during the move to another virtual host. */
+  readonly mayDrop?: boolean;
   readonly windowSeconds?: number;
 }
 
@@ -54,6 +62,8 @@ export interface ExpectedCount {
   readonly hasTtl: boolean;
   /** ms since 1970. From then on the target's message TTL, which starts on arrival, can expire moved messages. */
   readonly expiresFrom?: number | undefined;
+  /** The queues that its expired messages can reach. */
+  readonly deadLettersTo?: readonly string[];
 }
 
 export interface SavedAccess {
@@ -64,8 +74,7 @@ export interface SavedAccess {
   readonly maxConnections?: unknown;
 }
 
-/** Every temporary queue, exchange, policy, shovel and upstream has a name that starts like this. */
-export const temporaryPrefix = 'rabbitctl-migrate.';
+export { temporaryPrefix };
 
 export const isTemporary = ({ name = '' }: { readonly name?: string }): boolean => name.startsWith(temporaryPrefix);
 
@@ -75,11 +84,9 @@ export const temporaryName = (
   role: 'holding' | 'expired' | 'relay' | 'probe' | 'out' | 'in' | 'dead-letters',
 ): string => `${temporaryPrefix}${digest(queue)}.${role}`;
 
-const digest = (name: string): string => createHash('sha256').update(name).digest('hex').slice(0, 16);
+export const digest = (name: string): string => createHash('sha256').update(name).digest('hex').slice(0, 16);
 
-const parameterPrefix = 'rabbitctl_migration_';
-
-export const migrationParameter = (vhost: string): string => `${parameterPrefix}${digest(vhost)}`;
+export const migrationParameter = (vhost: string): string => `${migrationParameterPrefix}${digest(vhost)}`;
 
 /** The migration is stored as text: brokers turn `{}` in a parameter into `[]`, which would change arguments. */
 export const parameterValue = (migration: Migration, members: readonly string[]): object => ({
@@ -93,7 +100,9 @@ export async function readMigrations(cluster: Cluster): Promise<readonly Migrati
   return parameters.flatMap(({ name, value }) => {
     const { members, migration } = asRecord(value);
     const isOwn = Array.isArray(members) && nodes.some((node) => members.includes(node.name));
-    return name?.startsWith(parameterPrefix) && isOwn ? [parseMigration(migration, `global parameter ${name}`)] : [];
+    return name?.startsWith(migrationParameterPrefix) && isOwn
+      ? [parseMigration(migration, `global parameter ${name}`)]
+      : [];
   });
 }
 

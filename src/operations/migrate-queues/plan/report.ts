@@ -4,6 +4,7 @@ import type { Cluster } from '../../../cluster/cluster.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../../cluster/definitions/mirroring-policies.js';
 import { noLimit, type PolicyCopy } from '../../../cluster/definitions/quorum/policies.js';
 import type { ClientAdvice } from '../../../cluster/definitions/quorum/redeclaration.js';
+import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
 import { counted, folded } from '../../../format/prose.js';
 import type { Result } from '../../../format/result.js';
 import { duration } from '../../../format/time-text.js';
@@ -68,12 +69,12 @@ export function migrationText(plan: MigrationPlan, leftovers: readonly string[] 
   const { pattern, policy, into, drop } = selection;
   const commands = withWork.map(
     ({ name }) =>
-      `  ${commandToType('migrate-queues run', [], { vhost: name, pattern, policy, into, drop: drop?.join(',') })}`,
+      `  ${commandToType('migrate-queues run', [], { vhost: name, pattern, policy, into, 'skip-federation': selection['skip-federation'], drop: drop?.join(',') })}`,
   );
   const next = withWork.length === 0 ? 'Nothing to convert.' : ['To start:', ...commands].join('\n');
   return [
     `Migration to quorum queues on ${survey.cluster}, RabbitMQ ${survey.version}`,
-    ...vhosts.map((vhost) => vhostLines(vhost).join('\n')),
+    ...vhosts.map((vhost) => vhostLines(vhost, survey.version).join('\n')),
     withWork.length === 0 ? '' : speedText(plan.speed),
     verdictsText(verdicts),
     isBlocked(plan) ? '' : next,
@@ -84,7 +85,7 @@ export function migrationText(plan: MigrationPlan, leftovers: readonly string[] 
 }
 
 /** Describes the plan for one virtual host: queues, policies, clients, disk and time. */
-export function vhostLines(plan: VhostPlan): readonly string[] {
+export function vhostLines(plan: VhostPlan, version: string): readonly string[] {
   const { name, into, queues, setsDefaultQueueType: type } = plan;
   const count = convertedQueues(plan).length;
   const title = `Virtual host ${name}, ${into === undefined ? 'in place' : `into ${into}`}: converts ${count} of ${counted(queues.length, 'selected classic queue')}`;
@@ -102,13 +103,36 @@ export function vhostLines(plan: VhostPlan): readonly string[] {
     ...section('Clients that declare a converted queue', [
       ...plan.clients.flatMap(clientLines),
       ...(type === undefined ? [] : [`For this, the default queue type of ${into ?? name} becomes ${type}.`]),
+      ...(type === 'quorum' ? [newQueuesText] : []),
     ]),
+    ...section('Consumers', consumerLines(plan, version)),
     ...section('Needs', [
-      `${sizeText(plan.diskBytes)} of disk on each node, to move ${counted(plan.messages, 'message')} (${sizeText(plan.bytes)})`,
-      `about ${duration(plan.seconds)}${into === undefined ? ', during which clients are kept out' : ' to move these messages; clients move one by one before that'}`,
+      `${plan.diskBytes === null ? 'an unknown amount' : sizeText(plan.diskBytes)} of disk on each node, to move ${messagesText(plan.messages)} (${bytesText(plan.bytes)})`,
+      `${plan.bytes === null ? 'at least' : 'about'} ${duration(plan.seconds)}${into === undefined ? ', during which clients are kept out' : ' to move these messages; clients move one by one before that'}`,
     ]),
   ];
 }
+
+const newQueuesText =
+  'A new durable queue with x-queue-mode, with x-max-priority or without a name is then refused (406), unless it has x-queue-type=classic.';
+
+export const subscribersText =
+  'Subscribers of streams and of exclusive, auto-delete, transient or new queues must move together with their publishers.';
+
+function consumerLines({ name, into, federates }: VhostPlan, version: string): readonly string[] {
+  return [
+    into !== undefined && !federates && `In ${into}, they get the messages of ${name} only when you finish.`,
+    into !== undefined && subscribersText,
+    `A message that ${into === undefined ? 'the run' : 'finish'} moves keeps its routing key, but names a deleted exchange: publishing to that exchange fails (404).`,
+    isAtLeast(version, '4.0.0') &&
+      'Messages with the property priority change their order: quorum queues obey it even without x-max-priority.',
+  ].filter((line) => line !== false);
+}
+
+export const messagesText = (count: number | null): string =>
+  count === null ? 'an unknown number of messages' : counted(count, 'message');
+
+const bytesText = (bytes: number | null): string => (bytes === null ? 'size unknown' : sizeText(bytes));
 
 const section = (title: string, lines: readonly string[]): readonly string[] =>
   lines.length === 0 ? [] : [`  ${title}`, ...lines.map((line) => `    ${line}`)];
@@ -118,7 +142,7 @@ function queueLines(queues: readonly PlannedQueue[]): readonly string[] {
   const groups = new Map<string, string[]>();
   for (const { name, mirrored, outcome, staysBecause, messages, bytes, changes } of queues) {
     const fate = { converted: 'quorum', blocked: 'blocked', stays: `stays classic, because ${staysBecause}` }[outcome];
-    const backlog = messages === 0 ? 'empty' : `${counted(messages, 'message')}, ${sizeText(bytes)}`;
+    const backlog = messages === 0 ? 'empty' : `${messagesText(messages)}, ${bytesText(bytes)}`;
     const line = `${name} (${mirrored ? 'mirrored' : 'classic'}, ${backlog}) → ${fate}`;
     const notes = changes.map((change) => `  ${change.effect}: ${changeSubject(change)}: ${change.reason}`).join('\n');
     if (groups.get(notes)?.push(line) === undefined) groups.set(notes, [line]);

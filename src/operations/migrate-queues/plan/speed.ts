@@ -29,17 +29,28 @@ export const referenceSpeed: Speed = {
   secondsPerQueue: 0.2,
 };
 
+/** Null is unknown: a queue that is down has no count, and only the statistics have sizes. */
 export interface Backlog {
-  readonly messages: number;
-  readonly bytes: number;
+  readonly messages: number | null;
+  readonly bytes: number | null;
 }
 
+/** Adds up the known amounts. The result is a lower bound: it can prove a lack of room, but never enough room. */
+export const knownPart = (backlogs: readonly Backlog[], unit: keyof Backlog): number =>
+  backlogs.flatMap((backlog) => backlog[unit] ?? []).reduce((sum, amount) => sum + amount, 0);
+
+/** Adds up the amounts. The total is unknown if one of them is. */
+export const totalOf = (backlogs: readonly Backlog[], unit: keyof Backlog): number | null =>
+  backlogs.some((backlog) => backlog[unit] === null) ? null : knownPart(backlogs, unit);
+
 /** Predicts the seconds to convert queues whose messages move `hops` times: twice in place, once into a new virtual host. */
-export const predictSeconds = (queues: readonly Backlog[], hops: number, speed: Speed): number =>
-  queues.reduce((sum, { messages, bytes }) => {
-    const move = speed.secondsPerQueue + messages / speed.messagesPerSecond + bytes / speed.bytesPerSecond;
-    return sum + speed.secondsPerQueue + (messages === 0 ? 0 : hops * move);
-  }, 0);
+export function predictSeconds(queues: readonly Backlog[], hops: number, speed: Speed): number {
+  const move =
+    queues.filter(({ messages }) => messages !== 0).length * speed.secondsPerQueue +
+    knownPart(queues, 'messages') / speed.messagesPerSecond +
+    knownPart(queues, 'bytes') / speed.bytesPerSecond;
+  return queues.length * speed.secondsPerQueue + hops * move;
+}
 
 export const measuringPrefix = 'rabbitctl-measure-';
 const small = { name: 'small', count: 4000, size: 16 };

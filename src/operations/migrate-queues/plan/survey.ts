@@ -22,8 +22,10 @@ import { askEach } from '../../../checks/node-queries.js';
 import { settingsOfTerms } from '../../../checks/tables/config-settings.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import type { VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
+import { figuresByTool } from '../../../cluster/status/node-figures.js';
 import { collectItems } from '../../../items.js';
 import { dropsWhileKeptOut, entersAs } from './link-uris.js';
+import { type Routes, readRoutes } from './routes.js';
 
 /** The facts that a migration is planned from. */
 export interface MigrationSurvey {
@@ -31,7 +33,7 @@ export interface MigrationSurvey {
   readonly version: string;
   /** The user that rabbitctl logs in as. */
   readonly user: string;
-  /** Without statistics, sizes, consumers, disks and plugins are unknown. */
+  /** Without statistics, sizes, consumers, alarms and partitions are unknown. */
   readonly hasStatistics: boolean;
   readonly nodes: readonly ClusterNode[];
   readonly settings: readonly NodeSettings[];
@@ -56,6 +58,7 @@ export interface VhostSurvey extends VhostObjects {
   readonly name: string;
   readonly defaultQueueType: string | undefined;
   readonly permissions: readonly Permission[];
+  readonly routes: Routes;
   readonly limits: LimitValues;
   readonly connections: readonly ClientConnection[];
   readonly channels: readonly Channel[];
@@ -100,7 +103,8 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
     });
   }
   return {
-    ...{ cluster: cluster.name, version: rabbitmq, user, hasStatistics, nodes, settings, vhosts },
+    ...{ cluster: cluster.name, version: rabbitmq, user, hasStatistics, settings, vhosts },
+    nodes: hasStatistics ? nodes : await withFigures(cluster, nodes),
     disabledFlags: flags.filter(({ state }) => state !== 'enabled').map(({ name = '' }) => name),
     vhostNames: all.map(({ name = '' }) => name),
   };
@@ -113,17 +117,18 @@ const nodeColumns = [
 
 async function surveyVhost(api: ManagementApi, vhost: Vhost, hasStatistics: boolean) {
   const { name = '' } = vhost;
-  const [queues, policies, operatorPolicies, permissions, consumers] = await Promise.all([
+  const [queues, policies, operatorPolicies, permissions, consumers, routes] = await Promise.all([
     readQueues(api, name, hasStatistics),
     listPolicies(api, name),
     listPolicies(api, name, 'operator-policies'),
     listVhostPermissions(api, name),
     hasStatistics ? collectItems(consumerItems(api, name)) : [],
+    readRoutes(api, name),
   ]);
   const type = String(vhost.metadata?.default_queue_type ?? vhost.default_queue_type);
   // Some versions send the string "undefined" if the virtual host has no default.
   const defaultQueueType = type === 'undefined' ? undefined : type;
-  return { name, defaultQueueType, queues, policies, operatorPolicies, permissions, consumers };
+  return { name, defaultQueueType, queues, policies, operatorPolicies, permissions, consumers, routes };
 }
 
 /** Definitions and counts are current. The statistics, which are seconds old, add sizes, mirrors and policy names. */
@@ -144,21 +149,29 @@ async function readQueues(api: ManagementApi, vhost: string, hasStatistics: bool
   ]);
   const byName = new Map(statistics.map((queue) => [queue.name, queue]));
   return queues.map((queue) => {
-    const known = byName.get(queue.name);
-    const messages = queue.messages ?? known?.messages ?? 0;
-    const size = Number(known?.message_bytes) / Number(known?.messages);
-    const bytes = messages === 0 ? 0 : Math.round(messages * size);
+    const { messages: sampled, ...known }: Queue = byName.get(queue.name) ?? {};
+    const size = Number(known.message_bytes) / Number(sampled);
+    const bytes = queue.messages === 0 ? 0 : Math.round(Number(queue.messages) * size);
     return {
       // 4.x omits a policy that a queue does not have.
-      ...(known?.message_bytes !== undefined && { policy: null, operator_policy: null }),
+      ...(known.message_bytes !== undefined && { policy: null, operator_policy: null }),
       ...known,
       // Only a queue that does not answer has neither a state nor a count.
       ...(queue.messages === undefined && { state: 'down' }),
       ...queue,
-      messages,
       message_bytes: Number.isFinite(bytes) ? bytes : undefined,
     };
   });
+}
+
+/** Adds memory and disk from the node tool. The checks report a node that still lacks them. */
+async function withFigures(cluster: Cluster, nodes: readonly ClusterNode[]): Promise<readonly ClusterNode[]> {
+  const { found } = await askEach(
+    (await cluster.members()).filter(({ name }) => nodes.some((node) => node.name === name && node.running)),
+    async (node): Promise<ClusterNode[]> => [{ name: node.name, ...(await figuresByTool(node)) }],
+    () => undefined,
+  );
+  return nodes.map((node) => ({ ...node, ...found.find(({ name }) => name === node.name) }));
 }
 
 async function readSettings(cluster: Cluster, nodes: readonly ClusterNode[]): Promise<readonly NodeSettings[]> {

@@ -1,17 +1,24 @@
 import { commandToType } from '../../../advice.js';
 import { printJson } from '../../../api/json.js';
 import type { Queue } from '../../../api/queues.js';
-import { joinNames } from '../../../checks/finding.js';
 import { hasStaleMirror } from '../../../checks/mirrors.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import { typeOfQueue } from '../../../cluster/definitions/quorum/convert.js';
 import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policies.js';
-import { type Change, droppableFeatures, featureOf, isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
+import {
+  type Change,
+  countsProperties,
+  droppableFeatures,
+  featureOf,
+  isAtLeast,
+} from '../../../cluster/definitions/quorum/settings.js';
 import { duration } from '../../../format/time-text.js';
+import { about, finding } from './findings.js';
 import { limitOf } from './record.js';
+import { routeFindings } from './route-checks.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
-import { convertedQueues, type VhostPlan } from './vhost-plan.js';
-import { windowBlockers } from './window-checks.js';
+import { bytesPerEntry, convertedQueues, type VhostPlan } from './vhost-plan.js';
+import { overflowInMove, windowBlockers } from './window-checks.js';
 
 /** Checks that the plan for one virtual host loses no message, and reports what its clients will notice. */
 export function vhostVerdicts(survey: MigrationSurvey, vhost: VhostSurvey, plan: VhostPlan): readonly Verdict[] {
@@ -20,28 +27,20 @@ export function vhostVerdicts(survey: MigrationSurvey, vhost: VhostSurvey, plan:
     ...toVerdicts('queues', queueStates(vhost, plan), 'the queues are running'),
     ...toVerdicts(
       'limits',
-      [...limits(vhost, plan), ...expiry(survey, vhost, plan), ...windowBlockers(vhost, plan, survey.version)],
+      [
+        ...limits(vhost, plan),
+        ...overflow(survey, vhost, plan),
+        ...expiry(survey, vhost, plan),
+        ...windowBlockers(vhost, plan, survey.version),
+      ],
       'no limit or TTL is in the way',
     ),
+    ...toVerdicts('routing', routeFindings(vhost, plan, survey.version), 'messages keep their routes'),
     ...toVerdicts('access', access(survey, vhost, plan), 'rabbitctl has the access that it needs'),
     ...toVerdicts('clients', clients(vhost, plan), 'clients need no change', survey.hasStatistics),
   ];
   return verdicts.map((verdict) => ({ ...verdict, message: `in ${vhost.name}, ${verdict.message}` }));
 }
-
-/** One finding about all `objects`, or none if there are none. */
-function about(
-  level: RunFinding['level'],
-  objects: readonly { readonly name?: string }[],
-  problem: string,
-  advice?: string,
-): readonly RunFinding[] {
-  const names = joinNames([...new Set(objects.map(({ name = '' }) => name))]);
-  return finding(objects.length > 0, level, `${problem}: ${names}${advice === undefined ? '' : `\n${advice}`}`);
-}
-
-const finding = (applies: boolean, level: RunFinding['level'], message: string): readonly RunFinding[] =>
-  applies ? [{ level, message }] : [];
 
 /** `argument x-message-ttl=5000`, `policy key ha-mode="all"`. */
 export function changeSubject({ source, key, value }: Change): string {
@@ -118,9 +117,13 @@ function limits(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
   const limit = (key: string, queue: (typeof converted)[number]) =>
     limitOf(key, queue.arguments, queue.after.definition);
   const overfull = converted.filter(
-    (queue) => queue.messages > limit('max-length', queue) || queue.bytes > limit('max-length-bytes', queue),
+    (queue) =>
+      exceeds(queue.messages, limit('max-length', queue)) || exceeds(queue.bytes, limit('max-length-bytes', queue)),
   );
-  const withTtl = converted.filter((queue) => queue.messages > 0 && Number.isFinite(limit('message-ttl', queue)));
+  const unchecked = converted.filter(
+    (queue) => queue.messages === null || (queue.bytes === null && Number.isFinite(limit('max-length-bytes', queue))),
+  );
+  const withTtl = converted.filter((queue) => queue.messages !== 0 && Number.isFinite(limit('message-ttl', queue)));
   const change = `Change the limit: ${commandToType('set_vhost_limits', ['DEFINITION'], { vhost: vhost.name })}`;
   const connections = Number(vhost.limits['max-connections'] ?? -1);
   return [
@@ -130,11 +133,41 @@ function limits(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
       'queues hold more than the length limit of their quorum queue',
       'Let consumers shorten them, or raise the limit.',
     ),
+    ...about('warning', unchecked, 'length limits were not checked, because the backlog is unknown for'),
     ...about('warning', withTtl, 'the message TTL starts again when messages move'),
     ...finding(
       connections >= 0 && connections < 2,
       'blocker',
       `max-connections is ${connections}, which keeps the shovels out\n${change}`,
+    ),
+  ];
+}
+
+const exceeds = (amount: number | null, limit: number): boolean => amount !== null && amount > limit;
+
+function overflow({ version }: MigrationSurvey, vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
+  const filled = convertedQueues(plan).filter(({ messages }) => messages !== 0);
+  const tight = filled.filter(({ messages, bytes, arguments: args, after }) => {
+    if (messages === null || bytes === null || !countsProperties(version)) return false;
+    const limit = limitOf('max-length-bytes', args, after.definition);
+    return bytes <= limit && bytes + messages * bytesPerEntry > limit;
+  });
+  const operatorPolicies = [...vhost.operatorPolicies, ...plan.copies.filter(({ kind }) => kind !== 'policies')];
+  const dropping = filled.filter(({ arguments: args, after }) => {
+    const operator = operatorPolicies.find(({ name }) => name === after.operatorPolicy)?.definition ?? {};
+    return overflowInMove({ arguments: args }, after.definition, operator, version) === 'drops';
+  });
+  return [
+    ...about(
+      'blocker',
+      tight,
+      `quorum queues count properties and headers towards max-length-bytes, and ${bytesPerEntry} bytes of them in each message would overfill`,
+      'Let consumers shorten these queues, or raise the limit.',
+    ).map((found): RunFinding => ({ ...found, override: 'missing-messages' })),
+    ...about(
+      'warning',
+      dropping,
+      'queues drop their oldest messages if they fill up during the move, because this version or an operator policy rules out reject-publish',
     ),
   ];
 }
@@ -150,7 +183,7 @@ function expiry({ version }: MigrationSurvey, vhost: VhostSurvey, plan: VhostPla
   const lasting = vhost.queues.filter(({ exclusive, auto_delete }) => !exclusive && !auto_delete);
   const soon = lasting.filter((queue) => expiresAfter(queue) < seconds * 1000);
   const names = new Set(convertedQueues(plan).map(({ name }) => name));
-  const endangered = new Set(soon.filter(({ name = '', messages = 0 }) => names.has(name) || messages > 0));
+  const endangered = new Set(soon.filter(({ name = '', messages }) => names.has(name) || messages !== 0));
   const others = lasting.filter((queue) => !endangered.has(queue) && Number.isFinite(expiresAfter(queue)));
   return [
     ...about(

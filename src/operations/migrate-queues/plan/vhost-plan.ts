@@ -1,3 +1,4 @@
+import type { Queue } from '../../../api/queues.js';
 import {
   convertVhost,
   type QueueConversion,
@@ -8,7 +9,8 @@ import {
   type ClientAdvice,
   defaultQueueTypeToSet,
 } from '../../../cluster/definitions/quorum/redeclaration.js';
-import { type Backlog, predictSeconds, type Speed } from './speed.js';
+import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
+import { type Backlog, knownPart, predictSeconds, type Speed, totalOf } from './speed.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
 
 /** The options that `plan` and `run` share (`selectionFlags`). A queue must match all that are given. */
@@ -20,6 +22,7 @@ export interface Selection {
   readonly policy?: string | undefined;
   /** The new virtual host. Without it, the queues are converted in place. */
   readonly into?: string | undefined;
+  readonly 'skip-federation'?: boolean | undefined;
   /** The features that the user gives up. */
   readonly drop?: readonly string[] | undefined;
 }
@@ -30,13 +33,15 @@ export type PlannedQueue = QueueConversion & Backlog;
 export interface VhostPlan extends VhostConversion, Backlog {
   readonly name: string;
   readonly into: string | undefined;
+  /** True if the queues of the new virtual host pull messages from the old one before `finish`. */
+  readonly federates: boolean;
   readonly queues: readonly PlannedQueue[];
   /** The default queue type that the run gives to the virtual host with the converted queues, if any. */
   readonly setsDefaultQueueType: 'quorum' | 'classic' | undefined;
   readonly clients: readonly ClientAdvice[];
-  /** Needed on each node, above its free disk limit. */
-  readonly diskBytes: number;
-  /** In place: the predicted window without clients. Otherwise the time to move today's backlog. */
+  /** Needed on each node, above its free disk limit. Null if a backlog is unknown. */
+  readonly diskBytes: number | null;
+  /** In place: the predicted window without clients. Otherwise the time to move today's backlog, as far as it is known. */
   readonly seconds: number;
 }
 
@@ -50,8 +55,8 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
   const conversion = convertVhost(vhost, { version, drop, selects });
   const byName = new Map(vhost.queues.map((queue) => [queue.name, queue]));
   const queues = conversion.queues.map((queue) => {
-    const { messages = 0, message_bytes: bytes = 0 } = byName.get(queue.name) ?? {};
-    return { ...queue, messages, bytes: Number(bytes) };
+    const { messages = null, message_bytes: bytes } = byName.get(queue.name) ?? {};
+    return { ...queue, messages, bytes: typeof bytes === 'number' ? bytes : null };
   });
   const converted = convertedQueues({ queues });
   const { leavesDurableClassic } = conversion;
@@ -63,18 +68,35 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
   };
   const setsDefaultQueueType =
     converted.length === 0 ? undefined : defaultQueueTypeToSet(now, { isNewVhost, leavesDurableClassic });
-  const messages = converted.reduce((sum, queue) => sum + queue.messages, 0);
-  const bytes = converted.reduce((sum, queue) => sum + queue.bytes, 0);
-  const hops = isNewVhost ? 1 : 2;
-  const stored = hops * (bytes + messages * bytesPerEntry);
+  const [messages, bytes] = [totalOf(converted, 'messages'), totalOf(converted, 'bytes')];
   return {
     ...conversion,
     ...{ name: vhost.name, into, queues, messages, bytes, setsDefaultQueueType },
     clients: adviseClients({ ...now, defaultQueueType: setsDefaultQueueType ?? now.defaultQueueType }),
-    diskBytes: stored + Math.min(stored, writeAheadLogBytes),
-    seconds: predictSeconds(converted, hops, speed) + (isNewVhost || messages === 0 ? 0 : countingSeconds),
+    federates: isNewVhost && !selection['skip-federation'] && federatesQuorumQueues(version),
+    diskBytes: bytes === null ? null : leastDiskBytes({ queues, into }),
+    seconds: predictSeconds(converted, hopsOf(into), speed) + (isNewVhost || messages === 0 ? 0 : countingSeconds),
   };
 }
+
+const hopsOf = (into: string | undefined): number => (into === undefined ? 2 : 1);
+
+/** Returns the disk space that the known part of the backlog needs on each node. */
+export function leastDiskBytes(plan: Pick<VhostPlan, 'queues' | 'into'>): number {
+  const queues = convertedQueues(plan);
+  const stored = hopsOf(plan.into) * (knownPart(queues, 'bytes') + knownPart(queues, 'messages') * bytesPerEntry);
+  return stored + Math.min(stored, writeAheadLogBytes);
+}
+
+/** Whether a quorum queue can pull from a classic queue through federation (release notes of 3.8.18). */
+export const federatesQuorumQueues = (version: string): boolean => isAtLeast(version, '3.8.18');
+
+/** False for an object that belongs to a connection, the server or a plugin, or whose name HTTP cannot carry. */
+export const isDeclarable = ({ name = '', exclusive, arguments: args }: Queue): boolean =>
+  !exclusive && !/^amq\.|^\.{0,2}$|[\r\n]/.test(name) && args?.['x-internal-purpose'] === undefined;
+
+/** True for a queue that a run declares in the new virtual host. */
+export const isCopied = (queue: Queue): boolean => queue.durable === true && !queue.auto_delete && isDeclarable(queue);
 
 export const convertedQueues = ({ queues }: Pick<VhostPlan, 'queues'>): readonly PlannedQueue[] =>
   queues.filter(({ outcome }) => outcome === 'converted');
@@ -82,7 +104,7 @@ export const convertedQueues = ({ queues }: Pick<VhostPlan, 'queues'>): readonly
 /** The last comparison waits until the quorum queues have published their counts. */
 const countingSeconds = 5;
 /** An allowance for the properties and the log entry of a message; the broker counts only bodies. */
-const bytesPerEntry = 512;
+export const bytesPerEntry = 512;
 /** The default of raft.wal_max_size_bytes. The log holds a second copy until it is flushed. */
 const writeAheadLogBytes = 512 * 2 ** 20;
 

@@ -4,8 +4,8 @@ import { joinNames } from '../../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.js';
 import { typeOfQueue, type VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
 import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policies.js';
-import { mergeDefinitions, type Settings } from '../../../cluster/definitions/quorum/settings.js';
-import { deadLetterRoute, isTemporary } from './record.js';
+import { isAtLeast, mergeDefinitions, type Settings } from '../../../cluster/definitions/quorum/settings.js';
+import { deadLetterRoute, isTemporary, limitOf } from './record.js';
 import type { VhostSurvey } from './survey.js';
 import { convertedQueues, type VhostPlan } from './vhost-plan.js';
 
@@ -53,4 +53,23 @@ export function policyDefinitionOf(queue: Queue, vhost: Omit<VhostObjects, 'queu
     definition(vhost.policies, queue.policy),
     definition(vhost.operatorPolicies, queue.operator_policy),
   );
+}
+
+/** Says whether a queue can drop messages that move into it. `policy` includes the keys of the `operator` policy. */
+export function overflowInMove(
+  queue: Queue,
+  policy: Settings,
+  operator: Settings,
+  version: string,
+): 'safe' | 'needs policy' | 'drops' {
+  const limits = ['max-length', 'max-length-bytes'].map((key) => limitOf(key, queue.arguments, policy));
+  if (Math.min(...limits) >= Number.MAX_SAFE_INTEGER) return 'safe';
+  const isQuorum = typeOfQueue(queue) === 'quorum';
+  if (isQuorum && !isAtLeast(version, '3.8.10')) return 'drops';
+  const argument = queue.arguments?.['x-overflow'];
+  // The argument outranks a policy only on a classic queue.
+  const fixed = isQuorum ? operator.overflow : (argument ?? operator.overflow);
+  const mode = fixed ?? policy.overflow ?? argument;
+  if (mode === 'reject-publish') return 'safe';
+  return fixed === undefined ? 'needs policy' : 'drops';
 }

@@ -1,0 +1,138 @@
+// A full queue confirms a message and drops its oldest one. While messages move, a temporary policy makes it refuse
+// instead, so the rest stays in the source. A quorum queue refuses late, and drops its excess once that policy is gone.
+
+import { isDeepStrictEqual } from 'node:util';
+import { commandToType } from '../../advice.js';
+import { hasStatisticsDisabled } from '../../api/overview.js';
+import { listPolicies } from '../../api/policies.js';
+import { listQueues, type Queue } from '../../api/queues.js';
+import { joinNames } from '../../checks/finding.js';
+import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
+import { currentPolicy, exactPatterns, withDefaults } from '../../cluster/definitions/quorum/policies.js';
+import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
+import { CheckFailed, TimedOut } from '../../errors.js';
+import { allowsLoss, awaitQuorumCounts, readPolicies } from './counts.js';
+import { removeTemporaryPolicies, writePolicy } from './holding.js';
+import { type MigrationRun, messagesIn, sum } from './migration-run.js';
+import { priorityAbove } from './move.js';
+import { digest, isTemporary, limitOf, temporaryPrefix } from './plan/record.js';
+import { overflowInMove, policyDefinitionOf } from './plan/window-checks.js';
+import { grouped } from './replace.js';
+
+const prefix = `${temporaryPrefix}overflow-`;
+
+const isProtected = ({ policy }: Queue): boolean => policy?.startsWith(prefix) === true;
+
+/**
+ * Makes the named queues refuse what exceeds their length limits. A repeated call follows a limit that has changed.
+ * Returns false if a queue can still drop messages.
+ */
+export async function refuseOverflow(run: MigrationRun, vhost: string, names: readonly string[]): Promise<boolean> {
+  if (allowsLoss(run)) return removeTemporaryPolicies(run, vhost, prefix).then(() => false);
+  const { api, version } = run;
+  const [present, all, operatorPolicies] = await Promise.all([
+    run.queues(vhost),
+    listPolicies(api, vhost),
+    listPolicies(api, vhost, 'operator-policies'),
+  ]);
+  const policies = all.filter((policy) => !isTemporary(policy)).map(withDefaults);
+  const queues = names.flatMap<Queue>((name) => present.get(name) ?? []);
+  const overflowOf = (queue: Queue) =>
+    overflowInMove(
+      queue,
+      policyDefinitionOf(queue, { policies, operatorPolicies }, version),
+      policyDefinitionOf(queue, { policies: [], operatorPolicies }, version),
+      version,
+    );
+  const dropping = queues.filter((queue) => overflowOf(queue) === 'drops').map(({ name = '' }) => name);
+  if (dropping.length > 0)
+    run.warn(
+      `no policy can keep these queues of ${vhost} from dropping messages at their length limit: ${joinNames(dropping)}`,
+    );
+  // An upgraded node refuses mirroring keys. With reject-publish, an idle dead-letter-strategy would take effect.
+  const isKept = (key: string) =>
+    key !== 'dead-letter-strategy' && !(key.startsWith('ha-') && isAtLeast(version, '4.0.0'));
+  const needs = queues.flatMap((queue) => {
+    if (!isProtected(queue) && overflowOf(queue) !== 'needs policy') return [];
+    const { name = '', policy: reported } = queue;
+    const { policy, certain } = currentPolicy(
+      policies,
+      { name, type: typeOfQueue(queue), reported: reported ?? null },
+      version,
+    );
+    // A queue has only one policy, so the temporary one repeats its keys.
+    const keys = Object.entries(policy?.definition ?? {}).filter(([key]) => isKept(key));
+    const definition = { ...Object.fromEntries(keys), overflow: 'reject-publish' };
+    const isCurrent =
+      !certain || isDeepStrictEqual({ ...all.find((one) => one.name === reported)?.definition }, definition);
+    return isProtected(queue) && isCurrent ? [] : [{ name, original: policy?.name ?? '', definition }];
+  });
+  for (const group of grouped(needs, ({ original }) => original).values()) {
+    for (const { pattern } of exactPatterns(group.map(({ name }) => name))) {
+      await writePolicy(run, vhost, {
+        ...{ name: `${prefix}${digest(pattern)}`, pattern, 'apply-to': 'queues' },
+        ...{ priority: priorityAbove(all), definition: { ...group[0]?.definition } },
+      });
+    }
+  }
+  return dropping.length === 0;
+}
+
+/** Undoes `refuseOverflow`. Throws CheckFailed, and changes nothing, unless every queue is within its limits. */
+export async function restoreOverflow(run: MigrationRun, vhost: string): Promise<void> {
+  const queues = [...(await run.queues(vhost)).values()].filter(
+    (queue) => isProtected(queue) && typeOfQueue(queue) === 'quorum',
+  );
+  try {
+    if (queues.length > 0 && !allowsLoss(run)) await awaitWithinLimits(run, vhost, queues);
+  } catch (cause) {
+    if (!(cause instanceof TimedOut)) throw cause;
+    const command = `migrate-queues ${run.record.aborting ? 'abort' : 'resume'}`;
+    const hint = [
+      `Clients may use ${vhost}. Until the run ends, a full queue there refuses new messages instead of dropping old ones.`,
+      `Let consumers empty the queue, or raise its limit. Then: ${commandToType(command)}`,
+      `To let it drop any excess: ${commandToType(command, [], { 'allow-missing-messages': true })}`,
+    ].join('\n');
+    throw new CheckFailed(`a length limit could still drop moved messages: ${cause.message}`, { hint, cause });
+  }
+  await removeTemporaryPolicies(run, vhost, prefix);
+}
+
+async function awaitWithinLimits(run: MigrationRun, vhost: string, queues: readonly Queue[]): Promise<void> {
+  const { api, record } = run;
+  const policyOf = await readPolicies(run, vhost);
+  const limit = (key: string, queue: Queue) => limitOf(key, queue.arguments, policyOf(queue));
+  const hasByteLimit = (queue: Queue) => Number.isFinite(limit('max-length-bytes', queue));
+  const moved = sum(record.held ?? record.counted ?? [Number.POSITIVE_INFINITY]);
+  // A queue needs no fresh count if it has room for all moved messages on top of its last one.
+  const doubtful = queues.filter(
+    (queue) =>
+      hasByteLimit(queue) || queue.messages === undefined || queue.messages + moved > limit('max-length', queue),
+  );
+  if (doubtful.length === 0) return;
+  const readsSizes = doubtful.some(hasByteLimit) && !(await hasStatisticsDisabled(api));
+  await awaitQuorumCounts(run);
+  const ask = async () => {
+    const found = await run.queues(vhost);
+    const samples = readsSizes ? await listQueues(api, vhost, ['messages', 'message_bytes', 'open_files']) : [];
+    for (const queue of doubtful) {
+      const { name = '' } = queue;
+      const [count, length, bytes] = [
+        messagesIn(found, name),
+        limit('max-length', queue),
+        limit('max-length-bytes', queue),
+      ];
+      if (count > length) return `queue ${name} holds ${count} messages, and its limit is ${length}`;
+      if (count === 0 || !hasByteLimit(queue)) continue;
+      // The sample must cover all messages, and not be that of the replaced classic queue, which has no open_files.
+      const size = samples.find(
+        (one) => one.name === name && 'open_files' in one && Number(one.messages) >= count,
+      )?.message_bytes;
+      if (typeof size !== 'number') return `the statistics have no current size for queue ${name}`;
+      if (size > bytes) return `queue ${name} holds ${size} bytes, and its limit is ${bytes}`;
+    }
+    return true;
+  };
+  // The broker collects counts and sizes separately, so one answer can mix two samples.
+  await run.wait(ask, { every: 1000, times: 2 });
+}
