@@ -18,6 +18,7 @@ import {
 import { parseJson, printJson } from './json.js';
 import { type JsonBodyErrors, streamJsonArray, streamJsonObject } from './json-stream.js';
 import type { ManagementApi, Method, Path, RequestOptions } from './management-api.js';
+import { SlashCheckedApi } from './slash-check.js';
 import { explainRefusal } from './status-errors.js';
 import type { Transport } from './transport.js';
 import { explainBodyError, explainRequestError, notJsonError, truncatedError } from './transport-errors.js';
@@ -27,7 +28,7 @@ import { explainBodyError, explainRequestError, notJsonError, truncatedError } f
  * pending requests. Throws ConfigError for an unusable URL or user name.
  */
 export function openApi(settings: ApiSettings): ManagementApi {
-  return new Client(settings);
+  return new SlashCheckedApi(new Client(settings));
 }
 
 class Client implements ManagementApi {

@@ -41,6 +41,7 @@ export interface RequestOptions {
  * - CheckFailed: 405, 409, 412, 503 with a reason
  * - Unavailable: unreachable, truncated, not JSON, other 5xx
  * - TimedOut
+ * - ConfigError: a reverse proxy changes or refuses a name with a slash
  * - NotOverHttp: a name `.` or `..`, which no URL can hold; statistics from a node that keeps none
  */
 export interface ManagementApi {

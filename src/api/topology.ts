@@ -119,8 +119,12 @@ export interface Exchange {
 
 /** Streams the exchanges of a virtual host, without statistics. Throws NotFound if the virtual host does not exist. */
 export function exchangeItems(api: ManagementApi, vhost: string, columns?: readonly string[]): Items<Exchange> {
-  return streamItems(api, path`exchanges/${vhost}`, { columns: columnList(columns), disable_stats: true });
+  return streamItems(api, path`exchanges/${vhost}`, { columns: columnsWithVhost(columns), disable_stats: true });
 }
+
+/** Rows that name their virtual host save the request that tests for a decoding proxy. */
+const columnsWithVhost = (columns: readonly string[] | undefined): string | undefined =>
+  columnList(columns?.length ? [...new Set([...columns, 'vhost'])] : undefined);
 
 export type DestinationType = 'queue' | 'exchange';
 
@@ -193,7 +197,7 @@ export const listBindings = (...args: Parameters<typeof bindingItems>): Promise<
 
 /** Streaming version of `listBindings`. */
 export function bindingItems(api: ManagementApi, vhost: string, columns?: readonly string[]): Items<Binding> {
-  return streamItems(api, path`bindings/${vhost}`, { columns: columnList(columns) });
+  return streamItems(api, path`bindings/${vhost}`, { columns: columnsWithVhost(columns) });
 }
 
 /** Compares two argument tables, ignoring key order. */

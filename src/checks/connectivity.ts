@@ -3,6 +3,7 @@ import { connect } from 'node:net';
 import { commandToType } from '../advice.js';
 import { ApiUnavailable, tagHint } from '../api/errors.js';
 import { getOverview, identityColumns } from '../api/overview.js';
+import { slashError, testSlashHandling } from '../api/slash-check.js';
 import { getCurrentUser } from '../api/users.js';
 import { compareVersions } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
@@ -13,7 +14,7 @@ import { attempt, type Branch, type Diagnosis, failure, ok, skipped, warning } f
 import type { InspectedMachine } from './machine-inspection.js';
 import { askEach } from './node-queries.js';
 
-/** Checks the Management HTTP API from this machine: name, port, TLS, login, tags. Each check depends on the previous one. */
+/** Checks the Management HTTP API from this machine: name, port, TLS, login, tags, proxy. Each check depends on the previous one. */
 export async function checkHttpAccess({ api }: Node, settings: NodeSettings): Promise<Branch> {
   const { hostname, port, protocol } = new URL(api.url);
   const portNumber = Number(port) || (protocol === 'https:' ? 443 : 80);
@@ -31,7 +32,16 @@ export async function checkHttpAccess({ api }: Node, settings: NodeSettings): Pr
   if (answered.error !== undefined)
     return { title, items: [...connection, ...classifyFailure(answered.item, answered.error)] };
   const user = await attempt('user', () => getCurrentUser(api), checkUserTags);
-  return { title, items: [...connection, answered.item, user.item] };
+  const proxy = await attempt(
+    'proxy',
+    () => testSlashHandling(api),
+    (handling) => {
+      if (handling === 'keeps') return ok('proxy', 'no proxy decodes or refuses %2F');
+      const { message, hint } = slashError(api.url, handling);
+      return failure('proxy', message, hint);
+    },
+  );
+  return { title, items: [...connection, answered.item, user.item, proxy.item] };
 }
 
 async function checkNameAndPort(hostname: string, port: number): Promise<readonly Diagnosis[]> {

@@ -169,7 +169,7 @@ async function listNamesByPrefix(
 ): Promise<NameList> {
   const name = `^${prefix.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}`;
   const page = { page: 1, page_size: 500, name, use_regex: true };
-  const query = { ...page, columns: 'name', disable_stats: true };
+  const query = { ...page, columns: 'name,vhost', disable_stats: true };
   const { items, page_count } = asRecord(await api.request('GET', path`${kind}/${vhost}`, { query }));
   return { names: extractNames(Array.isArray(items) ? items : []), complete: page_count === 1 || page_count === 0 };
 }

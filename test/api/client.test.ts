@@ -19,6 +19,7 @@ describe('client', () => {
     expect(seen).toEqual([
       'GET /rabbit/api/queues/%2F?columns=name,message_stats.ack&use_regex=true&page=1&name=%C3%A4%20b%26c',
       'GET /rabbit/api/exchanges/a%2Fb%20%25/%C3%B6%E2%86%92',
+      'GET /rabbit/api/whoami%2F',
     ]);
     expect(management.url).toBe(`http://127.0.0.1:${port}/rabbit`);
   });
@@ -121,6 +122,7 @@ describe('client', () => {
       'GET /api/overview?columns=node -> 200 (N ms)',
       'GET /api/x -> 404 (N ms)',
       'GET /api/auth/hash_password/… -> 200 (N ms)',
+      'GET /api/whoami%2F -> 200 (N ms)',
       'PUT /api/users/u -> 200 (N ms)',
     ]);
     noSecretIn(lines.join('\n'));

@@ -29,7 +29,7 @@ describe('through a proxy', () => {
     const management = api({ url: `http://mq1.internal:${node.port}/rabbit`, proxy: url });
     const host = `mq1.internal:${node.port}`;
     expect(await management.request('GET', path`queues/${'/'}`)).toEqual({ url: '/rabbit/api/queues/%2F', host });
-    expect(seen).toEqual([`GET http://${host}/rabbit/api/queues/%2F`]);
+    expect(seen[0]).toBe(`GET http://${host}/rabbit/api/queues/%2F`);
     stop();
   });
 

@@ -41,6 +41,7 @@ test.each([
     `ok port: ${port} is open`,
     'ok HTTP: rabbit@mq1 answers, RabbitMQ 4.0.5',
     line,
+    'ok proxy: no proxy decodes or refuses %2F',
   ]);
 });
 

@@ -104,7 +104,7 @@ describe('live names', () => {
     const folder = cache();
     const env = { RABBITCTL_URL: node.url, XDG_CACHE_HOME: folder };
     expect(await words('rabbitctl purge_queue -p shop or', env)).toEqual(['orders', 'orders eu']);
-    expect(node.seen[0]).toMatchObject({ query: { name: '^or', use_regex: 'true', columns: 'name' } });
+    expect(node.seen[0]).toMatchObject({ query: { name: '^or', use_regex: 'true', columns: 'name,vhost' } });
     expect(await words('rabbitctl purge_queue -p shop orders', env)).toEqual(['orders', 'orders eu']);
     expect(node.requests()).toEqual(['GET queues/shop']);
     const [file = ''] = readdirSync(join(folder, 'rabbitctl/names'));
@@ -144,7 +144,7 @@ describe('live names', () => {
   });
 
   it('asks again for a longer prefix if there is more than one page', async () => {
-    const node = await broker({ 'GET queues/%2F': { page_count: 2, items: [{ name: 'a1' }] } });
+    const node = await broker({ 'GET queues/%2F': { page_count: 2, items: [{ name: 'a1', vhost: '/' }] } });
     const env = { RABBITCTL_URL: node.url, XDG_CACHE_HOME: cache() };
     await words('rabbitctl purge_queue a', env);
     await words('rabbitctl purge_queue a', env);
