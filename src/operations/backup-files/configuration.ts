@@ -19,6 +19,7 @@ import {
   type Manifest,
   nodeDirectory,
 } from './backup-directory.js';
+import { holdsCookie } from './cookie-script.js';
 import { rethrowAsDamagedCopy, verifyConfigurationArchive } from './verify.js';
 
 /** The source and destination of a backup. */
@@ -96,7 +97,7 @@ const emptyArchive = gzipSync(Buffer.alloc(10_240));
 /** The files that configure one node, as they are on its machine. */
 export interface NodeFiles {
   readonly files: readonly ConfigurationFile[];
-  /** Private keys and certificates, which are not read. */
+  /** Private keys, certificates and files with the Erlang cookie, which are not read. */
   readonly leftOut: readonly string[];
 }
 
@@ -157,7 +158,7 @@ export async function restoreFiles({ node, name }: QueryableMember, archive: Uin
 // old certificate with a new key breaks TLS at the next start.
 const listScript = `
 node=$1 mode=$2; shift 2
-${findBroker}
+${findBroker}${holdsCookie}
 # One of several brokers on a machine has its own plugin list and environment file.
 [ "$mode" = these ] || find_broker
 for variable in \${pid:+RABBITMQ_ENABLED_PLUGINS_FILE RABBITMQ_CONF_ENV_FILE}; do
@@ -169,7 +170,7 @@ done
 } | sort -u | while IFS= read -r file; do
   kind=plain
   case $file in *.key | *.crt | *.cer | *.der | *.p12 | *.pfx | *.jks) kind=key;; esac
-  if grep -q -e 'PRIVATE KEY-----' -e 'BEGIN CERTIFICATE-----' -- "$file"; then kind=key; fi
+  if grep -q -e 'PRIVATE KEY-----' -e 'BEGIN CERTIFICATE-----' -- "$file" || holds_cookie "$file"; then kind=key; fi
   printf '%s ' "$kind"; sha256sum -- "$file" || exit
 done
 `;

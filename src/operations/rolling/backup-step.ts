@@ -7,6 +7,7 @@ import { makePrivateDirectory } from '../../make-folder.js';
 import { asRootArgv } from '../../ssh/sudo.js';
 import { runPastSudo } from '../../ssh/sudo-output.js';
 import { dataFile } from '../backup-files/backup-directory.js';
+import { holdsCookie } from '../backup-files/cookie-script.js';
 import { belongsToNode } from '../backup-files/node-data-scripts.js';
 import { readData, rethrowAsDamagedCopy } from '../backup-files/verify.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
@@ -56,7 +57,8 @@ const archivePath = ({ member, engine }: NodeContext): string =>
 
 function tarCommand({ member, plan, engine }: NodeContext): readonly string[] {
   const { options } = engine.plan;
-  if (plan.dataBase === undefined) return ['sh', '-c', tarScript, 'rabbitctl', member.name, ...tarArguments(options)];
+  const script = options.kind === 'backup' && !options.withSecrets ? excludeCookies + tarScript : tarScript;
+  if (plan.dataBase === undefined) return ['sh', '-c', script, 'rabbitctl', member.name, ...tarArguments(options)];
   const cookie = 'var/lib/rabbitmq/.erlang.cookie';
   const extras = options.kind !== 'backup' ? [cookie, 'etc/rabbitmq'] : options.withSecrets ? [cookie] : [];
   return ['sh', '-c', customBaseScript, 'rabbitctl', member.name, plan.dataBase, ...extras];
@@ -79,6 +81,17 @@ function tarArguments({ kind, withSecrets = false }: RunOptions): readonly strin
   const cookie = withSecrets ? [] : ['--exclude=.erlang.cookie'];
   return ['-C', '/', excludeCopies, ...cookie, '-czf', '-', 'var/lib/rabbitmq'];
 }
+
+// Adds options after $1 for copies of the cookie, and for the target of a linked one. The broker's data is never excluded.
+const excludeCookies = `${holdsCookie}
+node=$1; shift
+while IFS= read -r file; do
+  if [ -f "$file" ] && holds_cookie "$file"; then set -- --no-wildcards "--exclude=\${file#/}" --wildcards "$@"; fi
+done <<END
+$(find /var/lib/rabbitmq -type d \\( -name '*@*' -o -name 'rabbitctl-*' -o -name mnesia \\) -prune -o -type f -size -64k -print)
+END
+set -- "$node" "$@"
+`;
 
 // $1 is the node. Excludes the data of other nodes on the machine, which may be running.
 const tarScript = `${belongsToNode}

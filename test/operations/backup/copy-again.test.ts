@@ -30,7 +30,7 @@ function copy(damaged: number): Promise<unknown> {
   const run = async (argv: readonly string[], { onOutput }: ExecOptions) => {
     const words = argv
       .slice(argv.lastIndexOf('-c'))
-      .map((word) => (word === '/' ? '.' : word.replace(' /var/', ' var/')));
+      .map((word) => (word === '/' ? '.' : word.replaceAll(' /var/', ' var/')));
     const archive = execFileSync('sh', words, { cwd: place });
     await onOutput?.('stdout', ++copies <= damaged ? archive.subarray(0, -20) : archive);
     return { code: 0 };
