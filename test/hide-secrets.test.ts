@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { hideInLog } from '../src/cli/log-lines.js';
 import { Terminal } from '../src/cli/terminal.js';
 import { fieldsText } from '../src/cluster/definitions/differences.js';
 import { DataError } from '../src/errors.js';
@@ -109,4 +110,19 @@ describe('a caller that forgets a secret shows none', () => {
   it('in a report, whose names stay', () => {
     expect(hideInReport([{ message: uri, name: uri }])).toEqual([{ message: 'amqp://ops:***@mq1', name: uri }]);
   });
+});
+
+it.each([
+  ['é amqp://u:SECRET@h\nlast amqp://u:SECRET@h', 'é amqp://u:***@h\nlast amqp://u:***@h'],
+  ['["{password,\\"SECRET\\"}","next"]\n', '["{password,\\"***\\"}","next"]\n'],
+])('hides the secrets of the log %j, which arrives byte by byte', async (log, expected) => {
+  const chunks: Uint8Array[] = [];
+  await hideInLog({
+    kind: 'passed',
+    async start(sink) {
+      for (const byte of Buffer.from(log)) await sink('stdout', Buffer.of(byte));
+      return 0;
+    },
+  }).start((_, chunk) => void chunks.push(chunk));
+  expect(Buffer.concat(chunks).toString()).toBe(expected);
 });

@@ -1,5 +1,7 @@
 import { NodeToolCommand } from '../cli/base-command.js';
 import { integer } from '../cli/flags/input.js';
+import { hideInLog } from '../cli/log-lines.js';
+import type { Result } from '../format/result.js';
 
 export default class LogTail extends NodeToolCommand<typeof LogTail> {
   static override readonly section = 'observability_and_health_checks';
@@ -9,4 +11,8 @@ export default class LogTail extends NodeToolCommand<typeof LogTail> {
   static override allNodes = true;
   static override flags = { number: integer('number of lines', undefined, 'N') };
   static override examples = ['rabbitctl -n rabbit@mq1 log_tail'];
+
+  override async run(): Promise<Result> {
+    return hideInLog(this.nodeTool());
+  }
 }

@@ -1,5 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
 import { seconds } from '../cli/flags/input.js';
+import { hideInLog } from '../cli/log-lines.js';
 import type { Result } from '../format/result.js';
 
 export default class LogTailStream extends NodeToolCommand<typeof LogTailStream> {
@@ -13,6 +14,6 @@ export default class LogTailStream extends NodeToolCommand<typeof LogTailStream>
 
   // A timeout from the environment or the config file does not apply to an endless command.
   override async run(): Promise<Result> {
-    return this.nodeTool({ endless: true });
+    return hideInLog(this.nodeTool({ endless: true }));
   }
 }
