@@ -1,5 +1,6 @@
 import type { Node } from '../cluster/cluster.js';
 import { CliError, TimedOut } from '../errors.js';
+import { outlet } from '../format/outlet.js';
 import type { Result } from '../format/result.js';
 import { mapBatches } from '../items.js';
 import type { BaseCommand, CommandClass } from './base-command.js';
@@ -132,6 +133,19 @@ export class Run {
   }
 
   async #print(result: Result, instance: BaseCommand): Promise<number> {
+    if (result.kind !== 'rows' || result.describeLoss === undefined) return this.#write(result, instance);
+    const { proc, terminal } = this.#invocation;
+    try {
+      const code = await this.#write(result, instance);
+      if (outlet(proc.stdout).closed) terminal.note(`Warning: the output was closed. ${result.describeLoss()}`);
+      return code;
+    } catch (error) {
+      // The usual hint advises running the command again.
+      throw error instanceof CliError ? Object.assign(error, { hint: result.describeLoss() }) : error;
+    }
+  }
+
+  async #write(result: Result, instance: BaseCommand): Promise<number> {
     const { name, plan, cluster, input, terminal } = this.#invocation;
     if (result.kind !== 'passed') await this.#banner(instance);
     // JSON would say "ok", as if the change were made. For deletions, that is the released answer of --json.

@@ -68,7 +68,7 @@ function withoutTool(error: unknown): undefined {
  * `list_queues` prints what a quorum queue or stream has published, and 0 before that. This reads the state of the
  * leader instead. Older versions of Ra lack member_overview/1.
  */
-const countQuestion = `fun(Q) ->
+export const countQuestion = `fun(Q) ->
   Leader = amqqueue:get_pid(Q),
   Counts = case amqqueue:get_type(Q) of
     rabbit_quorum_queue ->

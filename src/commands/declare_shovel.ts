@@ -1,3 +1,4 @@
+import { unescape as percentDecode } from 'node:querystring';
 import { commandToType } from '../advice.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, option, parsedOption, text } from '../cli/flags/input.js';
@@ -12,8 +13,9 @@ import {
   urisWithPasswords,
 } from '../cli/flags/links.js';
 import { checkNewName } from '../cli/flags/topology.js';
+import { findDeliveryLimit } from '../cluster/delivery-limit.js';
 import { declareLink } from '../cluster/links.js';
-import { UsageError } from '../errors.js';
+import { CliError, NotFound, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
@@ -97,16 +99,42 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
       'ack-mode': flags['ack-mode'],
       'reconnect-delay': inUnitsOf(1000, flags['reconnect-delay']),
     };
+    // The shovel may declare a missing source, so look first.
+    const warning = await this.#deliveryLimitWarning();
     const isStored = await declareLink(
       cluster.api,
       { kind: 'shovel', vhost: flags.vhost, name: args.name, settings },
       flags.replace,
     );
+    if (warning !== undefined) note(warning);
     if (isStored && !flags.quiet && !flags.silent)
       note(
         `The shovel connects in the background. To see its state: ${commandToType('shovel_status', [], { 'all-nodes': true })}`,
       );
     return nothing;
+  }
+
+  async #deliveryLimitWarning(): Promise<string | undefined> {
+    const { cluster, args, flags } = this;
+    const queue = flags['source-queue'];
+    // In the other modes, a refused message does not return to its source.
+    if (queue === undefined || flags['ack-mode'] !== 'on-confirm') return undefined;
+    const unchecked = (reason: string) =>
+      `The delivery limit of source queue "${queue}" was not checked: ${reason}. A quorum queue with a limit can drop what the destination refuses.`;
+    const remark = (reason: string) => (flags.quiet || flags.silent ? undefined : unchecked(reason));
+    const vhost = localVhost(this.#end('source').uris[0] ?? '');
+    if (vhost === undefined) return remark('its URI names a host');
+    const found = await findDeliveryLimit(cluster, vhost, queue);
+    if (found instanceof NotFound) return remark('it does not exist yet');
+    if (found instanceof CliError) return unchecked(found.message);
+    if (found === undefined) return undefined;
+    return [
+      `Warning: source queue "${queue}" has a delivery limit of ${found.limit}, and drops or dead-letters a message that passes it.`,
+      found.countsNacks
+        ? 'That takes only moments if the destination refuses messages, as a full queue with reject-publish does. Keep room there, or remove the limit.'
+        : 'Each lost connection of the shovel counts against the limit.',
+      `To stop the shovel: ${commandToType('clear_parameter', ['shovel', args.name], { vhost: flags.vhost })}`,
+    ].join('\n  ');
   }
 
   #end(role: (typeof roles)[number]): LinkEnd {
@@ -127,6 +155,12 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
 }
 
 const roles = ['source', 'destination'] as const;
+
+/** Returns the virtual host of a URI without a host, which means this cluster. */
+function localVhost(uri: string): string | undefined {
+  const match = /^amqps?:\/\/(?:[^/?]*@)?(?:\/([^?]*))?(?:\?|$)/.exec(uri);
+  return match === null ? undefined : percentDecode(match[1] ?? '/');
+}
 
 function parseDeleteAfter(word: string): string | number {
   if (word === 'never' || word === 'queue-length') return word;

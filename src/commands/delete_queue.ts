@@ -1,12 +1,17 @@
+import { commandToType } from '../advice.js';
 import { countReadyMessages, deleteQueue, getQueue } from '../api/queues.js';
 import { hasLineBreak, mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { erlangBinary, evaluateOnAnyNode } from '../cli/evaluate.js';
 import { flag, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
+import { fallbackReason } from '../cli/node-tool.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { requireQueueGone } from '../cluster/explain-errors.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { DataError, NotFound, NotOverHttp } from '../errors.js';
+import { countQuestion } from '../cluster/message-counts.js';
+import { CheckFailed, DataError, NotFound, NotOverHttp } from '../errors.js';
+import { counted } from '../format/prose.js';
 import { type Result, value } from '../format/result.js';
 
 export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
@@ -16,8 +21,8 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   static override args = { queue_name: text('name of the queue') };
   static override flags = {
     vhost,
-    'if-empty': flag('only if the queue has no ready messages', 'e'),
-    'if-unused': flag('only if the queue has no consumers', 'u'),
+    'if-empty': flag('only if the queue has no ready messages; not for quorum queues', 'e'),
+    'if-unused': flag('only if the queue has no consumers; not for quorum queues', 'u'),
     force: flag('also delete protected and internal queues (RabbitMQ 4.1 or later)'),
     ...ifExists('queue'),
   };
@@ -40,6 +45,24 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   }
 
   async run(): Promise<Result> {
+    try {
+      return await this.#deleteOverHttp();
+    } catch (error) {
+      const fallsBack = fallbackReason(error, DeleteQueue, this.settings.apiOnly.value) !== undefined;
+      if (fallsBack && this.#conditions !== '') await this.#checkOnNode(error);
+      throw error;
+    }
+  }
+
+  /** The given conditions as options, for messages. */
+  get #conditions(): string {
+    return (['if-empty', 'if-unused'] as const)
+      .filter((name) => this.flags[name])
+      .map((name) => `--${name}`)
+      .join(' and ');
+  }
+
+  async #deleteOverHttp(): Promise<Result> {
     const { settings, flags, outputFormat, note } = this.context;
     const { api } = this.cluster;
     const { queue_name: name } = this.args;
@@ -48,7 +71,13 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
     if (hasLineBreak(name))
       throw new NotOverHttp('HTTP would drop the line break from the name and delete a different queue');
     const queue = await mapNotFound(fallBackIfForbidden(api, getQueue(api, vhost, name)), notFound);
+    if (queue.type === 'stream' && this.#conditions !== '') {
+      const reason = `stream "${name}" was not deleted: HTTP has no current counts for ${this.#conditions}`;
+      if (settings.apiOnly.value) throw new NotOverHttp(reason);
+      await this.#checkOnNode(new CheckFailed(reason));
+    }
     if (queue.type === 'quorum') {
+      if (this.#conditions !== '') throw this.#quorumRefusal();
       const reason = 'HTTP does not report the current message count of a quorum queue';
       if (!settings.apiOnly.value) throw new NotOverHttp(reason);
       note(`${reason}: the count is a few seconds old.`);
@@ -70,6 +99,46 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
     const ready = hasFeature(rabbitmq, 'delete_queue_says_ready') ? 'ready ' : '';
     const done = `Queue was successfully deleted with ${messages} ${ready}messages`;
     return value(outputFormat === 'json' ? { message: done } : done);
+  }
+
+  /** The broker ignores the conditions for a stream. For a quorum queue, the node tool deletes nothing and exits with 0. */
+  async #checkOnNode(httpError: unknown): Promise<void> {
+    const { args, flags } = this;
+    const expression = `
+      case rabbit_amqqueue:lookup(rabbit_misc:r(${erlangBinary(flags.vhost)}, queue, ${erlangBinary(args.queue_name)})) of
+        {ok, Found} ->
+          case amqqueue:get_type(Found) of
+            rabbit_stream_queue ->
+              {stream, {messages, catch list_to_integer(lists:flatten((${countQuestion})(Found)))},
+                catch rabbit_stream_queue:info(Found, [consumers])};
+            Type -> Type
+          end;
+        {error, not_found} -> missing
+      end`;
+    const answer = await evaluateOnAnyNode(this.context, { expression, httpError });
+    if (/^rabbit_quorum_queue$/m.test(answer)) throw this.#quorumRefusal();
+    if (/^(missing|rabbit_\w+)$/m.test(answer)) return;
+    for (const noun of [...(flags['if-empty'] ? ['message'] : []), ...(flags['if-unused'] ? ['consumer'] : [])]) {
+      const count = new RegExp(`\\{${noun}s,\\s*(\\d+)\\}`).exec(answer)?.[1];
+      if (count === '0') continue;
+      const reason =
+        count === undefined ? `its number of ${noun}s is unknown` : `it has ${counted(Number(count), noun)}`;
+      throw new DataError(`stream "${args.queue_name}" was not deleted: ${reason}`, {
+        hint: `To delete it anyway, omit ${this.#conditions}.`,
+        exitCode: count === undefined ? 69 : 64,
+      });
+    }
+  }
+
+  #quorumRefusal(): DataError {
+    const list = commandToType('list_queues', ['name', 'messages', 'consumers'], { vhost: this.flags.vhost });
+    return new DataError(
+      `queue "${this.args.queue_name}" was not deleted: quorum queues do not support ${this.#conditions}`,
+      {
+        hint: `Stop its clients, check its counts, and then omit ${this.#conditions}. To see the counts: ${list}`,
+        exitCode: 64,
+      },
+    );
   }
 }
 

@@ -1,10 +1,12 @@
+import { commandToType } from '../advice.js';
 import { ApiRefused } from '../api/errors.js';
+import { listNodes } from '../api/nodes.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { deleteVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { DataError } from '../errors.js';
+import { CheckFailed, CliError, DataError, Interrupted } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
@@ -33,6 +35,49 @@ export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
         cause: error,
       });
     }
+    await this.#warnOfDownMembers(async () =>
+      (await listNodes(cluster.api, ['name', 'running'])).flatMap(({ name = '', running }) => (running ? [] : [name])),
+    );
     return nothing;
+  }
+
+  override fallback(): Result {
+    const tool = this.nodeTool();
+    return {
+      ...tool,
+      start: async (sink) => {
+        const code = await tool.start(sink);
+        if (code === 0) await this.#warnOfDownMembers(() => this.#downMembersByTool());
+        return code;
+      },
+    };
+  }
+
+  async #downMembersByTool(): Promise<readonly string[]> {
+    const chunks: Uint8Array[] = [];
+    const tool = this.nodeTool({ command: 'cluster_status', forward: ['--formatter', 'json'] });
+    await tool.start((stream, chunk) => void (stream === 'stdout' && chunks.push(chunk)));
+    const status = Buffer.concat(chunks).toString();
+    const names = (kind: string): readonly string[] =>
+      new RegExp(`"${kind}_nodes":\\[(.*?)\\]`).exec(status)?.[1]?.match(/[^",]+/g) ?? [];
+    const running = names('running');
+    if (running.length === 0) throw new CheckFailed('rabbitmqctl cluster_status did not list the members');
+    return [...names('disk'), ...names('ram')].filter((name) => !running.includes(name));
+  }
+
+  /** The deletion has succeeded, so a failed lookup is only a warning. */
+  async #warnOfDownMembers(find: () => Promise<readonly string[]>): Promise<void> {
+    const { args, note } = this.context;
+    try {
+      const down = await find();
+      if (down.length === 0) return;
+      note(
+        `Warning: ${down.join(', ')} ${down.length === 1 ? 'is' : 'are'} down. Queues and messages there may return if virtual host "${args.vhost}" is added again.`,
+      );
+      note(`  After adding it again, look for them: ${commandToType('list_queues', [], { vhost: args.vhost })}`);
+    } catch (error) {
+      if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+      note(`Warning: the virtual host is deleted, but the check for members that are down failed: ${error.message}`);
+    }
   }
 }

@@ -1,9 +1,13 @@
+import { commandToType } from '../advice.js';
 import { ackModes, getMessages, type Message } from '../api/messages.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
+import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { byteSize, integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
-import { DataError, UsageError } from '../errors.js';
+import { findDeliveryLimit } from '../cluster/delivery-limit.js';
+import { CliError, DataError, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { AmqpTable, type Properties } from '../format/erlang/term.js';
+import { counted } from '../format/prose.js';
 import type { Result } from '../format/result.js';
 
 export default class GetMessages extends BaseCommand<typeof GetMessages> {
@@ -14,7 +18,13 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
   static override flags = {
     vhost,
     count: rabbitctlOnly(integer('maximum number of messages', 1)),
-    'ack-mode': rabbitctlOnly(oneOf('acknowledgement mode', ackModes, 'ack_requeue_true')),
+    'ack-mode': rabbitctlOnly(
+      oneOf(
+        'acknowledgement mode; requeuing can count against the delivery limit of a quorum queue, which peek does not',
+        ackModes,
+        'ack_requeue_true',
+      ),
+    ),
     truncate: rabbitctlOnly(byteSize('maximum bytes to show of each payload')),
   };
   static override examples = [
@@ -35,15 +45,66 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
   async run(): Promise<Result> {
     const { cluster, args, flags } = this;
     const { vhost, count, truncate } = flags;
+    const removes = ['ack_requeue_false', 'reject_requeue_false'].includes(flags['ack-mode']);
     const request = getMessages(cluster.api, vhost, args.queue, { count, ackmode: flags['ack-mode'], truncate });
     const messages = await mapNotFound(request, (cause) =>
       cause.message === 'vhost_not_found'
         ? noSuchVhost(vhost)(cause)
         : new DataError(`There is no queue "${args.queue}" in virtual host "${vhost}"`, { cause }),
-    );
+    ).catch((error: unknown) => {
+      const mayHaveRun = error instanceof TimedOut || (error instanceof Unavailable && error.reached);
+      if (!removes || !mayHaveRun) throw error;
+      const loss = `The broker may have removed up to ${counted(count, 'message')}, and none was printed.`;
+      throw Object.assign(error, { hint: [loss, error.hint].filter(Boolean).join('\n') });
+    });
+    if (messages.length > 0) {
+      if (removes) return this.#removed(messages);
+      await this.#warnOfDeliveryLimit(messages);
+    }
     return { kind: 'rows', columns, rows: messages.map(rowOf), streamed: false };
   }
+
+  #removed(messages: readonly Message[]): Result {
+    const { args, flags, note } = this.context;
+    const removal = `Removed ${counted(messages.length, 'message')} from queue "${args.queue}"`;
+    // A pipe accepts output that its reader never reads, so not every loss can be noticed.
+    if (!flags.quiet && !flags.silent) note(`${removal}.`);
+    const { truncate = Number.POSITIVE_INFINITY } = flags;
+    const cut = messages.filter(({ payload_bytes: bytes }) => bytes !== undefined && bytes > truncate).length;
+    if (cut > 0) note(`Warning: --truncate cut off the payload of ${counted(cut, 'removed message')}.`);
+    let left = messages.length;
+    async function* rows() {
+      for (const message of messages) {
+        yield [rowOf(message)];
+        left--;
+      }
+    }
+    // Some formatters write only after the last row.
+    const describeLoss = () =>
+      `${removal}; ${left > 0 ? `at least ${left}` : `up to ${messages.length}`} could not be printed.`;
+    return { kind: 'rows', columns, rows: rows(), streamed: false, describeLoss };
+  }
+
+  async #warnOfDeliveryLimit(messages: readonly Message[]): Promise<void> {
+    const { cluster, args, flags, note } = this.context;
+    const found = await findDeliveryLimit(cluster, flags.vhost, args.queue);
+    if (found instanceof CliError)
+      return note(`Warning: the delivery limit of queue "${args.queue}" could not be checked: ${found.message}`);
+    if (found === undefined || (!found.countsNacks && flags['ack-mode'] === 'ack_requeue_true')) return;
+    const spent = messages.filter((message) => earlierDeliveries(message) >= found.limit).length;
+    const effect =
+      spent > 0
+        ? `With this call, ${counted(spent, 'message')} passed the limit: the queue drops or dead-letters them.`
+        : 'The queue drops or dead-letters a message that passes the limit.';
+    note(`Warning: each call counts against the delivery limit of queue "${args.queue}", which is ${found.limit}.`);
+    note(`  ${effect}`);
+    note(`  To look without counting: ${commandToType('peek', [args.queue, '1'], { vhost: flags.vhost })}`);
+  }
 }
+
+/** The header is absent on the first delivery. */
+const earlierDeliveries = ({ properties }: Message): number =>
+  Number(asRecord(asRecord(properties).headers)['x-delivery-count'] ?? 0);
 
 const columns = [
   ...['routing_key', 'exchange', 'message_count', 'payload', 'payload_bytes', 'payload_encoding'],

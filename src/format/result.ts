@@ -60,6 +60,8 @@ export interface Rows {
   readonly streamed: boolean;
   /** The default formatter in this RabbitMQ version, if it differs from the command's. */
   readonly defaultFormatter?: 'pretty_table';
+  /** For rows that cannot be fetched again: says what is lost if the output fails or its reader closes it. */
+  readonly describeLoss?: () => string;
 }
 
 /** No output, even in JSON, like rabbitmqctl for a plugin command without a result. */

@@ -10,7 +10,7 @@ import { count } from './topology.js';
 export const linkFlags = {
   vhost,
   'ack-mode': oneOf(
-    'when a message leaves its source; only on-confirm never loses one',
+    'when a message leaves its source; on-confirm is safest, but a source with a delivery limit can drop what the destination refuses',
     ['on-confirm', 'on-publish', 'no-ack'],
     'on-confirm',
   ),
