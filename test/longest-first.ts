@@ -26,6 +26,7 @@ const longest = [
   'operations/simulation/rolling.test.ts',
   'release/install.test.ts',
   'upgrade-hosts/matrix-',
+  'upgrade-hosts/from-3.13.test.ts',
   'upgrade-hosts/migrated-release.test.ts',
   'upgrade-hosts/install.test.ts',
   'upgrade-hosts/operations-',
