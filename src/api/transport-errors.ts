@@ -109,6 +109,10 @@ export function explainConnectError(error: unknown, endpoint: Endpoint, settings
     new ApiUnavailable(why, text, { reached: false, hint, cause: error });
 
   const where = hostAndPort(endpoint);
+  if (code === 'ECONNREFUSED' && endpoint.port === (endpoint.secure ? 443 : 80)) {
+    const usual = `${endpoint.origin}:${endpoint.secure ? 15_671 : 15_672}${endpoint.prefix}`;
+    return unavailable('refused', `nothing listens on ${where}`, `does the URL lack the management port? Try ${usual}`);
+  }
   if (code === 'ECONNREFUSED') {
     return unavailable(
       'refused',

@@ -2,7 +2,7 @@ import { Command, type Config } from '@oclif/core';
 import { setAdviceRoute } from '../advice.js';
 import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
-import { Interrupted } from '../errors.js';
+import { CliError, Interrupted } from '../errors.js';
 import type { PassThroughResult, Result } from '../format/result.js';
 import { hideSecrets } from '../hide-secrets.js';
 import type { Arguments, Flags } from './command-syntax.js';
@@ -175,7 +175,11 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
     // After Ctrl-C, report any failure as an interruption. Keep a command's own Interrupted, which has more detail.
     const isInterruption = proc.signal.aborted && !(thrown instanceof Interrupted);
     const cause = isInterruption ? new Interrupted('interrupted', { cause: thrown }) : thrown;
-    const hinted = withTargetHint(cause, this.settings, this.#input?.flags.node ?? proc.env.RABBITCTL_NODE);
+    const corrected =
+      cause instanceof CliError && cause.correction !== undefined
+        ? (await import('./corrected-line.js')).withCorrectedLine(cause, this.#class, this.#name, this.argv)
+        : cause;
+    const hinted = withTargetHint(corrected, this.settings, this.#input?.flags.node ?? proc.env.RABBITCTL_NODE);
     const error = await withRequiredTag(hinted, this.#name, this.#class);
     const onStdout = this.#input && (await this.failureOnStdout?.(error));
     if (onStdout !== undefined) {

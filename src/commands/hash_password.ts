@@ -1,6 +1,6 @@
-import { createHash, randomBytes } from 'node:crypto';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { option, optional, secret, text } from '../cli/flags/input.js';
+import { hashPassword } from '../cluster/password-hash.js';
 import { DataError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 
@@ -24,14 +24,12 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
     return 'Will hash provided password';
   }
 
-  // Base64(salt ++ hash(salt ++ password)), as in rabbit_password. Contacts no node.
+  // Contacts no node.
   async run(): Promise<Result> {
     const { args, flags, outputFormat, readSecret } = this.context;
     const password = args.cleartext_password ?? (await readSecret('Password: ', 69));
     refuseEmpty(password);
-    const salt = randomBytes(4);
-    const digest = createHash(parseAlgorithm(flags['hashing-algorithm'])).update(salt).update(password).digest();
-    const hash = Buffer.concat([salt, digest]).toString('base64');
+    const hash = hashPassword(password, parseAlgorithm(flags['hashing-algorithm']));
     return value(outputFormat === 'json' ? { result: 'ok', message: hash } : hash);
   }
 }

@@ -1,26 +1,64 @@
-import { readFile } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
 import { parseObjectArgument } from '../api/json.js';
+import type { ManagementApi } from '../api/management-api.js';
 import { publish } from '../api/messages.js';
+import { getEffectiveConfiguration } from '../api/nodes.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { option, rabbitctlOnly, vhost } from '../cli/flags/input.js';
 import { jsonOption } from '../cli/flags/topology.js';
-import { CheckFailed, DataError, UsageError } from '../errors.js';
+import { isServerError } from '../cluster/fallback.js';
+import { CheckFailed, DataError, NotPermitted, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
-/** Reads the payload from the command line, a file or stdin. */
+/** Reads the payload from the command line, a file or stdin. Throws DataError as soon as it is too large. */
 async function readPayload(
   { payload, file }: { readonly payload: string | undefined; readonly file: string | undefined },
   stdin: () => AsyncIterable<Uint8Array>,
+  api: ManagementApi,
 ): Promise<Uint8Array> {
   if (payload !== undefined) return Buffer.from(payload);
-  if (file === undefined || file === '-') {
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of stdin()) chunks.push(chunk);
-    return Buffer.concat(chunks);
+  const isStdin = file === undefined || file === '-';
+  const chunks: Uint8Array[] = [];
+  let size = 0;
+  let limit: SizeLimit | undefined;
+  for await (const chunk of isStdin ? stdin() : fileChunks(file)) {
+    size += chunk.length;
+    // A small message is not worth a request for the limit: the broker checks it too.
+    if (size > mebibyte) limit ??= await fetchSizeLimit(api);
+    if (limit !== undefined && size > limit.bytes)
+      throw new DataError(`${isStdin ? 'stdin' : file} has more than ${limit.bytes} bytes, ${limit.name}`, {
+        hint: 'Nothing was published. Split the payload into smaller messages.',
+      });
+    chunks.push(chunk);
   }
+  return Buffer.concat(chunks);
+}
+
+interface SizeLimit {
+  readonly bytes: number;
+  readonly name: string;
+}
+
+const mebibyte = 2 ** 20;
+
+/** In Base64, a larger payload would exceed the longest string of Node.js. */
+const ownLimit: SizeLimit = { bytes: 383 * mebibyte, name: 'the largest message that rabbitctl can send' };
+
+/** Only newer versions show their settings over HTTP, and only to an administrator. */
+async function fetchSizeLimit(api: ManagementApi): Promise<SizeLimit> {
   try {
-    return await readFile(file);
+    const bytes = Number(/\{max_message_size,\s*(\d+)\}/.exec(await getEffectiveConfiguration(api))?.[1]);
+    return bytes < ownLimit.bytes ? { bytes, name: "the broker's max_message_size" } : ownLimit;
+  } catch (error) {
+    if (error instanceof DataError || error instanceof NotPermitted || isServerError(error)) return ownLimit;
+    throw error;
+  }
+}
+
+async function* fileChunks(file: string): AsyncGenerator<Uint8Array> {
+  try {
+    yield* createReadStream(file);
   } catch (cause) {
     throw new DataError(`${file} cannot be read: ${(cause as NodeJS.ErrnoException).code}`, { cause });
   }
@@ -87,7 +125,7 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
     const headers = flags.headers === undefined ? undefined : parseObjectArgument(flags.headers, 'headers');
     checkProperties(properties);
     const sent = publish(cluster.api, vhost, {
-      ...{ exchange, routing_key, payload: await readPayload(flags, stdin) },
+      ...{ exchange, routing_key, payload: await readPayload(flags, stdin, cluster.api) },
       properties:
         headers === undefined
           ? properties

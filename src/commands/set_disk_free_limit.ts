@@ -1,5 +1,13 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { isAmount, optional, parseFraction, requireArgument, text, throwBadArgument } from '../cli/flags/input.js';
+import {
+  isAmount,
+  likelyAmount,
+  optional,
+  parseFraction,
+  requireArgument,
+  text,
+  throwBadArgument,
+} from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 
 export default class SetDiskFreeLimit extends NodeToolCommand<typeof SetDiskFreeLimit> {
@@ -24,7 +32,7 @@ export default class SetDiskFreeLimit extends NodeToolCommand<typeof SetDiskFree
     } else if (fraction !== undefined) {
       throw new UsageError(`too many arguments: "${fraction}"`);
     } else if (!isAmount(limit)) {
-      throwBadArgument(`"${limit}" is not a valid size, such as 50MB or 1GiB`);
+      throwBadArgument(`"${limit}" is not a valid size, such as 50MB or 1GiB`, likelyAmount(limit));
     }
   }
 }

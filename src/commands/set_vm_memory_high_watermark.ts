@@ -1,6 +1,17 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { isAmount, optional, parseFraction, requireArgument, text, throwBadArgument } from '../cli/flags/input.js';
+import {
+  argument,
+  forwardsParsed,
+  isAmount,
+  likelyAmount,
+  optional,
+  parseFraction,
+  requireArgument,
+  text,
+  throwBadArgument,
+} from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
+import { parsePercentage, rounded } from '../quantities.js';
 
 export default class SetVmMemoryHighWatermark extends NodeToolCommand<typeof SetVmMemoryHighWatermark> {
   static override readonly section = 'configuration';
@@ -10,7 +21,9 @@ export default class SetVmMemoryHighWatermark extends NodeToolCommand<typeof Set
   static override allNodes = true;
   static override modifiesNode = true;
   static override args = {
-    fraction: optional(text("fraction of the machine's memory, or the word absolute")),
+    fraction: optional(
+      forwardsParsed(argument("fraction of the machine's memory (0.6 or 60%), or the word absolute", asFraction)),
+    ),
     amount: optional(text('bytes or a size with a unit, after absolute')),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 set_vm_memory_high_watermark 0.4'];
@@ -20,11 +33,19 @@ export default class SetVmMemoryHighWatermark extends NodeToolCommand<typeof Set
     const share = requireArgument(fraction, 'fraction');
     if (share === 'absolute') {
       const limit = requireArgument(amount, 'amount');
-      if (!isAmount(limit)) throwBadArgument(`"${limit}" is not a valid size, such as 2GB`);
+      if (!isAmount(limit)) throwBadArgument(`"${limit}" is not a valid size, such as 2GB`, likelyAmount(limit));
     } else if (amount !== undefined) {
       throw new UsageError(`too many arguments: "${amount}"`);
     } else if (!(parseFraction(share) >= 0 && parseFraction(share) <= 1)) {
-      throwBadArgument('The threshold should be a fraction between 0.0 and 1.0');
+      throwBadArgument(
+        'The threshold should be a fraction between 0.0 and 1.0',
+        /^[1-9]\d$/.test(share) ? `${share}%` : undefined,
+      );
     }
   }
+}
+
+function asFraction(word: string): string {
+  const percentage = word.endsWith('%') ? parsePercentage(word) : undefined;
+  return percentage === undefined ? word : String(rounded(percentage / 100));
 }

@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { accountName } from '../account.js';
-import { DataError } from '../errors.js';
+import { commandHere } from '../advice.js';
+import { DataError, type ErrorFacts } from '../errors.js';
 import type { PasswordSource } from './layer.js';
 
 /** The machine that this process runs on. */
@@ -29,6 +30,39 @@ export function completeNodeName(name: string, machine: LocalMachine, longnames:
     throw new DataError(`invalid node name '${name}': '${host}' is not a host name`);
   }
   return `${head}@${host}`;
+}
+
+/** Throws DataError for a URL or `host:port` in place of a node name. The text may hold a password, so it is not repeated. */
+export function refuseAddressAsNode(text: string, origin: string): void {
+  const host = text.replace(/^[\w-]*@/, '');
+  if (!text.includes(':') || (/^[\da-f:.]+$/i.test(host) && URL.canParse(`http://[${host}]`))) return;
+  const name = /^[\w-]+@[\w.-]+(?=:\d+$)/.exec(text)?.[0];
+  const facts = name === undefined ? suggestUrl(text, 'node') : suggestUrl(host, 'node', ['-n', name]);
+  throw new DataError(
+    `invalid node name (${origin}): a name such as rabbit@mq1 has no port or scheme; an address belongs in --url`,
+    facts,
+  );
+}
+
+/** Proposes the likely management URL for an address in place of `option`, without its password. */
+export function suggestUrl(text: string, option: string, before: readonly string[] = []): ErrorFacts {
+  const guess = guessUrl(text);
+  if (guess === undefined) return {};
+  const words = [...before, '--url', guess.url, ...(guess.username ? ['--username', guess.username] : [])];
+  return { hint: `Did you mean ${commandHere(words)}?`, correction: { option, words } };
+}
+
+function guessUrl(text: string): SplitUrl | undefined {
+  const scheme = schemePattern.exec(text)?.[1]?.toLowerCase();
+  // A scheme that URL does not know keeps the ports 80 and 443.
+  const parsed = tryParseUrl(`any://${text.replace(schemePattern, '')}`);
+  if (!parsed?.hostname || hasUnencodedPassword(text)) return undefined;
+  const isHttp = scheme === 'http' || scheme === 'https';
+  const isOtherPort = !isHttp && (scheme !== undefined || ['', '5671', '5672', '25672'].includes(parsed.port));
+  const isSecure = isHttp ? scheme === 'https' : scheme === 'amqps' || /(5671|443)$/.test(parsed.port);
+  const address = isOtherPort ? `${parsed.hostname}:${isSecure ? 15_671 : 15_672}` : parsed.host + pathPrefix(parsed);
+  const url = `${isSecure ? 'https' : 'http'}://${address}`;
+  return URL.canParse(url) ? { url, username: decodeURIComponent(parsed.username) } : undefined;
 }
 
 /**
@@ -97,23 +131,48 @@ export interface SplitUrl {
 }
 
 /**
- * Separates the credentials from an http(s) URL. Throws the error that `makeError` builds; the reason never contains a
- * password.
+ * Separates the credentials from an http(s) URL, the address of a page of the management UI, or `host:port` with a port
+ * that tells the scheme. Throws the error that `makeError` builds; the reason never contains a password.
  */
-export function splitUrl(text: string, makeError: (why: string) => Error): SplitUrl {
-  const example = 'such as https://mq1:15671';
-  if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(text)) throw makeError(`must be a URL, ${example}`);
+export function splitUrl(typed: string, makeError: (why: string) => Error): SplitUrl {
+  const text = withScheme(typed.trim());
+  const example = `such as ${guessUrl(text)?.url ?? 'https://mq1:15671'}`;
+  if (hasUnencodedPassword(text))
+    throw makeError(
+      'must be a valid URL: in a password, write # / ? % as %23 %2F %3F %25, or use RABBITCTL_PASSWORD; in a path, write @ as %40',
+    );
+  if (!schemePattern.test(text)) throw makeError(`must be a URL, ${example}`);
   const parsed = tryParseUrl(text.replaceAll('{host}', hostPlaceholder));
   if (parsed === undefined) throw makeError(`must be a valid URL, ${example}`);
   if (!['http:', 'https:'].includes(parsed.protocol))
     throw makeError(`must begin with http:// or https://, ${example}`);
-  if (parsed.search || parsed.hash) throw makeError('must not contain a query (?) or fragment (#)');
-  const path = parsed.pathname.replace(/\/+$/, '').replace(/\/api$/, '');
+  // The pages of the management UI have fragments such as #/queues.
+  if (parsed.search || /^#[^/]/.test(parsed.hash)) throw makeError('must not contain a query (?) or fragment (#)');
+  const path = pathPrefix(parsed);
   return {
     url: `${parsed.protocol}//${parsed.host}${path}`.replaceAll(hostPlaceholder, '{host}'),
     ...(parsed.username && { username: decodeURIComponent(parsed.username) }),
     ...(parsed.password && { password: { from: 'text', text: decodeURIComponent(parsed.password) } as const }),
   };
+}
+
+const schemePattern = /^([a-z][a-z0-9+.-]*):\/\//i;
+
+const pathPrefix = ({ pathname }: URL): string => pathname.replace(/\/index\.html$|\/+$/, '').replace(/\/api$/, '');
+
+/** For any other port, a wrong guess would send the password unencrypted. */
+function withScheme(text: string): string {
+  const port = /^[^/?#]+:(15672|80|15671|443)(?:\/|$)/.exec(text)?.[1];
+  if (port === undefined) return text;
+  return `${['15671', '443'].includes(port) ? 'https' : 'http'}://${text}`;
+}
+
+/** In `ops:123/abc@mq1`, URL would take the user for the host, and the password for a port and a path. */
+function hasUnencodedPassword(text: string): boolean {
+  const address = text.replace(schemePattern, '');
+  // A page of the UI and the path of a proxy may name a node.
+  const withoutNodes = address.replace(/\/#\/.*|\/rabbit[\w-]*@/gs, '/');
+  return /^[^/?#:]*:.*[/?#\\].*@/s.test(withoutNodes) || /^[^/]*%(?![\da-f]{2})[^/]*@/i.test(address);
 }
 
 /** Returns the URL's password, unless a different user was given separately. */

@@ -1,6 +1,13 @@
 import { ConfigError, DataError } from '../errors.js';
 import { nearest, sortBySimilarity } from '../nearest.js';
-import { completeNodeName, hostOf, isThisMachine, type LocalMachine, matchingNode } from './addresses.js';
+import {
+  completeNodeName,
+  hostOf,
+  isThisMachine,
+  type LocalMachine,
+  matchingNode,
+  refuseAddressAsNode,
+} from './addresses.js';
 import type { ClusterEntry, Config } from './config-file.js';
 import { type Environment, readVariable, type SettingsFlags } from './flags-and-env.js';
 import type { Layer, Setting } from './layer.js';
@@ -32,6 +39,7 @@ export function chooseTarget(
   const named = flags.url !== undefined && flags.cluster === undefined ? undefined : namedCluster(flags, env, config);
   const hasUrl = outer.some((layer) => layer.api.url !== undefined);
   const requestedNode = givenNode(flags, env, named !== undefined || hasUrl);
+  if (requestedNode !== undefined) refuseAddressAsNode(requestedNode.value, requestedNode.origin);
   const complete = (name: string): string => completeNodeName(name, machine, longnames);
 
   if (named) {

@@ -2,7 +2,7 @@ import { type TlsVersion, tlsVersions } from '../api/api-settings.js';
 import { ConfigError, UsageError } from '../errors.js';
 import { parseDuration } from '../quantities.js';
 import { variableText } from '../text-lines.js';
-import { parseSshTarget, passwordIn, splitUrl } from './addresses.js';
+import { parseSshTarget, passwordIn, splitUrl, suggestUrl } from './addresses.js';
 import {
   type Layer,
   maxTimeoutSeconds,
@@ -49,7 +49,11 @@ export function flagLayer(flags: SettingsFlags): Layer {
   if (flags['password-stdin'] && flags['password-file'] !== undefined) {
     throw new UsageError('--password-file and --password-stdin cannot be combined');
   }
-  const url = flags.url === undefined ? undefined : splitUrl(flags.url, errorFactory(UsageError, '--url'));
+  const typed = flags.url;
+  const url =
+    typed === undefined
+      ? undefined
+      : splitUrl(typed, (why) => new UsageError(`--url: ${why}`, suggestUrl(typed, 'url')));
   const tokenFile = flags['token-file'];
   const file = flags['password-file'];
   const password: PasswordSource | undefined = flags['password-stdin']

@@ -1,4 +1,5 @@
 import type { TlsVersion } from '../api/api-settings.js';
+import { DataError } from '../errors.js';
 import { hostOf, isThisMachine, type LocalMachine, shortHost, withPort } from './addresses.js';
 import { type Environment, environmentProxy } from './flags-and-env.js';
 import type { ApiValues, Layer, PartialSettings, PasswordSource, Setting, SshValues, TokenSource } from './layer.js';
@@ -79,6 +80,10 @@ export function nodeSettings(
   // `port` overrides only a URL from a layer of equal or lower precedence, never --url.
   const port = firstSetting(api.slice(0, api.findIndex((values) => values.url) + 1 || api.length), 'port');
   const address = url.value.replaceAll('{host}', host.includes(':') ? `[${host}]` : host);
+  if (!URL.canParse(address))
+    throw new DataError(`'${host}' is not a host name or an IP address`, {
+      hint: 'Name a node without a port, such as rabbit@mq1. Give the address of its API with --url.',
+    });
   const resolvedUrl = port === undefined ? address : withPort(address, port.value);
   const tunnel = firstSetting(api, 'tunnel') ?? builtIn(false);
   const exec = firstSetting(ssh, 'exec');

@@ -1,8 +1,9 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { chmod, readdir, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { commandForConfig } from '../advice.js';
 import type { DefinedObjects } from '../cluster/definitions/defined-objects.js';
+import { hashPassword } from '../cluster/password-hash.js';
 import { DataError, FileError, UsageError } from '../errors.js';
 import { writingFile } from '../file-error.js';
 import { type Result, value } from '../format/result.js';
@@ -75,12 +76,10 @@ function addAdministrator(objects: DefinedObjects, name: string, password: strin
     throw new DataError(`the definitions already have a user ${name}`, {
       hint: 'Choose another name for the new administrator with --admin.',
     });
-  const salt = randomBytes(4);
-  const hash = Buffer.concat([salt, createHash('sha256').update(salt).update(password).digest()]);
   objects.add('users', {
     name,
     tags: ['administrator'],
-    password_hash: hash.toString('base64'),
+    password_hash: hashPassword(password),
     hashing_algorithm: 'rabbit_password_hashing_sha256',
   });
   for (const { record } of [...objects.ofKind('vhosts')])

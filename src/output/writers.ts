@@ -1,12 +1,13 @@
 import { printJson } from '../api/json.js';
 import { displayWidth } from '../format/prose.js';
 import { visible, visibleJson } from '../format/visible.js';
+import { csvTable, reportRows } from './csv.js';
 import { type Data, isList, isObject } from './shapes/terms.js';
 
-export type OutputFormat = 'json' | 'ndjson' | 'yaml' | 'markdown' | 'wide';
+export type OutputFormat = 'json' | 'ndjson' | 'yaml' | 'markdown' | 'wide' | 'csv';
 
 /** True for the formats that people read. */
-export const isTable = (format: string): boolean => format === 'markdown' || format === 'wide';
+export const isTable = (format: string): boolean => ['markdown', 'wide', 'csv'].includes(format);
 
 /** Turns data into text that is safe for a terminal. Both methods return the text that is ready to print. */
 export interface Writer {
@@ -25,8 +26,12 @@ export async function openWriter(format: OutputFormat, asList: boolean, tableHea
     const yaml = await loadYaml();
     return asList ? streamedList((item) => yaml([item]), '') : documents(yaml);
   }
-  const draw = (rows: readonly Data[]) => drawTable(rows, format === 'markdown', tableHeaders);
-  if (!asList) return documents((item) => sections(item, draw, format === 'markdown'));
+  const draw = (rows: readonly Data[]) =>
+    format === 'csv' ? csvTable(rows, tableHeaders) : drawTable(rows, format === 'markdown', tableHeaders);
+  if (!asList)
+    return documents((item) =>
+      format === 'csv' ? draw(reportRows(item)) : sections(item, draw, format === 'markdown'),
+    );
   const batches: (readonly Data[])[] = [];
   return {
     add(items) {

@@ -90,7 +90,7 @@ const errors: Readonly<Record<string, readonly [text: string, says: string]>> = 
     '[clusters.a]\napi = { tls_min_version = "1.3" }',
     "c.toml:2: tls_min_version must be TLSv1.2 or TLSv1.3, not '1.3'",
   ],
-  'a bad URL': ['[clusters.a]\n\napi = { url = "mq1:15672" }', 'c.toml:3: url must be a URL'],
+  'a bad URL': ['[clusters.a]\n\napi = { url = "mq1:8080" }', 'c.toml:3: url must be a URL'],
   'a bad node name': ['[clusters.a]\nnodes = ["mq1"]', "c.toml:2: 'mq1' is not a full node name"],
   'a node twice': ['[clusters.a]\nnodes = ["a@b", "a@b"]', 'c.toml:2: a@b is listed twice'],
   'an override without quotes': ['[clusters.a]\n[clusters.a.node.mq3]\napi = {}', "'mq3' is not a full node name"],

@@ -57,3 +57,11 @@ test.each([
 ])('%s is refused', async (line, says) => {
   await expect(settingsOf(`[defaults.health]\n${line}\n`)).rejects.toThrow(says);
 });
+
+test('the config file takes values with units', async () => {
+  const settings = await settingsOf('[defaults]\ntimeout = "2m"\nhealth = { disk = ["2GB", 500], memory = "80%" }');
+  expect(settings).toMatchObject({
+    timeout: { value: 120 },
+    health: { disk: { value: [2000, 500] }, memory: { value: [80] } },
+  });
+});

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { printJson } from '../../src/api/json.js';
+import { hashPassword } from '../../src/cluster/password-hash.js';
 import {
   changesPassword,
   findMissingDefinitions,
@@ -54,11 +55,18 @@ describe('definitions that a cluster lacks', () => {
     ]);
   });
 
-  it('include a password that would lock rabbitctl out', () => {
+  it('include a password that would lock rabbitctl out', async () => {
+    const login = { username: 'ops', password: async () => 'right' };
+    const changes = (user: object) =>
+      changesPassword({ users: [{ name: 'ops', tags: ['administrator'], ...user }] }, 'ops', 'old', login);
+    expect(await changes({ password_hash: hashPassword('right') })).toBe(false);
+    expect(await changes({ password: 'right' })).toBe(false);
+    expect(await changes({ password: 'right', tags: [] })).toBe(true);
+    expect(await changes({ password: 'wrong' })).toBe(true);
     const users = [{ name: 'ops', password_hash: 'new' }];
-    expect(changesPassword({ users }, 'ops', 'old')).toBe(true);
-    expect(changesPassword({ users }, 'ops', 'new')).toBe(false);
-    expect(changesPassword({ users }, 'boss', 'old')).toBe(false);
+    expect(await changesPassword({ users }, 'ops', 'old')).toBe(true);
+    expect(await changesPassword({ users }, 'ops', 'new')).toBe(false);
+    expect(await changesPassword({ users }, 'boss', 'old')).toBe(false);
   });
 
   it('ignore fields that the server added, and its own name', () => {

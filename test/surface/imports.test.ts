@@ -35,6 +35,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'format/',
     'output/',
     'ssh/host.ts',
+    'ssh/redact.ts',
     'errors.ts',
     'file-error.ts',
     'items.ts',

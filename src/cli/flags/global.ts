@@ -12,7 +12,7 @@ import {
 
 const ignored = () => rabbitctlOnly({ ...option('accepted for compatibility; has no effect'), hidden: true });
 
-const outputFormats = ['json', 'ndjson', 'yaml', 'markdown', 'wide'] as const;
+const outputFormats = ['json', 'ndjson', 'yaml', 'markdown', 'wide', 'csv'] as const;
 const { default: _, ...outputFormat } = oneOf('output with stable keys and types', outputFormats, 'json');
 
 /**

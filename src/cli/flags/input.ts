@@ -280,6 +280,15 @@ export function parsePositiveInteger(word: string, name: string): number {
 /** True for an integer with an optional unit. Units vary by version, so only those unknown to all versions are rejected. */
 export const isAmount = (word: string): boolean => /^[+-]?\d+(?:[kmgtp]?i?b?)$/i.test(word);
 
+/** Respells a size that the node tools refuse, for a suggestion: `1.5GB` is `1500MB`. */
+export function likelyAmount(word: string): string | undefined {
+  const meant = likelyMeaning(word);
+  const bytes = parseSize(meant);
+  if (bytes === undefined || !Number.isSafeInteger(bytes)) return undefined;
+  if (bytes % 1e6 === 0) return `${bytes / 1e6}MB`;
+  return bytes % 2 ** 20 === 0 ? `${bytes / 2 ** 20}MiB` : String(bytes);
+}
+
 /** Parses an integer or float as Elixir does; otherwise returns NaN. */
 export const parseFraction = (word: string): number =>
   /^[+-]?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i.test(word) ? Number(word) : Number.NaN;
@@ -291,6 +300,6 @@ export function requireArgument(word: string | undefined, name: string): string 
 }
 
 /** Throws DataError, because rabbitmqctl exits with 65. */
-export function throwBadArgument(problem: string): never {
-  throw new DataError(`Bad argument: ${problem}`);
+export function throwBadArgument(problem: string, meant?: string): never {
+  throw new DataError(`Bad argument: ${problem}`, meant === undefined ? {} : { hint: `Did you mean ${meant}?` });
 }

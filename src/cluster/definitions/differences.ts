@@ -1,7 +1,11 @@
 import { type ObjectKind, objectKinds } from '../../api/definitions.js';
 import { parseJson, printJson } from '../../api/json.js';
 import { visible } from '../../format/visible.js';
+
 import { hideInJson } from '../../hide-secrets.js';
+
+import { haveSamePassword } from '../password-hash.js';
+
 import { canonicalJson, type DefinedObject, type DefinedObjects } from './defined-objects.js';
 import { kindSpecs, vhostKinds } from './document.js';
 import { LazyList } from './lazy-list.js';
@@ -62,10 +66,12 @@ export function compareDefinitions(
 
 /** Returns the fields that differ between two objects with the same name. */
 export function differingFields(
-  { fields: first }: DefinedObject,
+  { kind, fields: first }: DefinedObject,
   { fields: second }: DefinedObject,
 ): readonly FieldDifference[] {
+  const samePassword = kind === 'users' && haveSamePassword(first, second) === true;
   return Object.keys({ ...first, ...second })
+    .filter((field) => !(samePassword && isPassword(field)))
     .map((field) => ({ field, from: first[field], to: second[field] }))
     .filter(({ from, to }) => from !== to && canonicalJson(from ?? null) !== canonicalJson(to ?? null));
 }
@@ -109,12 +115,20 @@ export function fieldsText(fields: readonly FieldDifference[]): string {
   const secret = shown.some(({ field }) => isPassword(field));
   return [
     ...shown.filter(({ field }) => !isPassword(field)).map(fieldText),
-    ...(secret ? ['different password or salt'] : []),
+    ...(secret ? [passwordText(shown)] : []),
   ].join(', ');
 }
 
 const fieldText = ({ field, from, to }: FieldDifference): string =>
   `${field} ${shortText(from, field)} → ${shortText(to, field)}`;
+
+function passwordText(fields: readonly FieldDifference[]): string {
+  if (!fields.some(({ field }) => field === 'password')) return 'different password or salt';
+  const side = (name: 'from' | 'to') => Object.fromEntries(fields.map((one) => [one.field, one[name]]));
+  return haveSamePassword(side('from'), side('to')) === false
+    ? 'different password'
+    : 'a password that cannot be checked against its hash';
+}
 
 function splitByKey({ field, from, to }: FieldDifference): readonly FieldDifference[] {
   if (!isPlainObject(from) || !isPlainObject(to)) return [{ field, from, to }];

@@ -85,7 +85,7 @@ export function mismatchAt(current: DefinedObjects, file: DefinedObjects, index:
 
 /**
  * Returns the differences that matter to an import. Fields omitted from the file stay unchanged; for policies, queues
- * and exchanges they mean the default, except for a queue's type.
+ * and exchanges they mean the default, except for a queue's type. A user without a password or hash loses the password.
  */
 function importedFields(existing: DefinedObject, object: DefinedObject): readonly FieldDifference[] {
   const onlyWritten = object.kind === 'users' || object.kind === 'vhosts';
@@ -93,12 +93,11 @@ function importedFields(existing: DefinedObject, object: DefinedObject): readonl
     ({ field }) =>
       !(onlyWritten || (object.kind === 'queues' && field === 'type')) ||
       object.written.has(field) ||
-      (isPassword(field) && hasPlainPassword(object)),
+      (isPassword(field) && !object.written.has('password_hash')),
   );
 }
 
 const hasHashedPassword = ({ fields }: DefinedObject): boolean => fields.password === undefined;
-const hasPlainPassword = ({ written }: DefinedObject): boolean => written.has('password');
 
 // Reads the state of a cluster that decides the outcome of an import.
 

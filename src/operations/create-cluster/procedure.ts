@@ -88,7 +88,7 @@ async function checkLockout(
     const { name = '' } = awaitsInstall ? { name: nodes[0]?.login?.username } : await getCurrentUser(api);
     // A user that the run creates gets a new salt, so no file has its hash.
     const hash = awaitsInstall ? 'unknown' : (await getUser(api, name)).password_hash;
-    if (!changesPassword(await readDefinitions(definitions), name, hash)) return [];
+    if (!(await changesPassword(await readDefinitions(definitions), name, hash, nodes[0]?.login))) return [];
     const message = `${definitions} changes the password of the logged-in user ${name}: remove the user from the file, or log in as another administrator`;
     return [{ check: 'definitions', level: 'blocker', message }];
   } catch (error) {

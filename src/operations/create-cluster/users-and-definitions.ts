@@ -5,6 +5,7 @@ import { listUserPermissions, putPermission } from '../../api/permissions.js';
 import { isFound } from '../../api/refusals.js';
 import { asRecord } from '../../api/shapes.js';
 import { existingPasswordFields, getUser, putUser, tagsOf } from '../../api/users.js';
+import type { Node } from '../../cluster/cluster.js';
 import { vhostKinds } from '../../cluster/definitions/document.js';
 import { belongsToLink } from '../../cluster/definitions/link-exchanges.js';
 import { placeDefinitions } from '../../cluster/definitions/placement.js';
@@ -14,6 +15,7 @@ import {
   parseDefinitions,
   requireDefinitions,
 } from '../../cluster/definitions/read-definitions.js';
+import { fitsLogin } from '../../cluster/password-hash.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { readSecretFile } from '../../config/secrets.js';
@@ -236,8 +238,18 @@ const rowsOf = (definitions: Definitions, section: string): readonly Definitions
   return Array.isArray(rows) ? rows.map(asRecord) : [];
 };
 
-/** True if importing the definitions would change this user's password. */
-export function changesPassword(wanted: Definitions, user: string, hash: string | undefined): boolean {
+/** True if importing the definitions would set this user's password anew, and the login would not outlast that. */
+export async function changesPassword(
+  wanted: Definitions,
+  user: string,
+  hash: string | undefined,
+  login?: Node['login'],
+): Promise<boolean> {
   const entry = rowsOf(wanted, 'users').find(({ name }) => name === user);
-  return entry !== undefined && entry.password_hash !== hash;
+  if (entry === undefined || entry.password_hash === hash) return false;
+  // Without the tag, the right password would not let the run finish.
+  const isAdministrator = String(entry.tags)
+    .split(',')
+    .some((tag) => tag.trim() === 'administrator');
+  return !(isAdministrator && (await fitsLogin(entry, login)));
 }

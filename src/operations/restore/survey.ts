@@ -25,6 +25,7 @@ import {
   loadDefinitions,
   requireDefinitions,
 } from '../../cluster/definitions/read-definitions.js';
+import { fitsLogin } from '../../cluster/password-hash.js';
 import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { belongsToMigration, migrationKinds, withoutMigration } from '../../cluster/runs/migration-objects.js';
@@ -191,17 +192,19 @@ export async function findAddedFiles(
 }
 
 /** Blocks an import that changes the current user's password or removes its administrator tag: the run could not finish. */
-export async function lockoutVerdicts({ api }: Cluster, { changed }: ImportPreview): Promise<readonly Verdict[]> {
+export async function lockoutVerdicts(cluster: Cluster, { changed }: ImportPreview): Promise<readonly Verdict[]> {
   const users = changed.filter(({ object }) => object.kind === 'users');
   if (users.length === 0) return [];
-  const { name } = await getCurrentUser(api);
+  const { name } = await getCurrentUser(cluster.api);
   const currentUser = [...users].find(({ object }) => object.name === name);
   if (currentUser === undefined) return [];
   const tags = currentUser.object.fields.tags;
   const losesTag = currentUser.object.written.has('tags') && !(Array.isArray(tags) && tags.includes('administrator'));
-  const losesPassword = currentUser.fields.some(({ field }) => isPassword(field));
+  const losesPassword =
+    currentUser.fields.some(({ field }) => isPassword(field)) &&
+    !(await fitsLogin(currentUser.object.fields, (await cluster.answering()).login));
   if (!losesTag && !losesPassword) return [];
-  const change = losesTag ? 'no administrator tag' : 'a different password or salt';
+  const change = losesTag ? 'no administrator tag' : 'a different password hash, which does not match this login';
   const message = `the backup gives the logged-in user ${name} ${change}: the restore could not finish. Log in as another administrator with --username`;
   return [{ check: 'definitions', level: 'blocker', message }];
 }

@@ -1,7 +1,9 @@
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareDefinitions, differencesJson, differencesText } from '../../../src/cluster/definitions/differences.js';
 import { jsonPieces } from '../../../src/cluster/definitions/lazy-list.js';
 import { parseDefinitions, requireDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
+import { hashPassword } from '../../../src/cluster/password-hash.js';
 
 const readDefinitions = (...input: Parameters<typeof parseDefinitions>) =>
   requireDefinitions(parseDefinitions(...input)).objects;
@@ -117,4 +119,24 @@ describe('a difference', () => {
 
 it.each(['[]', 'x', '{"queues":5}'])('refuses %s as definitions', (text) => {
   expect(() => readDefinitions(text, 'f.json')).toThrow(/f\.json/);
+});
+
+it('a plain password equals only its own hashes, on either side', () => {
+  const file = (user: object) => ({ users: [{ name: 'u', ...user }] });
+  const salts = fc.uint8Array({ minLength: 4, maxLength: 4 });
+  fc.assert(
+    fc.property(
+      fc.string({ unit: 'grapheme' }),
+      fc.constantFrom('sha256', 'sha512', 'md5'),
+      salts,
+      (password, algorithm, salt) => {
+        const password_hash = hashPassword(password, algorithm, salt);
+        const hashed = file({ password_hash, hashing_algorithm: `rabbit_password_hashing_${algorithm}` });
+        expect([compare(file({ password }), hashed), compare(hashed, file({ password }))]).toEqual([[], []]);
+        expect(compare(file({ password: `${password}x` }), hashed)).toHaveLength(1);
+        expect(compare(file({ password }), file({ password_hash, hashing_algorithm: 'of_a_plugin' }))).toHaveLength(1);
+      },
+    ),
+    { seed: 256 },
+  );
 });

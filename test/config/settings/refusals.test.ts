@@ -42,7 +42,7 @@ const refusals: Readonly<Record<string, Refusal>> = {
     error: DataError,
     says: 'Add -C CLUSTER',
   },
-  'a URL without scheme': { flags: { url: 'mq1:15672' }, error: UsageError, says: '--url: must be a URL' },
+  'a URL without scheme': { flags: { url: 'mq1:8080' }, error: UsageError, says: '--url: must be a URL' },
   'an invalid URL': { flags: { url: 'http://' }, error: UsageError, says: '--url: must be a valid URL' },
   'a URL of another kind': { flags: { url: 'amqp://mq1' }, error: UsageError, says: 'must begin with http' },
   'a URL with a query': { flags: { url: 'http://mq1?x=1' }, error: UsageError, says: 'must not contain a query (?)' },

@@ -5,6 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { Cluster } from '../../../src/cluster/cluster.js';
 import { previewImport } from '../../../src/cluster/definitions/import-preview.js';
 import { collectBytes, parseDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
+import { hashPassword } from '../../../src/cluster/password-hash.js';
 import { importPreviewLines, lockoutVerdicts, readBackupDefinitions } from '../../../src/operations/restore/survey.js';
 
 const boss = { name: 'boss', password_hash: 'one', tags: ['administrator'] };
@@ -15,7 +16,8 @@ async function verdictsFor(users: readonly object[]): Promise<readonly string[]>
   const api = { request: async () => ({ name: 'boss', tags: ['administrator'] }) };
   const objects = (list: readonly object[]) => parseDefinitions(JSON.stringify({ users: list }), 'definitions').objects;
   const outlook = previewImport(objects([boss, other]), objects(users));
-  const verdicts = await lockoutVerdicts({ api } as unknown as Cluster, outlook);
+  const answering = async () => ({ login: { username: 'boss', password: async () => 'right' } });
+  const verdicts = await lockoutVerdicts({ api, answering } as unknown as Cluster, outlook);
   return verdicts.map(({ level, message }) => `${level}: ${message}`);
 }
 
@@ -37,6 +39,12 @@ it('accepts a backup that leaves the logged-in user unchanged', async () => {
   expect(await verdictsFor([{ ...other, password_hash: 'two', tags: [] }])).toEqual([]);
   expect(await verdictsFor([{ ...boss, tags: ['administrator', 'management'] }])).toEqual([]);
   expect(await verdictsFor([{ name: 'new', password_hash: 'two', tags: [] }])).toEqual([]);
+});
+
+it('checks the password of the login against the hash in the backup', async () => {
+  expect(await verdictsFor([{ ...boss, password_hash: hashPassword('right') }])).toEqual([]);
+  expect(await verdictsFor([{ ...boss, password_hash: hashPassword('wrong') }])).toHaveLength(1);
+  expect(await verdictsFor([{ ...boss, password_hash: hashPassword('right'), tags: [] }])).toHaveLength(1);
 });
 
 it('names what a restore leaves in the cluster', () => {

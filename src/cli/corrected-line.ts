@@ -1,0 +1,46 @@
+import { commandHere } from '../advice.js';
+import type { CliError } from '../errors.js';
+import { hideInUri } from '../hide-secrets.js';
+import { redactedLine } from '../ssh/redact.js';
+import type { CommandClass } from './base-command.js';
+import { forOclif, unescapeValue } from './bridge.js';
+import { allFlags, takesSecret } from './command-syntax.js';
+import { displayedCommandName, programName } from './program.js';
+
+/** Adds the command line with the error's correction to its hint, unless that line would repeat a secret. */
+export function withCorrectedLine(
+  error: CliError,
+  command: CommandClass,
+  name: string,
+  argv: readonly string[],
+): CliError {
+  const { correction } = error;
+  if (correction === undefined || takesSecret(command)) return error;
+  const { options, args } = forOclif(
+    argv,
+    allFlags(command),
+    Object.values(command.args).some((arg) => arg.verbatim),
+  );
+  const wrong = options.find((option) => option.startsWith(`--${correction.option}=`));
+  // The value came from the environment.
+  if (wrong === undefined) return error;
+  const words = [
+    ...options.flatMap((option) => (option === wrong ? correction.words : asTyped(option))),
+    ...(args.some((word) => /^-./s.test(word)) ? ['--'] : []),
+    ...args,
+  ];
+  if (
+    words.some((word) => hideInUri(word) !== word || word.length > 200 || word.includes('\n')) ||
+    redactedLine(['rabbitmqctl', name, ...words]).includes('***')
+  )
+    return error;
+  const line = commandHere([programName(), ...displayedCommandName(name).split(' '), ...words]);
+  return Object.assign(error, { hint: `${error.hint}\n${line}` });
+}
+
+function asTyped(option: string): readonly string[] {
+  const [, name, escaped] = /^(.*?)=(.*)$/s.exec(option) ?? [];
+  if (name === undefined || escaped === undefined) return [option];
+  const value = unescapeValue(escaped);
+  return value.startsWith('-') ? [`${name}=${value}`] : [name, value];
+}
