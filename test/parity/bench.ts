@@ -177,7 +177,7 @@ export class Bench {
 
   async #request(step: HttpStep, row: Row) {
     const answer = await this.#fetch(step, row);
-    const mask = { columns: step.without ?? [] };
+    const mask = { columns: step.without ?? [], ...(step.drop && { drop: step.drop }) };
     return {
       code: answer.code,
       text: `${step.path} ${comparable(answer, { argv: ['--formatter', 'json'], unordered: true, mask })}`,

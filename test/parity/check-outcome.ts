@@ -15,9 +15,10 @@ export interface Shown {
 export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome): Shown {
   const onlyToolCrashes = tool.answer.code === 70 && ours.answer.code !== 70;
   const documented = differences.find(
-    ({ rows, versions, crashesOn }) =>
+    ({ rows, versions, crashesOn, explains }) =>
       versions.includes(version) &&
       (rows.some((argv) => String(argv) === String(row.argv)) ||
+        explains?.(tool.printed, ours.printed) ||
         (onlyToolCrashes && crashesOn !== undefined && String(row.argv).includes(String(crashesOn)))),
   );
   const stderrs = `\ntool: ${tool.answer.stderr}\nours: ${ours.answer.stderr}`;

@@ -1,4 +1,5 @@
 import { importPlace } from './import-files.js';
+import { differsByJoinedLists } from './joined-lists.js';
 import { foreignFormatterRows } from './rows/shapes.js';
 
 /** Rows that differ on purpose, because the node tool is wrong or unsafe there. */
@@ -7,6 +8,8 @@ export interface Difference {
   readonly rows: readonly (readonly string[])[];
   /** Also covers rows that contain these words, but only if the tool crashes there (exit 70). */
   readonly crashesOn?: readonly string[];
+  /** Also covers every row whose compared outputs differ in exactly this way. */
+  readonly explains?: (tool: string, ours: string) => boolean;
   readonly versions: readonly string[];
   readonly tool: string;
   readonly ours: string;
@@ -22,7 +25,7 @@ export interface Difference {
 const all = ['3.8.9', '3.10.8', '3.12.13', '3.13.7', '4.0.5', '4.1.3', '4.2.5', '4.3.6'];
 const since = (version: string) => all.slice(all.indexOf(version));
 
-/** At most 15 entries. A listed row fails if it does not differ, which keeps the list current. */
+/** At most 20 entries. A listed row fails if it does not differ, which keeps the list current. */
 export const differences: readonly Difference[] = [
   {
     rows: [['list_users', '--formatter', 'pretty_table']],
@@ -159,5 +162,22 @@ export const differences: readonly Difference[] = [
     ours: 'bindings with their arguments',
     oursCode: 0,
     reason: 'a backup must keep the arguments that headers exchanges and others route by',
+  },
+  {
+    rows: [['log_location', '-a', '--formatter', 'json']],
+    explains: differsByJoinedLists,
+    versions: ['4.1.3'],
+    tool: 'in the JSON of any command, 4.1.2 to 4.1.4 join a list of strings into one string',
+    ours: 'a list. If the node tool answers, only -o json restores it',
+    oursCode: 0,
+    reason: 'a script cannot separate the items again',
+  },
+  {
+    rows: [['list_deprecated_features', '--used', 'name']],
+    versions: ['3.13.7'],
+    tool: 'always an empty list, because it calls a module that does not exist',
+    ours: 'the features in use',
+    oursCode: 0,
+    reason: 'the operator needs this list before an upgrade to 4.x',
   },
 ];

@@ -61,6 +61,8 @@ export interface HttpStep {
   readonly mayFail?: true;
   /** Keys to leave out of the answer, at any depth. */
   readonly without?: readonly string[];
+  /** Text to leave out of the answer. */
+  readonly drop?: RegExp;
 }
 
 export interface ToolStep {

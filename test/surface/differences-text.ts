@@ -30,7 +30,13 @@ const tail = `
 - Rows from HTTP are sorted by virtual host and name. If the node tool answers, rabbitctl keeps its order, which is unsorted.
 - rabbitctl writes no escape sequences to pipes. Tools up to 3.12 write bold titles and line-drawing characters.
 - \`add_vhost --tags a,b\` on 3.10 stores a list, as later versions do. The tool of 3.10 stores one string.
-- \`add_user NAME -q\` and \`-s\` read the password from stdin on every version; the tool of 4.0.5 waits for ever.
+- \`add_user NAME -q\` and \`-s\` read the password from stdin on every version; since 3.12.12 the tool waits for ever.
+- From 3.11.17 to 3.13, changing a virtual host over HTTP adds \`default_queue_type: undefined\` to its metadata if it has no default
+  queue type. The tool adds no key.
+- \`encode\` reads only the passphrase from stdin. Without a value it exits with 64.
+- rabbitctl supports RabbitMQ 3.8 and later. On older versions many commands work over HTTP, and the others name this limit.
+- From 3.11.0 to 4.0.3, HTTP can close only a connection that the statistics list, so rabbitctl waits a few seconds for a new one.
+  In a cluster without statistics, \`close_connection\` needs the pid, and the other two commands use the node tool.
 - \`on-node\` and commands that change a node require \`-n\`, unless the node is this machine's default node.
 - On a terminal, control characters in names are made visible, so they cannot move the cursor.
 - \`trace_on\` and \`trace_off\` exit with 64 on an extra argument; the tool of 4.0.5 ignores it.

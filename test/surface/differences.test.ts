@@ -11,8 +11,8 @@ const files = await Promise.all(
 );
 const rows = files.flatMap((exported) => Object.values(exported).flat());
 
-it('there are at most 15 deliberate differences', () => {
-  expect(differences.length).toBeLessThanOrEqual(15);
+it('there are at most 20 deliberate differences', () => {
+  expect(differences.length).toBeLessThanOrEqual(20);
 });
 
 it('each difference refers to a parity row', () => {

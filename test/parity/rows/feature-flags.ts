@@ -18,8 +18,8 @@ export const featureFlagRows: readonly Row[] = [
   { argv: ['list_deprecated_features', '-s'], since: '3.13.0' },
   { argv: ['list_deprecated_features', 'nonsense'], since: '3.13.0' },
   { argv: ['list_deprecated_features', 'state'], since: '3.13.0' },
-  { argv: ['list_deprecated_features', '--used'], since: '3.13.0' },
-  { argv: ['list_deprecated_features', '--used', '--formatter', 'json'], since: '3.13.0' },
+  { argv: ['list_deprecated_features', '--used'], since: '4.0.0' },
+  { argv: ['list_deprecated_features', '--used', '--formatter', 'json'], since: '4.0.0' },
   ...['json', 'csv', 'erlang'].map(
     (formatter): Row => ({
       argv: ['list_deprecated_features', ...features, '--formatter', formatter],

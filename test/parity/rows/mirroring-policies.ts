@@ -26,5 +26,6 @@ export const mirroringPolicyRows: readonly Row[] = [
     withPolicies('rabbitmq-diagnostics', name),
     withPolicies('rabbitmq-diagnostics', name, '--formatter', 'json'),
   ]),
+  withPolicies('rabbitmqctl', 'list_deprecated_features', '--used', 'name'),
   { ...withPolicies('rabbitmqctl', 'remove_classic_queue_mirroring_from_policies'), code: 0 },
 ];

@@ -1,7 +1,9 @@
 import { get, put, type Row, remove, type Step } from '../row.js';
 
 const world: readonly Step[] = [remove('vhosts/meta'), put('vhosts/meta', { description: 'kept', tags: 'a,b' })];
-const probes = [get('vhosts/meta', 'cluster_state')];
+/** From 3.11.17 to 3.13, a PUT stores a missing default queue type as `undefined`; the tool stores no key. */
+const noQueueType = /,"default_queue_type":"undefined"|"default_queue_type":"undefined",/g;
+const probes = [{ ...get('vhosts/meta', 'cluster_state'), drop: noQueueType }];
 const both = (argv: readonly string[], more: Partial<Row> = {}): readonly Row[] => [
   { argv, setup: world, probes, ...more },
   { argv: [...argv, '--formatter', 'json'], setup: world, probes, ...more },
