@@ -55,11 +55,11 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['add_vhost', 'new', '--default-queue-type', 'nonsense']],
-    versions: ['3.8.9', '3.10.8', '3.12.13', '3.13.7', '4.0.5'],
+    versions: all.filter((version) => version !== '4.3.6'),
     tool: '3.8.9: no such option, exit 64; 3.10.8: banner, "invalid_queue_type", exit 69; 4.0.5: {:error, :invalid_queue_type, "nonsense"} on stdout, exit 0',
     ours: 'exit 65 like 4.3.6, without a request to the broker',
     oursCode: 65,
-    reason: '4.0.5 reports success after a failure; later versions reject the value first, with exit 65',
+    reason: '4.0.5 reports success after a failure; 4.2.8 and 4.3.2 reject the value first, with exit 65',
   },
   {
     rows: [['add_vhost', '']],
@@ -175,7 +175,7 @@ export const differences: readonly Difference[] = [
   {
     rows: [['list_deprecated_features', '--used', 'name']],
     versions: ['3.13.7'],
-    tool: 'always an empty list, because it calls a module that does not exist',
+    tool: 'always an empty list, also in 4.x, because it calls a module that does not exist',
     ours: 'the features in use',
     oursCode: 0,
     reason: 'the operator needs this list before an upgrade to 4.x',

@@ -46,7 +46,7 @@ export const vhostMetadataRows: readonly Row[] = [
   ...both(['enable_vhost_deletion_protection', 'nothing'], protecting),
   ...both(['disable_vhost_deletion_protection', 'nothing'], protecting),
   ...both(['update_vhost_metadata', 'meta', '--protected-from-deletion'], protecting),
-  ...both(['update_vhost_metadata', 'meta', '--default-queue-type', ''], { ...protecting, code: 65 }),
+  ...both(['update_vhost_metadata', 'meta', '--default-queue-type', ''], { ...protecting, since: '4.2.8', code: 65 }),
   ...both(['delete_vhost', 'meta'], {
     ...protecting,
     setup: [...protecting.setup, protect],
