@@ -40,6 +40,9 @@ export interface ClusterNode {
   readonly proc_used?: number;
   readonly proc_total?: number;
   readonly run_queue?: number;
+  /** Per second. */
+  readonly connection_created_details?: { readonly rate?: number };
+  readonly channel_created_details?: { readonly rate?: number };
   readonly [column: string]: unknown;
 }
 

@@ -126,8 +126,10 @@ export async function checkPeerConnections(
 ): Promise<Branch> {
   const title = 'to the other nodes';
   if (others.length === 0) return { title, items: [skipped('others', 'no other node is known: name at least two')] };
+  if (inspected.machine.facts === undefined)
+    return { title, items: [skipped('others', 'not checked: the machine was not inspected')] };
   const { found: connections } = await askEach(
-    inspected.machine.facts === undefined ? [] : others,
+    others,
     async (other) => [await checkConnection(inspected.node, other)],
     ({ node }, error) => skipped(node.name, error.message),
   );
@@ -143,7 +145,8 @@ async function checkConnection(from: Node, { node, machine }: InspectedNode): Pr
     deadline: 20_000,
   });
   if (code === 127) return skipped(node.name, 'not tested: the machine has no bash');
-  return connectionDiagnosis(node.name, host, stdout, port === undefined);
+  const why = machine.facts === undefined ? 'the port of the node is unknown' : 'the node is not running';
+  return connectionDiagnosis(node.name, host, stdout, port === undefined ? ` (epmd only: ${why})` : '');
 }
 
 // /dev/tcp is built into bash, so nothing needs to be installed.
@@ -155,7 +158,7 @@ echo "address $address"
 for port; do timeout 4 bash -c "exec 3<>/dev/tcp/$host/$port" 2>/dev/null || echo "closed $port"; done
 `;
 
-function connectionDiagnosis(name: string, host: string, output: string, isDown: boolean): Diagnosis {
+function connectionDiagnosis(name: string, host: string, output: string, limit: string): Diagnosis {
   if (output.startsWith('unresolved')) {
     return failure(
       name,
@@ -165,8 +168,8 @@ function connectionDiagnosis(name: string, host: string, output: string, isDown:
   }
   const closed = [...output.matchAll(/^closed (\d+)$/gm)].map(([, port = '']) => port);
   const address = /^address (.*)$/m.exec(output)?.[1];
-  if (closed.length === 0)
-    return ok(name, `${host} is ${address} there, and answers${isDown ? ' (epmd only: the node is not running)' : ''}`);
+  if (address === undefined) return skipped(name, 'not checked: the connection test printed no result');
+  if (closed.length === 0) return ok(name, `${host} is ${address} there, and answers${limit}`);
   const advice = `Open these ports in both directions: 4369 (epmd) and 25672 (Erlang distribution). Does epmd run there, and is ${address} the right address?`;
   return failure(name, `${host} (${address}) cannot be reached at port ${closed.join(', ')}`, advice);
 }

@@ -8,7 +8,8 @@ import { type CheckedKind, findRefusals, type Refusal } from '../cluster/definit
 import { migrationAdvice } from '../cluster/mirroring.js';
 import { CheckFailed, NotPermitted } from '../errors.js';
 import { runAsRoot } from '../ssh/sudo.js';
-import { type HealthFinding, joinNames, type Outcome, outcome, queueName } from './finding.js';
+import { type HealthFinding, joinNames, notChecked, type Outcome, queueName } from './finding.js';
+import { hiddenVhosts, hiddenVhostsReason } from './missing-data.js';
 import { firstNode, type NamedNode } from './node-queries.js';
 import { answering, type Snapshot } from './snapshot.js';
 import { unreportedFeatures } from './tables/version-requirements.js';
@@ -23,7 +24,10 @@ export async function checkDeprecatedFeatures(snapshot: Pick<Snapshot, 'nodes'>)
     reported.push(...used);
     const version = member.overview.rabbitmq_version ?? '';
     const others = unreportedFeatures(version).filter((name) => !used.some(({ names }) => names?.includes(name)));
-    return [...(await featuresInDefinitions(member, version, others))].map(([name, users]) => inUse(name, users));
+    for (const [name, users] of await featuresInDefinitions(member, version, others)) reported.push(inUse(name, users));
+    const hidden = await hiddenVhosts(member.node.api);
+    if (hidden.length > 0) throw new CheckFailed(hiddenVhostsReason(hidden));
+    return [];
   });
   return { ...defined, found: [...reported, ...defined.found] };
 }
@@ -158,7 +162,7 @@ export function checkStableFlags(
 /** Runs `checkStableFlags` on a snapshot. Sends no request during an upgrade. */
 export async function checkFeatureFlags(snapshot: Snapshot): Promise<Outcome> {
   const versions = answering(snapshot.nodes).map(({ overview }) => overview.rabbitmq_version);
-  if (new Set(versions).size > 1) return outcome([]);
+  if (new Set(versions).size > 1) return notChecked(['feature-flags'], 'the nodes run different versions');
   return firstNode(snapshot, 'feature-flags', async ({ node }) =>
     checkStableFlags(await listFeatureFlags(node.api), versions),
   );

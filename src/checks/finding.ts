@@ -4,7 +4,8 @@ import type { CliError } from '../errors.js';
 
 /** In the order in which passed checks are listed. */
 export const checkNames = [
-  ...['reach', 'members', 'running', 'partitions', 'maintenance', 'alarms', 'memory', 'disk', 'file-descriptors'],
+  ...['reach', 'members', 'running', 'partitions', 'maintenance', 'lock-out'],
+  ...['alarms', 'memory', 'disk', 'file-descriptors'],
   ...['listeners', 'vhosts', 'leaders', 'quorum', 'mirrors', 'metadata-store', 'queue-length', 'unacknowledged'],
   ...['connection-churn', 'channel-churn', 'feature-flags', 'deprecated-features', 'certificates', 'versions', 'clock'],
   ...['queues', 'consumers'],
@@ -55,6 +56,13 @@ export const outcome = (found: readonly HealthFinding[], notChecked: readonly No
   found,
   notChecked,
 });
+
+/** Marks several checks as not checked for one reason. */
+export const notChecked = (checks: readonly CheckName[], reason: string, node?: string): Outcome =>
+  outcome(
+    [],
+    checks.map((check) => ({ check, reason, ...(node !== undefined && { node }) })),
+  );
 
 /** Merges several outcomes. */
 export const mergeOutcomes = (outcomes: readonly Outcome[]): Outcome => ({
@@ -109,10 +117,9 @@ export function groupByMessage<Said extends { readonly node?: string }>(
 export type Thresholds = Readonly<Record<ThresholdName, Threshold>>;
 
 /** Returns the level of a value. It must pass the threshold: 80 % of memory is still ok with a threshold of 80. */
-export function levelOf(name: ThresholdName, value: number | undefined, limits: Thresholds): Level {
+export function levelOf(name: ThresholdName, value: number, limits: Thresholds): Level {
   const { warning, critical } = limits[name];
-  const passes = (limit: number | undefined) =>
-    limit !== undefined && value !== undefined && isWorse(name, value, limit);
+  const passes = (limit: number | undefined) => limit !== undefined && isWorse(name, value, limit);
   if (passes(critical)) return 'critical';
   return passes(warning) ? 'warning' : 'ok';
 }

@@ -5,6 +5,7 @@ import { path } from '../api/management-api.js';
 import { getEffectiveConfiguration } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
 import type { Node } from '../cluster/cluster.js';
+import { listenersViaTool } from '../cluster/discovery.js';
 import { CheckFailed, NotFound } from '../errors.js';
 import { type HealthFinding, levelOf, type Outcome, outcome, type Thresholds } from './finding.js';
 import { askNodeTool, eachNode } from './node-queries.js';
@@ -14,11 +15,19 @@ import { settingsOfTerms } from './tables/config-settings.js';
 /** Finds configured ports on which a node does not listen. */
 export const checkListeners = (snapshot: Snapshot): Promise<Outcome> =>
   eachNode(snapshot, 'listeners', async (member) => {
-    const open = (member.overview.listeners ?? []).filter(({ node }) => node === member.name).map(({ port }) => port);
-    if (open.length === 0) throw new CheckFailed('only users with the monitoring tag can see its listeners');
     const configured = configuredPorts(await environmentOf(member));
+    const open = await openPorts(member);
     return configured.filter(({ port }) => !open.includes(port)).map((missing) => findingOf(member.name, missing));
   });
+
+async function openPorts({ name, node, overview }: AnsweringNode): Promise<readonly unknown[]> {
+  const listed = overview.listeners?.filter((listener) => listener.node === name);
+  if (listed?.length) return listed.map(({ port }) => port);
+  if (overview.disable_stats !== true) throw new CheckFailed('the node does not report its listeners');
+  // The check of a port on which no node listens fails with the list of open ports (since 3.8.10).
+  const ports = (await healthCheckIfSupported(node.api, path`health/checks/port-listener/0`))?.answer.ports;
+  return Array.isArray(ports) ? ports : (await listenersViaTool(node)).map(({ port }) => port);
+}
 
 const findingOf = (node: string, { protocol, port }: ConfiguredPort): HealthFinding => ({
   ...{ check: 'listeners', level: 'critical', node, value: port },

@@ -16,6 +16,8 @@ export interface InspectedMachine {
   readonly facts?: InspectedFacts;
   readonly clock?: ClockOffset;
   readonly log?: string;
+  /** The checks whose probe failed, with the reason. */
+  readonly unanswered?: readonly Diagnosis[];
 }
 
 /** Missing facts are undefined. */
@@ -49,31 +51,31 @@ export async function inspectMachine({ host, name }: Node, apiOnly: boolean): Pr
     () => ok('root', 'without a password'),
   );
   if (root.value === undefined) return { items: [login.item, root.item] };
+  const unanswered: Diagnosis[] = [];
+  // The other probes may still succeed.
+  const unlessFailed = <T>(checks: readonly string[], work: Promise<T>) =>
+    work.catch((error: unknown) => {
+      if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+      unanswered.push(...checks.map((check) => skipped(check, `not checked: ${error.message}`)));
+      return undefined;
+    });
   const [probe, facts, clock, log] = await Promise.all([
-    unlessFailed(nodeBroker(host, name).probe()),
+    unlessFailed(['service'], nodeBroker(host, name).probe()),
     unlessFailed(
+      ['package', 'cookie', 'disk', 'epmd'],
       runAsRoot(host, ['sh', '-c', factsScript], { deadline: 30_000 }).then(({ stdout }) => parseFacts(stdout)),
     ),
-    unlessFailed(clockOffset(host)),
-    unlessFailed(readLogTail({ host, name })),
+    unlessFailed(['clock'], clockOffset(host)),
+    unlessFailed(['log'], readLogTail({ host, name })),
   ]);
   return {
     items: [login.item, root.item],
+    unanswered,
     ...(probe && { probe }),
     ...(facts && { facts }),
     ...(clock && { clock }),
     ...(log !== undefined && { log }),
   };
-}
-
-/** Returns undefined if a probe is refused or times out, because the other probes may still succeed. */
-async function unlessFailed<T>(probe: Promise<T>): Promise<T | undefined> {
-  try {
-    return await probe;
-  } catch (error) {
-    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    return undefined;
-  }
 }
 
 const factsScript = `

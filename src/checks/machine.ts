@@ -16,6 +16,7 @@ export function checkMachine(node: string, machine: InspectedMachine): Branch {
       ...(probe === undefined ? [] : [service(node, machine), ...registration(node, machine)]),
       ...checkMachineClock(machine.clock),
       ...log(node, machine),
+      ...(machine.unanswered ?? []),
     ],
   };
 }
@@ -103,9 +104,10 @@ function service(node: string, { probe }: InspectedMachine): Diagnosis {
 
 function registration(node: string, { probe, facts }: InspectedMachine): readonly Diagnosis[] {
   if (probe === undefined || (probe.service !== 'active' && probe.processes === 0)) return [];
-  const port = facts?.epmd.get(headOf(node));
+  if (facts === undefined) return [];
+  const port = facts.epmd.get(headOf(node));
   if (port !== undefined) return [ok('epmd', `knows ${headOf(node)} at port ${port}`)];
-  const others = [...(facts?.epmd.keys() ?? [])];
+  const others = [...facts.epmd.keys()];
   const message = others.length > 0 ? `knows ${others.join(', ')} and not ${headOf(node)}` : 'knows no node';
   return [
     failure(
@@ -118,6 +120,8 @@ function registration(node: string, { probe, facts }: InspectedMachine): readonl
 
 function log(node: string, { log: text, probe }: InspectedMachine): readonly Diagnosis[] {
   if (text === undefined) return [];
+  if (text.trim() === '')
+    return [skipped('log', 'not checked: the journal and /var/log/rabbitmq have no lines of this node')];
   const lines = text
     .split('\n')
     .filter((line) => /\[(error|critical)\]|BOOT FAILED|CRASH REPORT|\.\.\.\{exit,/i.test(line));

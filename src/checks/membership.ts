@@ -1,10 +1,10 @@
 import { commandToType } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
 import type { Overview } from '../api/overview.js';
-import { type HealthFinding, mergeOutcomes, type Outcome, outcome } from './finding.js';
+import { type HealthFinding, mergeOutcomes, notChecked, type Outcome, outcome } from './finding.js';
 import { firstNode, type NamedNode } from './node-queries.js';
 import { checkReach, hangingAdvice, hangs } from './reach.js';
-import { membersOf, type Snapshot } from './snapshot.js';
+import { answering, membersOf, rowOf, type Snapshot, whyUnreported } from './snapshot.js';
 import { drainedNodes, type NodeView, viewsOf } from './views.js';
 
 /** Compares the nodes' views to find membership conflicts and nodes that are down, partitioned or drained. */
@@ -26,8 +26,18 @@ export async function checkMembership(snapshot: Snapshot): Promise<Outcome> {
       ...configuredNonMembers(snapshot, members),
     ]),
     drained,
+    ...unknownPartitions(snapshot, members),
     checkReach(snapshot, members, isOut),
   ]);
+}
+
+/** Nodes that see each other again may still have separate databases. Only their lists of partitions show that. */
+function unknownPartitions({ nodes }: Snapshot, members: readonly string[]): readonly Outcome[] {
+  const rows = answering(nodes).flatMap(({ view }) => view);
+  const running = members.filter((name) => rowOf(name, nodes) !== undefined);
+  return (members.length < 2 ? [] : running)
+    .filter((name) => !rows.some((row) => row.name === name && row.partitions !== undefined))
+    .map((name) => notChecked(['partitions'], whyUnreported('partitions', name, nodes), name));
 }
 
 /** Describes a disagreement between views. `hanging` names the nodes that accept connections but do not answer. */

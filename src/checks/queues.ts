@@ -9,6 +9,7 @@ import {
   joinNames,
   levelOf,
   mergeOutcomes,
+  notChecked,
   type Outcome,
   outcome,
   queueName,
@@ -17,9 +18,11 @@ import {
   thresholdText,
 } from './finding.js';
 import { hasStaleMirror, type MirroredQueue, staleMirrorsFinding } from './mirrors.js';
+import { hiddenVhosts, hiddenVhostsReason, statisticsOff } from './missing-data.js';
 import { askEach, firstNode, type NamedNode } from './node-queries.js';
+import { isOutOfService, scanQueues } from './queue-scan.js';
 import { type CriticalQueue, queuesInAnswer } from './quorum.js';
-import { answering, type Snapshot } from './snapshot.js';
+import { type AnsweringNode, answering, type Snapshot } from './snapshot.js';
 
 /**
  * Finds queues and streams that are down, leaderless or long, or have unsynchronised mirrors or many unacknowledged
@@ -30,50 +33,86 @@ export async function checkQueues(snapshot: Snapshot): Promise<Outcome> {
     const names = queueNames((await withoutElectedLeader({ node, name })) ?? []);
     return names.length === 0 ? [] : [leaderlessFinding(names)];
   });
-  const listing = firstNode(snapshot, 'leaders', async ({ node }) => {
-    const problems = await scanQueues(queueItems(node.api, undefined, columns), snapshot.limits);
-    return [
-      ...(problems.leaderless.length === 0 ? [] : [leaderlessFinding(problems.leaderless)]),
-      ...(problems.mirrors.length === 0 ? [] : [staleMirrorsFinding(problems.mirrors)]),
-      ...thresholdFindings('queue-length', problems.long, snapshot.limits),
-      ...thresholdFindings('unacknowledged', problems.unacknowledged, snapshot.limits),
-    ];
+  return mergeLeaderless(mergeOutcomes(await Promise.all([checkListedQueues(snapshot), unelected])));
+}
+
+async function checkListedQueues(snapshot: Snapshot): Promise<Outcome> {
+  const mayHaveMirrors = answering(snapshot.nodes).some(({ overview }) => overview.rabbitmq_version?.startsWith('3.'));
+  const checks: readonly QueueCheck[] = [
+    'leaders',
+    ...(mayHaveMirrors ? ['mirrors' as const] : []),
+    'queue-length',
+    'unacknowledged',
+  ];
+  const parts: Outcome[] = [];
+  const failure = await firstNode(snapshot, 'leaders', async (member) => {
+    parts.push(await judgeQueues(member, checks, snapshot));
+    const hidden = await hiddenVhosts(member.node.api);
+    if (hidden.length > 0) parts.push(notChecked(checks, hiddenVhostsReason(hidden)));
+    return [];
   });
-  return mergeLeaderless(mergeOutcomes(await Promise.all([listing, unelected])));
+  // All these checks read the same list, so its failure applies to each.
+  const reasons = [
+    ...failure.found.map(() => 'the queues could not be listed'),
+    ...failure.notChecked.map(({ reason }) => reason),
+  ];
+  return mergeOutcomes([...parts, outcome(failure.found), ...reasons.map((reason) => notChecked(checks, reason))]);
 }
 
-const columns = [
-  ...['type', 'state', 'leader', 'node', 'messages', 'messages_unacknowledged'],
-  ...['slave_nodes', 'synchronised_slave_nodes'],
-];
-
-interface QueueProblems {
-  readonly leaderless: string[];
-  readonly mirrors: MirroredQueue[];
-  readonly long: Amount[];
-  readonly unacknowledged: Amount[];
-}
+type QueueCheck = 'leaders' | 'mirrors' | 'queue-length' | 'unacknowledged';
 
 interface Amount {
   readonly name: string;
   readonly count: number;
+  readonly isStream: boolean;
 }
 
-/** Streams the queues in one pass: a cluster may have 100,000 of them. */
-async function scanQueues(items: AsyncIterable<readonly Queue[]>, limits: Thresholds): Promise<QueueProblems> {
-  const problems: QueueProblems = { leaderless: [], mirrors: [], long: [], unacknowledged: [] };
-  for await (const batch of items) {
-    for (const queue of batch) {
-      const { messages: count = 0, messages_unacknowledged: pending = 0 } = queue;
-      const name = queueName(queue.vhost, queue.name);
-      if (isLeaderless(queue)) problems.leaderless.push(name);
-      if (hasStaleMirror(queue)) problems.mirrors.push({ name: queue.name ?? '', vhost: queue.vhost ?? '/' });
-      if (levelOf('queue-length', count, limits) !== 'ok') problems.long.push({ name, count });
-      if (levelOf('unacknowledged', pending, limits) !== 'ok') problems.unacknowledged.push({ name, count: pending });
-    }
-  }
-  return problems;
+async function judgeQueues(
+  member: AnsweringNode,
+  checks: readonly QueueCheck[],
+  { limits }: Snapshot,
+): Promise<Outcome> {
+  const leaderless: string[] = [];
+  const mirrors: MirroredQueue[] = [];
+  const large = { 'queue-length': [] as Amount[], unacknowledged: [] as Amount[] };
+  const unknown: Record<QueueCheck, string[]> = { leaders: [], mirrors: [], 'queue-length': [], unacknowledged: [] };
+  await scanQueues(member, ({ queue, hasStatistics }) => {
+    const name = queueName(queue.vhost, queue.name);
+    const isStream = queue.type === 'stream';
+    const measure = (check: keyof typeof large, count: number | undefined) => {
+      if (count !== undefined && levelOf(check, count, limits) !== 'ok') large[check].push({ name, count, isStream });
+      // A queue that is down may report 0 or an old count.
+      else if (count === undefined || isOutOfService(queue)) unknown[check].push(name);
+    };
+    if (isLeaderless(queue)) leaderless.push(name);
+    else if (queue.state === undefined || isStreamWithoutPlacement(queue)) unknown.leaders.push(name);
+    if (hasStaleMirror(queue)) mirrors.push({ name: queue.name ?? '', vhost: queue.vhost ?? '/' });
+    else if (!hasStatistics && mayBeMirrored(queue)) unknown.mirrors.push(name);
+    measure('queue-length', queue.messages);
+    if (!isStream) measure('unacknowledged', queue.messages_unacknowledged);
+  });
+  const cause =
+    member.overview.disable_stats === true ? statisticsOff : 'a queue that is down or new has no statistics';
+  return outcome(
+    [
+      ...(leaderless.length === 0 ? [] : [leaderlessFinding(leaderless)]),
+      ...(mirrors.length === 0 ? [] : [staleMirrorsFinding(mirrors)]),
+      ...thresholdFindings('queue-length', large['queue-length'], limits),
+      ...thresholdFindings('unacknowledged', large.unacknowledged, limits),
+    ],
+    checks
+      .filter((check) => unknown[check].length > 0)
+      .map((check) => ({ check, reason: `unknown for ${joinNames(unknown[check])}, because ${cause}` })),
+  );
 }
+
+/** Only a policy adds mirrors. A queue that reports no count has not reported its policy either. */
+const mayBeMirrored = ({ type, policy, messages }: Queue): boolean =>
+  type === 'classic' && (Boolean(policy) || messages === undefined);
+
+/** With `management.enable_queue_totals`, the list never names the node of a stream. */
+const isStreamWithoutPlacement = ({ type, state, leader, node }: Queue): boolean =>
+  type === 'stream' && state === 'running' && leader === undefined && node === undefined;
 
 /** Lists the longest queue first; it determines the level. */
 function thresholdFindings(
@@ -83,8 +122,10 @@ function thresholdFindings(
 ): readonly HealthFinding[] {
   const sorted = amounts.toSorted((a, b) => b.count - a.count);
   const most = sorted[0]?.count;
+  if (most === undefined) return [];
   const level = levelOf(check, most, limits);
-  if (level === 'ok' || most === undefined) return [];
+  if (level === 'ok') return [];
+  const streams = sorted.filter(({ isStream }) => isStream).map(({ name }) => name);
   const names = sorted.map(({ name }) => name);
   const shown = joinNames(sorted.map(({ name, count }) => `${name} (${formatNumber(count)})`));
   const what = check === 'queue-length' ? 'messages' : 'unacknowledged messages';
@@ -96,7 +137,10 @@ function thresholdFindings(
       names,
       value: most,
       message: `queues have ${threshold} ${what}: ${shown}`,
-      advice: advice[check](),
+      advice: [
+        ...(streams.length < sorted.length ? [advice[check]()] : []),
+        ...(streams.length > 0 ? [streamAdvice(streams)] : []),
+      ].join('\n'),
     },
   ];
 }
@@ -107,6 +151,9 @@ const advice = {
   unacknowledged: () =>
     `Consumers take messages and do not acknowledge them: ${commandToType('list_channels', ['name', 'prefetch_count', 'messages_unacknowledged'])}`,
 } as const;
+
+const streamAdvice = (names: readonly string[]): string =>
+  `Consumers do not shorten a stream (${joinNames(names)}). Limit it with max-age or max-length-bytes in a policy, or raise --queue-length.`;
 
 /** Merges the leaderless queues from both sources into one finding. */
 function mergeLeaderless({ found, notChecked }: Outcome): Outcome {
@@ -130,10 +177,11 @@ export async function listLeaderlessQueues(via: NamedNode): Promise<readonly str
 }
 
 /** Needs the columns type, state, leader and node. A quorum queue that has lost its majority still names its last leader. */
-export const isLeaderless = ({ state, type, leader, node }: Queue): boolean =>
-  (state !== undefined && outOfService.has(state)) || (type !== 'classic' && state !== undefined && !(leader ?? node));
-
-const outOfService: ReadonlySet<string> = new Set(['down', 'minority', 'stopped', 'crashed', 'terminated']);
+export function isLeaderless(queue: Queue): boolean {
+  const { state, type, leader, node } = queue;
+  if (isOutOfService(queue)) return true;
+  return type !== 'classic' && state !== undefined && !(leader ?? node) && !isStreamWithoutPlacement(queue);
+}
 
 /**
  * Returns the quorum queues of all virtual hosts that this member sees without an elected leader. Undefined before 4.1,

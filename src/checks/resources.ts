@@ -11,13 +11,13 @@ import {
   type HealthFinding,
   levelOf,
   mergeOutcomes,
+  notChecked,
   type Outcome,
   outcome,
-  type Thresholds,
   thresholdText,
 } from './finding.js';
 import { askNodeToolOrThrow, eachNode, type NamedNode } from './node-queries.js';
-import { membersOf, rowOf, type Snapshot } from './snapshot.js';
+import { membersOf, rowOf, type Snapshot, whyUnreported } from './snapshot.js';
 
 /** Deduplicates the alarms, because each node reports those of the whole cluster. */
 async function checkClusterAlarms(snapshot: Snapshot): Promise<Outcome> {
@@ -84,100 +84,72 @@ const alarmTexts: Readonly<Record<Alarm['resource'], (node: string) => Pick<Heal
 export async function checkResources(snapshot: Snapshot): Promise<Outcome> {
   const raised = await checkClusterAlarms(snapshot);
   const alarmed = new Set(raised.found.map(({ node, names }) => `${node} ${names?.[0]}`));
-  const rows = membersOf(snapshot.nodes).flatMap((name): readonly ClusterNode[] => {
-    const row = rowOf(name, snapshot.nodes);
-    return row === undefined ? [] : [row];
-  });
-  const near = rows.flatMap((row) => usageFindings(row, snapshot.limits));
+  const near = measureMembers(snapshot, usage);
   // Omit threshold findings that an alarm already covers.
-  return mergeOutcomes([raised, outcome(near.filter(({ node, check }) => !alarmed.has(`${node} ${check}`)))]);
+  const found = near.found.filter(({ node, check }) => !alarmed.has(`${node} ${check}`));
+  return mergeOutcomes([raised, { ...near, found }]);
 }
 
-function usageFindings(row: ClusterNode, limits: Thresholds): readonly HealthFinding[] {
-  const { mem_used: memory, mem_limit: memoryLimit, fd_used: open, fd_total: fileLimit, disk_free: free } = row;
-  const headroom = row.disk_free_limit === undefined || free === undefined ? undefined : free - row.disk_free_limit;
-  return [
-    ...thresholdFinding('memory', row, percent(memory, memoryLimit), limits, ({ value, than }) => ({
-      message: `uses ${value} % of its memory limit (${than})`,
-      advice: `At 100 % publishers are blocked. See what uses it: ${commandToType('memory_breakdown', [], { node: row.name ?? 'NODE' })}`,
-    })),
-    ...thresholdFinding(
-      'disk',
-      row,
-      headroom === undefined ? undefined : headroom / 1e6,
-      limits,
-      ({ value, than }) => ({
-        message: `has ${value} MB of disk left until publishers are blocked (${than})`,
-        advice: 'Free up space on its data disk, or move the data to a larger disk.',
-      }),
-    ),
-    ...thresholdFinding('file-descriptors', row, percent(open, fileLimit), limits, ({ value, than }) => ({
-      message: `uses ${value} % of its file descriptors (${than})`,
-      advice: 'Close unused connections, or raise LimitNOFILE of the service that runs this node.',
-    })),
-  ];
+/** Checks connection and channel churn, using each node's own rate over the last few seconds. */
+export const checkChurn = async (snapshot: Snapshot): Promise<Outcome> =>
+  measureMembers(snapshot, [
+    churn('connection', commandToType('list_connections')),
+    churn('channel', commandToType('list_channels')),
+  ]);
+
+/** A figure of a node that has a threshold. */
+interface Measure {
+  readonly check: ThresholdName & CheckName;
+  /** Undefined if the row lacks the figure. */
+  of(row: ClusterNode): number | undefined;
+  readonly keepsFraction?: boolean;
+  message(value: string): string;
+  advice(node: string): string;
 }
 
-function thresholdFinding(
-  check: ThresholdName & CheckName,
-  { name }: ClusterNode,
-  measure: number | undefined,
-  limits: Thresholds,
-  describe: (measurement: { value: string; than: string }) => Pick<HealthFinding, 'message' | 'advice'>,
-): readonly HealthFinding[] {
-  const level = levelOf(check, measure, limits);
-  if (level === 'ok' || measure === undefined || name === undefined) return [];
-  const value = Math.round(measure);
-  return [
-    {
-      check,
-      level,
-      node: name,
-      value,
-      ...describe({ value: formatNumber(value), than: thresholdText(check, level, limits) }),
-    },
-  ];
+function measureMembers({ nodes, limits }: Snapshot, measures: readonly Measure[]): Outcome {
+  const measure = (node: string, { check, of, keepsFraction, message, advice }: Measure): Outcome => {
+    const measured = of(rowOf(node, nodes) ?? {});
+    if (typeof measured !== 'number') return notChecked([check], whyUnreported(check, node, nodes), node);
+    const level = levelOf(check, measured, limits);
+    if (level === 'ok') return outcome([]);
+    const value = keepsFraction ? measured : Math.round(measured);
+    const text = `${message(formatNumber(value))} (${thresholdText(check, level, limits)})`;
+    return outcome([{ check, level, node, value, message: text, advice: advice(node) }]);
+  };
+  return mergeOutcomes(membersOf(nodes).flatMap((node) => measures.map((one) => measure(node, one))));
 }
+
+const usage: readonly Measure[] = [
+  {
+    check: 'memory',
+    of: (row) => percent(row.mem_used, row.mem_limit),
+    message: (value) => `uses ${value} % of its memory limit`,
+    advice: (node) =>
+      `At 100 % publishers are blocked. See what uses it: ${commandToType('memory_breakdown', [], { node })}`,
+  },
+  {
+    check: 'disk',
+    of: ({ disk_free: free, disk_free_limit: limit }) =>
+      free === undefined || limit === undefined ? undefined : (free - limit) / 1e6,
+    message: (value) => `has ${value} MB of disk left until publishers are blocked`,
+    advice: () => 'Free up space on its data disk, or move the data to a larger disk.',
+  },
+  {
+    check: 'file-descriptors',
+    of: (row) => percent(row.fd_used, row.fd_total),
+    message: (value) => `uses ${value} % of its file descriptors`,
+    advice: () => 'Close unused connections, or raise LimitNOFILE of the service that runs this node.',
+  },
+];
 
 const percent = (used: number | undefined, limit: number | undefined): number | undefined =>
   used === undefined || limit === undefined || limit <= 0 ? undefined : (used / limit) * 100;
 
-/** Checks connection and channel churn, using each node's own rate over the last few seconds. */
-export const checkChurn = async ({ nodes, limits }: Snapshot): Promise<Outcome> =>
-  outcome(
-    nodes.flatMap(({ name, view, indirect }) => {
-      const row = (indirect === undefined ? view?.find((peer) => peer.name === name) : rowOf(name, nodes)) ?? {};
-      return [
-        ...churnFinding('connection', name, rateOf(row.connection_created_details), limits),
-        ...churnFinding('channel', name, rateOf(row.channel_created_details), limits),
-      ];
-    }),
-  );
-
-function churnFinding(
-  kind: 'connection' | 'channel',
-  node: string,
-  rate: number | undefined,
-  limits: Thresholds,
-): readonly HealthFinding[] {
-  const check = `${kind}-churn` as const;
-  const level = levelOf(check, rate, limits);
-  if (level === 'ok' || rate === undefined) return [];
-  return [
-    {
-      ...{ check, level, node, value: rate },
-      message: `has ${formatNumber(rate)} new ${kind}s a second (${thresholdText(check, level, limits)})`,
-      advice: `Clients should keep their ${kind}s open. List them: ${listCommands[kind]()}`,
-    },
-  ];
-}
-
-function rateOf(details: unknown): number | undefined {
-  const { rate } = asRecord(details);
-  return typeof rate === 'number' ? rate : undefined;
-}
-
-const listCommands = {
-  connection: () => commandToType('list_connections'),
-  channel: () => commandToType('list_channels'),
-} as const;
+const churn = (kind: 'connection' | 'channel', listCommand: string): Measure => ({
+  check: `${kind}-churn`,
+  of: (row) => row[`${kind}_created_details`]?.rate,
+  keepsFraction: true,
+  message: (value) => `has ${value} new ${kind}s a second`,
+  advice: () => `Clients should keep their ${kind}s open. List them: ${listCommand}`,
+});

@@ -7,6 +7,7 @@ import type { Cluster, Node } from '../cluster/cluster.js';
 import { isAddressOf, nodesBehind } from '../cluster/load-balancer.js';
 import { CliError, Interrupted, Unavailable } from '../errors.js';
 import type { CheckName, NotChecked, Thresholds } from './finding.js';
+import { statisticsOff } from './missing-data.js';
 
 /** One node's own responses, or the error that prevented them. */
 export interface NodeAnswers {
@@ -20,6 +21,8 @@ export interface NodeAnswers {
   readonly answersWhoami: boolean;
   /** Why this client cannot send a request to this very node. Any responses came through a load balancer. */
   readonly indirect?: string;
+  /** Why the node tool could not replace the statistics of this node. */
+  readonly withoutFigures?: string;
 }
 
 /** A node that has answered. */
@@ -157,21 +160,27 @@ function usesListenerPort({ node }: NodeAnswers, answers: readonly NodeAnswers[]
   return answering(answers).some(({ overview }) => overview.listeners?.some(({ port }) => port === used));
 }
 
-/** Checks that only the node itself can answer. */
-const ownChecks: readonly CheckName[] = [
-  'reach',
-  'members',
-  'listeners',
-  'quorum',
-  'metadata-store',
-  'certificates',
-  'clock',
-];
+/** Checks that only the node itself can answer over HTTP. */
+const ownChecks: readonly CheckName[] = ['listeners', 'quorum', 'metadata-store', 'certificates'];
 
-/** Lists the checks that are missing for running nodes that could not be asked directly. */
-export const notAskedDirectly = (nodes: readonly NodeAnswers[]): readonly NotChecked[] =>
-  nodes.flatMap(({ name: node, indirect: reason, overview }) => {
-    if (reason === undefined || rowOf(node, nodes) === undefined) return [];
-    const checks: readonly CheckName[] = overview === undefined ? [...ownChecks, 'versions'] : ownChecks;
-    return checks.map((check) => ({ check, node, reason }));
+/** Lists the checks that are missing for members that are down, do not answer, or could not be asked directly. */
+export const notAsked = (nodes: readonly NodeAnswers[]): readonly NotChecked[] =>
+  membersOf(nodes).flatMap((node) => {
+    const { indirect, overview, view } = nodes.find(({ name }) => name === node) ?? {};
+    const lacking = (reason: string, ...more: readonly CheckName[]) =>
+      [...more, ...ownChecks, ...(overview ? [] : ['versions' as const])].map((check) => ({ check, node, reason }));
+    if (rowOf(node, nodes) === undefined) return lacking(nodeIsDown, 'vhosts');
+    if (indirect !== undefined) return lacking(indirect, 'reach', 'members', 'clock');
+    return view === undefined ? lacking('the node does not answer', 'members', 'vhosts') : [];
   });
+
+const nodeIsDown = 'the node is down';
+
+/** Says why a member's row lacks the figure of a check. */
+export function whyUnreported(check: CheckName, name: string, nodes: readonly NodeAnswers[]): string {
+  if (rowOf(name, nodes) === undefined) return nodeIsDown;
+  const all = answering(nodes);
+  const source = all.find((node) => node.name === name) ?? all[0];
+  if (source?.overview.disable_stats !== true) return 'the node reports no value; it may have just started';
+  return (['memory', 'disk', 'partitions'].includes(check) && source.withoutFigures) || statisticsOff;
+}

@@ -1,6 +1,7 @@
 import { commandToType } from '../advice.js';
 import { path } from '../api/management-api.js';
-import { asRecord } from '../api/shapes.js';
+import { listVhosts, type Vhost } from '../api/vhosts.js';
+import { CheckFailed } from '../errors.js';
 import { type HealthFinding, joinNames, mergeOutcomes, type Outcome } from './finding.js';
 import { eachNode, failedServerCheck, firstNode, type NamedNode } from './node-queries.js';
 import { askedDirectly, rowOf, type Snapshot } from './snapshot.js';
@@ -50,12 +51,14 @@ async function vhostsDown(member: NamedNode): Promise<readonly string[]> {
   return downOn(member.name, await vhostStates(member));
 }
 
-const vhostStates = ({ node }: NamedNode): Promise<unknown> =>
-  node.api.request('GET', path`vhosts`, { query: { columns: 'name,cluster_state' } });
+const vhostStates = ({ node }: NamedNode): Promise<readonly Vhost[]> => listVhosts(node.api, ['name', 'cluster_state']);
 
-function downOn(node: string, vhosts: unknown): readonly string[] {
-  return (Array.isArray(vhosts) ? vhosts : [])
-    .map(asRecord)
-    .filter((vhost) => (asRecord(vhost.cluster_state)[node] ?? 'running') !== 'running')
-    .map((vhost) => String(vhost.name));
+/** Throws CheckFailed if the node's state is missing and no virtual host is known to be down. */
+function downOn(node: string, vhosts: readonly Vhost[]): readonly string[] {
+  const namesWith = (matches: (state: string | undefined) => boolean) =>
+    vhosts.filter((vhost) => matches(vhost.cluster_state?.[node])).map(({ name }) => String(name));
+  const down = namesWith((state) => state !== undefined && state !== 'running');
+  const unknown = namesWith((state) => state === undefined);
+  if (down.length > 0 || unknown.length === 0) return down;
+  throw new CheckFailed(`the server reports no state on ${node} for the virtual hosts ${joinNames(unknown)}`);
 }

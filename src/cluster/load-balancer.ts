@@ -1,7 +1,8 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { getOverview, identityColumns, type Overview } from '../api/overview.js';
-import { hostOf, shortHost } from '../config/addresses.js';
+import { hostOf, isLoopback, shortHost } from '../config/addresses.js';
 import { TimedOut, Unavailable } from '../errors.js';
+import type { Cluster } from './cluster.js';
 
 /** As many as the client has connections, because a TCP balancer chooses a node for each connection. */
 const probes = 8;
@@ -21,6 +22,16 @@ export async function nodesBehind(address: ManagementApi): Promise<ReadonlyMap<s
     }
   };
   return new Map((await Promise.all(Array.from({ length: probes }, probe))).flat());
+}
+
+/** Returns the URL that stands for the whole cluster: one without a node name, or one for all nodes. Call it before names are learned. */
+export function addressOfCluster({ nodes }: Cluster): ManagementApi | undefined {
+  const [first] = nodes;
+  if (first === undefined || !first.name.includes('@')) return first?.address;
+  // Nodes on this machine and tunnels share a URL without any balancer.
+  if (isLoopback(new URL(first.address.url).hostname)) return undefined;
+  const isShared = nodes.every(({ name, address }) => address.url === first.address.url && !isAddressOf(address, name));
+  return nodes.length > 1 && isShared ? first.address : undefined;
 }
 
 /** True if the URL names the machine of this node. */

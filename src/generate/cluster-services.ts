@@ -1,9 +1,10 @@
-import { getListeners, type Listener } from '../api/overview.js';
+import { getListeners, hasStatisticsDisabled, type Listener } from '../api/overview.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { memberNames } from '../cluster/discovery.js';
 import { type BalancerProtocol, listenerProtocols, protocolNames } from '../cluster/load-balancer.js';
+import { clusterListenersByTool } from '../cluster/status/node-figures.js';
 import { hostOf } from '../config/addresses.js';
-import { CheckFailed, DataError } from '../errors.js';
+import { CheckFailed, CliError, DataError, Interrupted } from '../errors.js';
 
 /** One protocol of the cluster and each node's endpoint for it. */
 export interface Service {
@@ -38,16 +39,30 @@ export interface ClusterServices {
  * name. Throws CheckFailed if no listeners are reported, DataError for an invalid address or port, and API errors.
  */
 export async function clusterServices(cluster: Cluster): Promise<ClusterServices> {
-  const [members, listeners] = [await memberNames(cluster.api), await getListeners(cluster.api)];
-  if (listeners.length === 0)
-    throw new CheckFailed(`${cluster.name} reports no listeners`, {
-      hint: 'Only users with the monitoring or administrator tag can see listeners.',
-    });
+  const [members, listeners] = [await memberNames(cluster.api), await clusterListeners(cluster)];
   // Resolve the name of a node that is known only by address: it is one of the members.
   if (cluster.nodes.some(({ name }) => !name.includes('@'))) await cluster.target();
   const addresses = addressesOf(await cluster.named(members));
   const services = protocolNames.flatMap((protocol) => servicesOf(protocol, members, listeners, addresses));
   return { cluster: cluster.name, members, services };
+}
+
+async function clusterListeners(cluster: Cluster): Promise<readonly Listener[]> {
+  const listeners = await getListeners(cluster.api);
+  if (listeners.length > 0) return listeners;
+  if (!(await hasStatisticsDisabled(cluster.api)))
+    throw new CheckFailed(`${cluster.name} reports no listeners`, {
+      hint: 'Only users with the monitoring or administrator tag can see listeners.',
+    });
+  try {
+    return await clusterListenersByTool(await cluster.answering());
+  } catch (cause) {
+    if (!(cause instanceof CliError) || cause instanceof Interrupted) throw cause;
+    throw new CheckFailed(`${cluster.name} reports no listeners over HTTP, because its management statistics are off`, {
+      hint: `The node tool could not list them either: ${cause.message}\nAllow SSH to one node, or turn the statistics on.`,
+      cause,
+    });
+  }
 }
 
 function servicesOf(

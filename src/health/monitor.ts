@@ -2,6 +2,7 @@ import { commandToType } from '../advice.js';
 import { type Level, levels, outcome } from '../checks/finding.js';
 import type { Clock } from '../clock.js';
 import type { Cluster } from '../cluster/cluster.js';
+import { addressOfCluster } from '../cluster/load-balancer.js';
 import { CliError, FileError, Interrupted } from '../errors.js';
 import { clockTime } from '../format/time-text.js';
 import { visibleLines } from '../format/visible.js';
@@ -11,7 +12,7 @@ import { Recording } from '../watch/recording.js';
 import { Sampler } from '../watch/sampler.js';
 import { type HealthReport, healthReport } from './report.js';
 import { type HealthState, nextState, stateLines } from './state.js';
-import { addressOfCluster, checkNodes, type HealthOptions } from './take-health.js';
+import { checkNodes, type HealthOptions, skippedChecks } from './take-health.js';
 
 export interface MonitorOptions {
   readonly checks: HealthOptions;
@@ -70,7 +71,7 @@ async function* states(cluster: Cluster, options: MonitorOptions): AsyncGenerato
     // The sampler remembers the members, so they are checked even if every configured node is down.
     const report = await checkNodes(cluster, sampler.nodes, entry, checks).catch((error: unknown) => {
       if (state === undefined || !(error instanceof CliError) || error instanceof Interrupted) throw error;
-      return failedCheck(cluster, error);
+      return failedCheck(cluster, error, skippedChecks(checks));
     });
     if (signal.aborted) return;
     state = nextState(state, sample, report);
@@ -86,10 +87,16 @@ async function* states(cluster: Cluster, options: MonitorOptions): AsyncGenerato
 }
 
 /** A login that stops working must raise an alert instead of ending the monitor. */
-function failedCheck({ name }: Cluster, { message, hint }: CliError): HealthReport {
+function failedCheck({ name }: Cluster, { message, hint }: CliError, skipped: readonly string[]): HealthReport {
   const advice = hint ?? `Find the cause: ${commandToType('doctor')}`;
   return healthReport({
-    ...{ cluster: name, nodes: [], first: undefined, skipped: [], run: undefined },
+    ...{
+      cluster: name,
+      nodes: [],
+      first: undefined,
+      skipped: skipped.filter((check) => check !== 'reach'),
+      run: undefined,
+    },
     outcome: outcome([{ check: 'reach', level: 'critical', message: `cannot check the cluster: ${message}`, advice }]),
   });
 }

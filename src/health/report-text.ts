@@ -2,15 +2,17 @@ import {
   type Grouped,
   groupByMessage,
   type HealthFinding,
+  joinNames,
   type NotChecked,
   type Thresholds,
   worstOf,
 } from '../checks/finding.js';
 import { migrationAdvice } from '../cluster/mirroring.js';
 import { type Paint, painter } from '../format/colours.js';
-import { counted, paragraph } from '../format/prose.js';
+import { counted, paragraph, shorten } from '../format/prose.js';
 import { visible, visibleLines } from '../format/visible.js';
-import { type HealthReport, runText, undetectableFeatures } from './report.js';
+import { runText } from './current-run.js';
+import { type HealthReport, notCheckedNames, undetectableFeatures } from './report.js';
 
 /** Formats the text report: a summary line, the findings with advice (worst first), and the count of passed checks. */
 export function reportText(report: HealthReport, colour: boolean): string {
@@ -57,12 +59,13 @@ function undetectableLines(report: HealthReport, paint: Paint): readonly string[
   ].map((line) => paint(line, 'faint'));
 }
 
-function heading({ cluster, level, nodes, findings }: HealthReport, paint: Paint): string {
+function heading({ cluster, level, nodes, findings, notChecked }: HealthReport, paint: Paint): string {
   const running = nodes.filter((node) => node.running).length;
   const count = (wanted: HealthFinding['level']) => findings.filter((finding) => finding.level === wanted).length;
   const found = [
     ...(count('critical') > 0 ? [`${count('critical')} critical`] : []),
     ...(count('warning') > 0 ? [counted(count('warning'), 'warning')] : []),
+    ...(notChecked.length > 0 ? [`${notCheckedNames(notChecked).length} not checked`] : []),
   ];
   const word = paint(level, tones[level]);
   return `${visible(cluster)}: ${[word, `${running} of ${counted(nodes.length, 'node')} run`, ...found].join(', ')}`;
@@ -106,13 +109,27 @@ export function nagiosLine(report: HealthReport, limits: Thresholds): string {
   const running = nodes.filter((node) => node.running).length;
   const worst = findings.filter((finding) => finding.level === worstOf(findings));
   const summary = [
-    ...worst.slice(0, 5).map(({ node, message }) => `${node === undefined ? '' : `${node} `}${message}`),
+    ...worst.slice(0, 5).map(nagiosFinding),
     ...(findings.length > worst.slice(0, 5).length ? [`${findings.length - worst.slice(0, 5).length} more`] : []),
     ...(findings.length === 0 ? [`${passed.length} checks passed`] : []),
-    ...(notChecked.length > 0 ? [`${new Set(notChecked.map(({ check }) => check)).size} not checked`] : []),
+    ...(notChecked.length > 0 ? [nagiosNotChecked(notChecked)] : []),
   ];
   const text = `${cluster}: ${running} of ${nodes.length} nodes run; ${summary.join('; ')}`;
   return `RABBITMQ ${level.toUpperCase()} - ${onOneLine(text)} | ${performanceData(report, limits)}`;
+}
+
+/** A lock-out has one remedy, so the alert carries it. */
+const nagiosFinding = ({ check, node, message, advice }: HealthFinding): string =>
+  `${node === undefined ? '' : `${node} `}${message}${check === 'lock-out' ? ` (${advice.split('\n')[0]})` : ''}`;
+
+/** Gives the first reasons only, because Nagios cuts a long line, and the performance data with it. */
+function nagiosNotChecked(notChecked: readonly NotChecked[]): string {
+  const reasons = [...new Set(notChecked.map(({ reason }) => reason))];
+  const shown = reasons.slice(0, 3).map((reason) => {
+    const checks = notCheckedNames(notChecked.filter((one) => one.reason === reason));
+    return `${joinNames(checks)} (${shorten(reason, 100)})`;
+  });
+  return `${notCheckedNames(notChecked).length} not checked: ${shown.join(', ')}${reasons.length > 3 ? ' and others' : ''}`;
 }
 
 /** Formats the UNKNOWN line for when nothing could be checked. The cluster may be unspecified. */

@@ -1,9 +1,9 @@
-import { groupByMessage, type HealthFinding, type Level } from '../checks/finding.js';
+import { groupByMessage, type HealthFinding, joinNames, type Level } from '../checks/finding.js';
 import { painter } from '../format/colours.js';
 import { clockTime, duration, localTime } from '../format/time-text.js';
 import { visible } from '../format/visible.js';
 import type { EventRecord, HealthRecord, WatchRecord } from '../watch/record.js';
-import { findingJson, type HealthReport, notCheckedJson } from './report.js';
+import { findingJson, type HealthReport, notCheckedJson, notCheckedNames } from './report.js';
 import { groupKey, subject, tones } from './report-text.js';
 
 /** The result of one check of `health --every`. It does not refer to earlier states, so they can be freed. */
@@ -63,7 +63,7 @@ export function stateLines({ record, summary }: HealthState, lastPrinted: string
   const paint = painter(colour);
   const day = (iso: string) => localTime(iso).slice(0, 10);
   const date = lastPrinted === undefined || day(lastPrinted) === day(time) ? '' : `${day(time)}\n`;
-  const unchecked = [...new Set(health.not_checked.map(({ check }) => check))].join(', ');
+  const unchecked = joinNames(notCheckedNames(health.not_checked));
   const details = [summary, unchecked && paint(`not checked: ${unchecked}`, 'faint')].filter(Boolean).join(' · ');
   const gap = details === '' ? '' : ' '.repeat(10 - health.level.length);
   return `${date}${clockTime(time)} ${paint(health.level, tones[health.level])}${gap}${details}\n`;

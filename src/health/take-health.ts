@@ -14,17 +14,20 @@ import {
   askNodesVia,
   membersOf,
   type NodeAnswers,
-  notAskedDirectly,
+  notAsked,
   rowOf,
   type Snapshot,
 } from '../checks/snapshot.js';
 import { checkVersions } from '../checks/versions.js';
 import { checkVhostsOfCluster } from '../checks/vhosts.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
-import { isAddressOf } from '../cluster/load-balancer.js';
-import { isLoopback } from '../config/addresses.js';
+import { addressOfCluster } from '../cluster/load-balancer.js';
+import { thresholdNames } from '../config/health-thresholds.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
-import { findCurrentRun, type HealthReport, healthReport, type NodeHealth, withRunAdvice } from './report.js';
+import { findRuns, withRunAdvice } from './current-run.js';
+import { checkLockOut } from './lock-out.js';
+import { type HealthReport, healthReport, type NodeHealth } from './report.js';
+import { withToolFigures } from './without-statistics.js';
 
 /** The checks of each function. A function is not called if all its checks are skipped. */
 const groups: readonly (readonly [readonly CheckName[], (snapshot: Snapshot) => Promise<Outcome>])[] = [
@@ -67,30 +70,37 @@ export async function checkNodes(
   cluster: Cluster,
   known: readonly Node[],
   entry: ManagementApi | undefined,
-  { limits, skip: skippedByUser, apiOnly, queues }: HealthOptions,
+  options: HealthOptions,
 ): Promise<HealthReport> {
-  const skip = [...skippedByUser, ...(queues ? [] : ['queues']), ...(queues?.minConsumers ? [] : ['consumers'])];
+  const { limits, apiOnly, queues } = options;
+  const skip = skippedChecks(options);
   const named: typeof groups = queues ? [[['queues', 'consumers'], (all) => checkNamedQueues(all, queues)]] : [];
-  const nodes = await askNodesVia(known, entry);
+  const nodes = await withToolFigures(await askNodesVia(known, entry), apiOnly, skip);
   throwIfAllRefuseLogin(nodes);
   const snapshot: Snapshot = { cluster, limits, nodes, apiOnly };
   const wanted = [...named, ...groups].filter(([checks]) => checks.some((check) => !skip.includes(check)));
-  const [run, ...outcomes] = await Promise.all([findCurrentRun(nodes), ...wanted.map(([, check]) => check(snapshot))]);
-  const { found, notChecked } = mergeOutcomes([...outcomes, { found: [], notChecked: notAskedDirectly(nodes) }]);
-  const outcome = { found: found.map((finding) => withRunAdvice(finding, run)), notChecked };
+  const [runs, ...outcomes] = await Promise.all([findRuns(nodes), ...wanted.map(([, check]) => check(snapshot))]);
+  const others = mergeOutcomes([...outcomes, { found: [], notChecked: notAsked(nodes) }]);
+  const { found, notChecked } = mergeOutcomes([checkLockOut(runs, others), others]);
+  const outcome = { found: found.map((finding) => withRunAdvice(finding, runs)), notChecked };
   const [first] = answering(nodes);
-  return healthReport({ cluster: cluster.name, nodes: healthOfNodes(nodes), first, outcome, skipped: skip, run });
+  return healthReport({
+    cluster: cluster.name,
+    nodes: healthOfNodes(nodes),
+    first,
+    outcome,
+    skipped: skip,
+    run: runs.run,
+  });
 }
 
-/** Returns the URL that stands for the whole cluster: one without a node name, or one for all nodes. Call it before names are learned. */
-export function addressOfCluster({ nodes }: Cluster): ManagementApi | undefined {
-  const [first] = nodes;
-  if (first === undefined || !first.name.includes('@')) return first?.address;
-  // Nodes on this machine and tunnels share a URL without any balancer.
-  if (isLoopback(new URL(first.address.url).hostname)) return undefined;
-  const isShared = nodes.every(({ name, address }) => address.url === first.address.url && !isAddressOf(address, name));
-  return nodes.length > 1 && isShared ? first.address : undefined;
-}
+/** The checks that the user has skipped, switched off by their threshold, or not asked for. */
+export const skippedChecks = ({ skip, limits, queues }: HealthOptions): readonly string[] => [
+  ...skip,
+  ...thresholdNames.filter((name) => limits[name].warning === undefined),
+  ...(queues ? [] : ['queues']),
+  ...(queues?.minConsumers ? [] : ['consumers']),
+];
 
 /** Returns the nodes of the config file plus, if any node answers, the members. */
 async function everyNode(cluster: Cluster): Promise<readonly Node[]> {

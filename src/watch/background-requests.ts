@@ -15,8 +15,8 @@ interface TimedResult<T> {
 /** Runs one background request at a time and keeps the latest result. */
 export class BackgroundRequest<T> {
   last: TimedResult<T> | undefined;
-  /** True if the last request failed. */
-  failed = false;
+  /** Why the last request failed, if it did. */
+  failure: string | undefined;
   /** An unexpected error (not a CliError). */
   defect: unknown;
   readonly #clock: Clock;
@@ -46,10 +46,10 @@ export class BackgroundRequest<T> {
     const started = this.#clock.now();
     try {
       this.last = { time, value: await request() };
-      this.failed = false;
+      this.failure = undefined;
     } catch (error) {
-      this.failed = true;
-      if (!(error instanceof CliError)) this.defect = error;
+      if (error instanceof CliError) this.failure = describeProbeError(error);
+      else this.defect = error;
     } finally {
       this.#asking = undefined;
       this.#due = started + (this.#clock.now() - started) * backoffFactor;

@@ -1,4 +1,11 @@
-import type { AlarmRecord, EventKind, EventRecord, NodeRecord, WatchRecord } from './record.js';
+import {
+  type AlarmRecord,
+  type EventKind,
+  type EventRecord,
+  hasGap,
+  type NodeRecord,
+  type WatchRecord,
+} from './record.js';
 
 export type WatchSample = Omit<WatchRecord, 'events'>;
 
@@ -12,7 +19,7 @@ export function eventsBetween(before: WatchSample | undefined, after: WatchSampl
     // If no node answered, the member list is unknown.
     ...(after.answered_by === null ? [] : memberEvents(before, after, event)),
     ...after.nodes.flatMap((node) => nodeEvents(before?.nodes.find(sameName(node)), node, event)),
-    ...(after.statistics_time === null ? [] : alarmEvents(before, after, event)),
+    ...alarmEvents(before, { ...after, alarms: lastKnownAlarms(before, after) }, event),
   ];
 }
 
@@ -29,8 +36,17 @@ export function mergeLastKnown(before: WatchSample | undefined, after: WatchSamp
     if (node.running === false) return node;
     return node.uptime === null ? { ...node, uptime: known.uptime, partitions: known.partitions } : node;
   });
-  return { ...after, nodes, alarms: after.statistics_time === null ? (before?.alarms ?? []) : after.alarms };
+  return { ...after, nodes, alarms: lastKnownAlarms(before, after) };
 }
+
+/** An alarm does not end because its node has stopped reporting. */
+function lastKnownAlarms(before: WatchSample | undefined, after: WatchSample): readonly AlarmRecord[] {
+  if (before === undefined || (after.statistics_time !== null && !hasGap(after, 'alarms'))) return after.alarms;
+  return [...before.alarms, ...after.alarms.filter((alarm) => !isIn(before.alarms, alarm))];
+}
+
+const isIn = (alarms: readonly AlarmRecord[], { node, resource }: AlarmRecord): boolean =>
+  alarms.some((one) => one.node === node && one.resource === resource);
 
 type EventFactory = (kind: EventKind, node: string | null, message: string) => EventRecord;
 
@@ -92,8 +108,6 @@ const wasRestarted = (before: NodeRecord | undefined, { uptime, running }: NodeR
   before?.uptime != null && uptime !== null && running === true && uptime < before.uptime;
 
 function alarmEvents(before: WatchSample | undefined, after: WatchSample, event: EventFactory): readonly EventRecord[] {
-  const isIn = (alarms: readonly AlarmRecord[], { node, resource }: AlarmRecord) =>
-    alarms.some((one) => one.node === node && one.resource === resource);
   const raised = after.alarms.filter((alarm) => !isIn(before?.alarms ?? [], alarm));
   const cleared = (before?.alarms ?? []).filter((alarm) => !isIn(after.alarms, alarm));
   return [

@@ -6,17 +6,8 @@ import { CliError, NotFound } from '../errors.js';
 import { BackgroundRequest } from './background-requests.js';
 import { clientAddress, fetchClients, givenName } from './clients.js';
 import { formatAmount, formatBytes, formatRate } from './format-numbers.js';
-import type { QueueSort } from './record.js';
-import {
-  type Fields,
-  fetchMatchingQueues,
-  type ListedQueue,
-  listedQueue,
-  numberOf,
-  pageSize,
-  rateIn,
-  textOf,
-} from './requests.js';
+import type { QueueRecord, QueueSort } from './record.js';
+import { type Fields, fetchMatchingQueues, numberOf, pageSize, queueRecord, rateIn, textOf } from './requests.js';
 import type { MainList, Subject } from './screen-state.js';
 
 /** Data that the screen needs and records do not have: a list, or the details of one object. */
@@ -25,7 +16,7 @@ export type Question = { readonly list: MainList; readonly filter: string; reado
 export interface Answer {
   /** Request time in ISO 8601. */
   readonly time: string;
-  readonly queues?: readonly ListedQueue[];
+  readonly queues?: readonly QueueRecord[];
   readonly clients?: readonly Fields[];
   /** Number of all matches; the list holds only the first ones. */
   readonly count?: number;
@@ -101,7 +92,9 @@ async function fetchDetails(
   { kind, vhost, name }: Subject,
   options: RequestOptions,
 ): Promise<readonly Detail[]> {
-  if (kind === 'queue') return queueDetails(asRecord(await api.request('GET', path`queues/${vhost}/${name}`, options)));
+  const withTotals = { ...options, query: { enable_queue_totals: true } };
+  if (kind === 'queue')
+    return queueDetails(asRecord(await api.request('GET', path`queues/${vhost}/${name}`, withTotals)));
   if (kind === 'channel') return channelDetails(asRecord(await api.request('GET', path`channels/${name}`, options)));
   const connection = asRecord(await api.request('GET', path`connections/${name}`, options));
   const channels = numberOf(connection.channels)
@@ -111,12 +104,12 @@ async function fetchDetails(
 }
 
 /** The details that a recording has. */
-export const recordedDetails = (queue: ListedQueue): readonly Detail[] => [
+export const recordedDetails = (queue: QueueRecord): readonly Detail[] => [
   ['type', queue.type],
   ['state', queue.state],
   [
     'messages',
-    queue.uncounted
+    queue.messages === null
       ? 'unknown'
       : `${amount(queue.messages)}: ${amount(queue.ready)} ready, ${amount(queue.unacknowledged)} unacknowledged`,
   ],
@@ -126,7 +119,7 @@ export const recordedDetails = (queue: ListedQueue): readonly Detail[] => [
 ];
 
 const queueDetails = (queue: Fields): readonly Detail[] => [
-  ...recordedDetails(listedQueue(queue)),
+  ...recordedDetails(queueRecord(queue)),
   ['features', ['durable', 'exclusive', 'auto_delete'].filter((feature) => queue[feature] === true).join(', ')],
   ['node', textOf(queue.leader) ?? textOf(queue.node)],
   ['members', listOf(queue.members).join(', ')],

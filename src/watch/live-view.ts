@@ -3,7 +3,7 @@ import type { Clock } from '../clock.js';
 import { Inspector } from './inspector.js';
 import { Frame } from './layout.js';
 import { mainList } from './main-list.js';
-import { type EventRecord, type QueueSort, queueSorts, type WatchRecord } from './record.js';
+import { type EventRecord, longestFirst, type QueueSort, queueSorts, type WatchRecord } from './record.js';
 import { keyContext, type Size, screenLines } from './screen-lines.js';
 import {
   applyKey,
@@ -185,6 +185,6 @@ export class LiveView {
 function sortQueues(record: WatchRecord | undefined, by: QueueSort): WatchRecord | undefined {
   const { queues } = record ?? {};
   if (record === undefined || !queues || queues.sorted_by === by) return record;
-  const longest = queues.longest.toSorted((a, b) => b[by] - a[by]);
+  const longest = longestFirst(queues.longest, by);
   return { ...record, queues: { ...queues, longest } };
 }

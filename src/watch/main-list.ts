@@ -2,8 +2,8 @@ import { queueName } from '../checks/finding.js';
 import { type ClientList, clientColumns, clientMatches } from './clients.js';
 import { formatAge, formatAmount, formatRate } from './format-numbers.js';
 import { fitColumns, type Line, rowLine, type ScreenColumn, sparkline, titleLine } from './layout.js';
-import type { QueueSort, WatchRecord } from './record.js';
-import type { ListedQueue } from './requests.js';
+import { hasGap, type QueueRecord, type QueueSort, type WatchRecord } from './record.js';
+import { pageSize } from './requests.js';
 import { containsText, type History, type ScreenState, type Subject } from './screen-state.js';
 
 /** The columns of the queue list for a screen of this width. `title` heads the first one. */
@@ -12,16 +12,16 @@ function queueColumns(
   sorted: QueueSort,
   history: History,
   width: number,
-): readonly ScreenColumn<ListedQueue>[] {
+): readonly ScreenColumn<QueueRecord>[] {
   const trend = width >= 160 ? 40 : width >= 120 ? 24 : 12;
-  const countColumn = (title: string, name: QueueSort, rank: number): ScreenColumn<ListedQueue> => ({
+  const countColumn = (title: string, name: QueueSort, rank: number): ScreenColumn<QueueRecord> => ({
     ...{ title: `${title}${name === sorted ? '▾' : ''}`, width: 9, align: 'right', rank: name === sorted ? 95 : rank },
-    show: (queue) => formatAmount(queue.uncounted ? null : queue[name]),
+    show: (queue) => (queue[name] === null ? 'unknown' : formatAmount(queue[name])),
   });
   return [
     { title, width: 0, rank: 99, show: ({ vhost, name }) => queueName(vhost, name) },
-    ...(width >= 100 ? [{ title: 'type', width: 8, rank: 10, show: ({ type }: ListedQueue) => type ?? '–' }] : []),
-    ...(width >= 140 ? [{ title: 'state', width: 8, rank: 5, show: ({ state }: ListedQueue) => state ?? '–' }] : []),
+    ...(width >= 100 ? [{ title: 'type', width: 8, rank: 10, show: ({ type }: QueueRecord) => type ?? '–' }] : []),
+    ...(width >= 140 ? [{ title: 'state', width: 8, rank: 5, show: ({ state }: QueueRecord) => state ?? '–' }] : []),
     countColumn('messages', 'messages', 90),
     countColumn('ready', 'ready', 50),
     countColumn('unacked', 'unacknowledged', 60),
@@ -33,14 +33,14 @@ function queueColumns(
             width: 6,
             align: 'right' as const,
             rank: 20,
-            show: ({ publish }: ListedQueue) => formatRate(publish),
+            show: ({ publish }: QueueRecord) => formatRate(publish),
           },
           {
             title: 'out/s',
             width: 6,
             align: 'right' as const,
             rank: 20,
-            show: ({ deliver }: ListedQueue) => formatRate(deliver),
+            show: ({ deliver }: QueueRecord) => formatRate(deliver),
           },
         ]
       : []),
@@ -128,9 +128,12 @@ export function ageNote(time: string, { record }: ScreenState): string {
 /** A record omits the queues that have 0 in the sorted column. */
 function noLongQueues(record: WatchRecord | undefined): string {
   if (record?.answered_by === null) return 'no node answers';
+  if (record && hasGap(record, 'queues')) return record.queues ? 'no visible queue reports messages' : 'unknown';
   if (!record?.queues) return 'loading …';
   if (record.queues.count === 0) return 'no queues';
-  if (record.totals.messages === null) return 'the server reports no message counts';
+  if (record.totals.messages === null && !hasGap(record, 'statistics')) return 'the server reports no message counts';
+  // The server sorts an unknown count like 0, so such queues may be beyond the first page.
+  if (record.gaps !== undefined && record.queues.count > pageSize) return 'no queue reports messages';
   const sort = record.queues.sorted_by;
   return sort === 'messages' ? 'all queues are empty' : `no queue has ${sort} messages`;
 }

@@ -20,11 +20,22 @@ export interface WatchRecord {
   readonly rates: RatesRecord;
   readonly queues: QueuesRecord | null;
   readonly alarms: readonly AlarmRecord[];
+  /** The parts of this record that lack data. Absent if there are none, and in older recordings. */
+  readonly gaps?: readonly GapRecord[];
   /** Changes since the previous record. */
   readonly events: readonly EventRecord[];
   /** Only `health --every` writes this key. */
   readonly health?: HealthRecord;
 }
+
+/** An empty list or a sum of this subject does not cover the whole cluster. */
+export interface GapRecord {
+  readonly subject: 'statistics' | 'alarms' | 'partitions' | 'queues' | 'totals';
+  readonly reason: string;
+}
+
+export const hasGap = ({ gaps }: Pick<WatchRecord, 'gaps'>, subject: GapRecord['subject']): boolean =>
+  gaps?.some((gap) => gap.subject === subject) === true;
 
 export interface HealthRecord {
   readonly level: Level;
@@ -98,10 +109,10 @@ export type RatesRecord = { readonly [Name in RateName]: number | null };
 export interface QueuesRecord {
   /** Request time in ISO 8601. Queues are fetched less often than other data if the request is slow. */
   readonly time: string;
-  /** Total number of queues. */
+  /** Number of the queues that the user may see. */
   readonly count: number;
   readonly sorted_by: QueueSort;
-  /** The longest queues, in descending order. */
+  /** The longest queues, in descending order, then those without a count. */
   readonly longest: readonly QueueRecord[];
 }
 
@@ -113,14 +124,19 @@ export interface QueueRecord {
   readonly name: string;
   readonly type: string | null;
   readonly state: string | null;
-  readonly messages: number;
-  readonly ready: number;
-  readonly unacknowledged: number;
+  /** Null if the queue is down or new, and for a stream if the statistics are off. */
+  readonly messages: number | null;
+  readonly ready: number | null;
+  readonly unacknowledged: number | null;
   readonly consumers: number | null;
   /** Messages per second. */
   readonly publish: number | null;
   readonly deliver: number | null;
 }
+
+/** Sorts by a count in descending order, with unknown counts last. */
+export const longestFirst = (queues: readonly QueueRecord[], sort: QueueSort): readonly QueueRecord[] =>
+  queues.toSorted((a, b) => (b[sort] ?? -1) - (a[sort] ?? -1));
 
 export interface AlarmRecord {
   readonly node: string;

@@ -227,5 +227,6 @@ const record = objectWith({
   queues: orNull(objectWith({ time, count: number, sorted_by: text, longest: list(queue) })),
   alarms: list(objectWith({ node: text, resource: text })),
   events: list(objectWith({ time, kind: text, node: orNull(text), message: text })),
+  gaps: (value) => (value === undefined ? undefined : list(objectWith({ subject: text, reason: text }))(value)),
   health: (value) => (value === undefined ? undefined : health(value)),
 });

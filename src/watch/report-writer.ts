@@ -3,6 +3,7 @@ import { levels } from '../checks/finding.js';
 import { ConfigError, Defect, UsageError } from '../errors.js';
 import { fileError } from '../file-error.js';
 import { percentUsed } from './format-numbers.js';
+import { gapTexts } from './gaps.js';
 import { type EventRecord, rateNames, type WatchRecord } from './record.js';
 import { reportPage } from './report-page.js';
 import { queueKey } from './screen-state.js';
@@ -16,11 +17,14 @@ export interface WatchReportData {
   readonly slots: Slots;
   readonly nodes: readonly string[];
   readonly events: readonly EventRecord[];
+  /** Each text about missing data, with the number of records that it applies to. */
+  readonly gaps: ReadonlyMap<string, number>;
 }
 
 /** Number of queues to keep; the shorter ones are dropped. */
 const maxQueues = 200;
 const maxEvents = 1000;
+const maxGaps = 100;
 
 /** Collects records and writes the report page. */
 export class ReportWriter {
@@ -29,6 +33,7 @@ export class ReportWriter {
   #records = 0;
   readonly #nodes = new Set<string>();
   readonly #events: EventRecord[] = [];
+  readonly #gaps = new Map<string, number>();
 
   constructor(path: string) {
     this.#path = path;
@@ -40,6 +45,7 @@ export class ReportWriter {
     const { slots } = this.#watched;
     this.#watched.last = record;
     this.#records++;
+    this.#countGaps(record);
     this.#events.push(...record.events.slice(0, Math.max(0, maxEvents - this.#events.length)));
     if (record.health !== undefined) slots.add('health level', time, levels.indexOf(record.health.level));
     for (const name of rateNames) slots.add(`rate ${name}`, time, record.rates[name]);
@@ -64,6 +70,7 @@ export class ReportWriter {
       records: this.#records,
       nodes: [...this.#nodes],
       events: this.#events,
+      gaps: this.#gaps,
     });
     try {
       await writeFile(this.#path, page);
@@ -71,6 +78,12 @@ export class ReportWriter {
       throw new ConfigError(`--report: cannot write ${this.#path}: ${(error as Error).message}`, { cause: error });
     }
     return true;
+  }
+
+  #countGaps({ gaps = [], health }: WatchRecord): void {
+    const checks = new Set(health?.not_checked.map(({ check }) => check));
+    for (const text of [...gapTexts(gaps), ...(checks.size > 0 ? [`not checked: ${[...checks].join(', ')}`] : [])])
+      if (this.#gaps.has(text) || this.#gaps.size < maxGaps) this.#gaps.set(text, (this.#gaps.get(text) ?? 0) + 1);
   }
 
   #forgetShort(slots: Slots): void {

@@ -1,14 +1,17 @@
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
 import { asRecord, columnList, expectList } from '../api/shapes.js';
-import type {
-  AlarmRecord,
-  NodeRecord,
-  QueueRecord,
-  QueueSort,
-  QueuesRecord,
-  RatesRecord,
-  TotalsRecord,
+import { getAlarms } from '../cluster/status/node-check.js';
+import { CliError, Interrupted } from '../errors.js';
+import {
+  type AlarmRecord,
+  longestFirst,
+  type NodeRecord,
+  type QueueRecord,
+  type QueueSort,
+  type QueuesRecord,
+  type RatesRecord,
+  type TotalsRecord,
 } from './record.js';
 
 /** Cluster-wide statistics as one node reports them. */
@@ -16,6 +19,9 @@ export interface Statistics {
   readonly totals: TotalsRecord;
   readonly rates: RatesRecord;
   readonly rows: readonly ClusterNode[];
+  readonly areOff: boolean;
+  /** Undefined if a running node does not report its alarms. */
+  readonly alarms: readonly AlarmRecord[] | undefined;
 }
 
 /**
@@ -33,13 +39,27 @@ export async function fetchMembers(api: ManagementApi, patience: number | undefi
 
 /** Fetches only the displayed fields, in two requests for any cluster size. API errors propagate. */
 export async function fetchStatistics(api: ManagementApi): Promise<Statistics> {
-  const columns = ['queue_totals', 'object_totals', 'message_stats', 'churn_rates', 'rates_mode'];
+  const columns = ['queue_totals', 'object_totals', 'message_stats', 'churn_rates', 'rates_mode', 'disable_stats'];
   const [overview, rows] = await Promise.all([
     api.request('GET', path`overview`, { query: { columns: columnList(columns) } }),
     listNodes(api, nodeColumns),
   ]);
   const { queue_totals: queued, object_totals: objects, ...stats } = asRecord(overview);
-  return { totals: totalsOf(asRecord(queued), asRecord(objects)), rates: ratesOf(stats), rows };
+  return {
+    ...{ totals: totalsOf(asRecord(queued), asRecord(objects)), rates: ratesOf(stats), rows },
+    ...{ areOff: stats.disable_stats === true, alarms: await fetchAlarms(api, rows) },
+  };
+}
+
+/** Asks the health check, which needs no statistics, if a row lacks its alarms. */
+async function fetchAlarms(api: ManagementApi, rows: readonly ClusterNode[]): Promise<Statistics['alarms']> {
+  if (rows.every(({ running, mem_alarm }) => !running || mem_alarm !== undefined)) return alarmsOf(rows);
+  try {
+    return await getAlarms(api);
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    return undefined;
+  }
 }
 
 /** Converts a node row to a record. The caller adds `http`. */
@@ -108,7 +128,7 @@ function ratesOf({ message_stats, churn_rates, rates_mode }: Fields): RatesRecor
 export const rateIn = (stats: Fields, name: string): number | null => numberOf(asRecord(stats[`${name}_details`]).rate);
 
 const sum = (one: number | null, other: number | null): number | null =>
-  one === null && other === null ? null : (one ?? 0) + (other ?? 0);
+  one === null || other === null ? null : one + other;
 
 const usage = (amount: unknown, limit: unknown) => ({ used: numberOf(amount), limit: numberOf(limit) });
 
@@ -127,7 +147,7 @@ export async function fetchLongestQueues(
   deadline: number,
 ): Promise<QueuesRecord> {
   const { queues, answer } = await fetchQueuePage(api, sort, { deadline });
-  const longest = queues.map(queueRecord).filter((queue) => queue[sort] > 0);
+  const longest = longestFirst(queues.map(queueRecord), sort).filter((queue) => queue[sort] !== 0);
   return { time, count: Number(answer.total_count ?? queues.length), sorted_by: sort, longest };
 }
 
@@ -137,9 +157,9 @@ export async function fetchMatchingQueues(
   sort: QueueSort,
   name: string,
   options: RequestOptions,
-): Promise<{ readonly queues: readonly ListedQueue[]; readonly count: number }> {
+): Promise<{ readonly queues: readonly QueueRecord[]; readonly count: number }> {
   const { queues, answer } = await fetchQueuePage(api, sort, { ...options, query: { name } });
-  return { queues: queues.map(listedQueue), count: Number(answer.filtered_count ?? queues.length) };
+  return { queues: queues.map(queueRecord), count: Number(answer.filtered_count ?? queues.length) };
 }
 
 async function fetchQueuePage(api: ManagementApi, sort: QueueSort, options: RequestOptions) {
@@ -149,10 +169,12 @@ async function fetchQueuePage(api: ManagementApi, sort: QueueSort, options: Requ
     page_size: pageSize,
     sort: sortFields[sort],
     sort_reverse: true,
+    // The server ignores this unless its statistics are off.
+    enable_queue_totals: true,
     columns: columnList(queueColumns),
   };
   const answer = asRecord(await api.request('GET', path`queues`, { ...options, query }));
-  return { answer, queues: Array.isArray(answer.items) ? answer.items.map(asRecord) : [] };
+  return { answer, queues: expectList<Fields>(api, answer.items) };
 }
 
 const sortFields = {
@@ -166,27 +188,18 @@ const queueColumns = [
   ...['message_stats.publish_details.rate', 'message_stats.deliver_get_details.rate'],
 ];
 
-/** A queue that is down or new is `uncounted`: its zeros do not mean that it is empty. */
-export type ListedQueue = QueueRecord & { readonly uncounted?: boolean };
-
-export const listedQueue = (queue: Fields): ListedQueue => ({
-  ...queueRecord(queue),
-  uncounted: numberOf(queue.messages) === null,
-});
-
-function queueRecord(queue: Readonly<Record<string, unknown>>): QueueRecord {
+export function queueRecord(queue: Readonly<Record<string, unknown>>): QueueRecord {
   const stats = asRecord(queue.message_stats);
   return {
     ...{ vhost: textOf(queue.vhost) ?? '', name: textOf(queue.name) ?? '' },
-    ...{ type: textOf(queue.type), state: textOf(queue.state), messages: countOrZero(queue.messages) },
-    ...{ ready: countOrZero(queue.messages_ready), unacknowledged: countOrZero(queue.messages_unacknowledged) },
+    ...{ type: textOf(queue.type), state: textOf(queue.state), messages: numberOf(queue.messages) },
+    ...{ ready: numberOf(queue.messages_ready), unacknowledged: numberOf(queue.messages_unacknowledged) },
     consumers: typeof queue.consumers === 'number' ? queue.consumers : null,
     ...{ publish: rateIn(stats, 'publish'), deliver: rateIn(stats, 'deliver_get') },
   };
 }
 
 export const textOf = (value: unknown): string | null => (typeof value === 'string' ? value : null);
-const countOrZero = (value: unknown): number => (typeof value === 'number' ? value : 0);
 
 /** Derives the alarms from the node rows, without an extra request. */
 export const alarmsOf = (rows: readonly ClusterNode[]): readonly AlarmRecord[] =>

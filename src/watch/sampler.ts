@@ -1,12 +1,21 @@
 import type { ManagementApi } from '../api/management-api.js';
 import type { ClusterNode } from '../api/nodes.js';
+import { hiddenVhosts } from '../checks/missing-data.js';
 import type { Clock } from '../clock.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import { BackgroundRequest, describeProbeError, NodeProbe, nodesToWatch } from './background-requests.js';
 import { eventsBetween, mergeLastKnown, type WatchSample } from './events.js';
-import { type NodeRecord, type QueueSort, type QueuesRecord, rateNames, type WatchRecord } from './record.js';
+import { queueGaps, statisticsGaps } from './gaps.js';
+import {
+  type AlarmRecord,
+  type NodeRecord,
+  type QueueSort,
+  type QueuesRecord,
+  rateNames,
+  type WatchRecord,
+} from './record.js';
 import {
   alarmsOf,
   fetchLongestQueues,
@@ -41,6 +50,7 @@ export class Sampler {
   #lead: NodeProbe | undefined;
   readonly #statistics: BackgroundRequest<Statistics>;
   readonly #queues: BackgroundRequest<QueuesRecord>;
+  readonly #hidden: BackgroundRequest<readonly string[]>;
   #last: WatchRecord | undefined;
   /** The last known state, used to detect events. */
   #known: WatchSample | undefined;
@@ -49,6 +59,7 @@ export class Sampler {
     this.#cluster = cluster;
     this.#options = options;
     this.#statistics = new BackgroundRequest(options.clock);
+    this.#hidden = new BackgroundRequest(options.clock);
     this.#queues = new BackgroundRequest(options.clock);
   }
 
@@ -99,12 +110,13 @@ export class Sampler {
     else if (patience !== undefined) await this.#waitAtMost(patience, Promise.all(probing.map((one) => one.asking)));
     const { members, problem } = await this.#fetchMembers();
     if (members !== undefined) await this.#updateProbes(members);
-    const asking = [this.#fetchStatistics(time), this.#fetchQueues(time)];
+    const asking = [this.#fetchStatistics(time), this.#fetchQueues(time), this.#fetchHiddenVhosts(time)];
     const rest = probing.filter(({ probe }) => expected.includes(probe)).map((one) => one.asking);
     // Wait longer for the first sample, so that the first screen has data.
     const grace = this.#last === undefined ? 2000 : Math.min(1000, interval / 2);
     await this.#waitAtMost(patience ?? grace, Promise.all([...rest, ...asking]));
-    for (const { defect } of [this.#statistics, this.#queues, ...this.#probes]) if (defect !== undefined) throw defect;
+    for (const { defect } of [this.#statistics, this.#queues, this.#hidden, ...this.#probes])
+      if (defect !== undefined) throw defect;
     return this.#record(time, members, problem);
   }
 
@@ -162,7 +174,7 @@ export class Sampler {
   /** Fetches statistics, from a different node if the last request failed. */
   #fetchStatistics(time: string): Promise<void> {
     const candidates = this.#responsiveProbes();
-    const other = this.#statistics.failed ? candidates.find((probe) => probe !== this.#lead) : undefined;
+    const other = this.#statistics.failure !== undefined ? candidates.find((probe) => probe !== this.#lead) : undefined;
     const probe = this.#lead === undefined ? undefined : (other ?? this.#lead);
     return this.#statistics.ask(time, 0, probe && (() => fetchStatistics(probe.node.api)));
   }
@@ -173,6 +185,13 @@ export class Sampler {
     return this.#queues.ask(time, 10, api && (() => fetchLongestQueues(api, this.sort, time, 30_000)));
   }
 
+  /** Permissions rarely change, so once a minute is enough. */
+  async #fetchHiddenVhosts(time: string): Promise<void> {
+    const { api } = this;
+    if (api && !this.#hidden.since(Date.parse(time) - 60_000))
+      await this.#hidden.ask(time, 10, () => hiddenVhosts(api));
+  }
+
   #record(time: string, members: readonly ClusterNode[] | undefined, problem: string | null): WatchRecord {
     const statistics =
       members === undefined ? undefined : this.#statistics.since(Date.parse(time) - maxStatisticsAgeMs);
@@ -180,13 +199,22 @@ export class Sampler {
       ...(row.running === false ? {} : statistics?.value.rows.find(({ name }) => name === row.name)),
       ...row,
     }));
+    const gaps = [
+      ...statisticsGaps(statistics?.value, rows),
+      ...queueGaps(this.#hidden.last?.value, this.#queues.failure ?? this.#hidden.failure),
+    ];
+    const isRunning = ({ node }: AlarmRecord) => rows.some(({ name, running }) => name === node && running);
     const sample: WatchSample = {
       ...{ version: 1 as const, time, cluster: this.#cluster.name, interval: this.#options.interval / 1000 },
       ...{ answered_by: members === undefined ? null : (this.#lead?.node.name ?? null), problem },
       ...{ statistics_time: statistics?.time ?? null },
       nodes: this.#probes.map((probe) => nodeOf(probe, rows)).toSorted((a, b) => (a.name < b.name ? -1 : 1)),
       ...{ totals: statistics?.value.totals ?? noTotals, rates: statistics?.value.rates ?? noRates },
-      ...{ queues: this.#queues.last?.value ?? null, alarms: alarmsOf(rows) },
+      ...{
+        queues: this.#queues.last?.value ?? null,
+        alarms: statistics?.value.alarms?.filter(isRunning) ?? alarmsOf(rows),
+      },
+      ...(gaps.length > 0 && { gaps }),
     };
     const events = eventsBetween(this.#known, sample);
     this.#known = mergeLastKnown(this.#known, sample);

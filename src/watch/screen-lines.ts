@@ -16,7 +16,7 @@ import {
   type ScreenState,
   type Subject,
 } from './screen-state.js';
-import { gaugeLines, headLine, nodeLines, totalsLine } from './summary-lines.js';
+import { gapLines, gaugeLines, headLine, nodeLines, totalsLine } from './summary-lines.js';
 
 export interface Size {
   readonly columns: number;
@@ -56,7 +56,7 @@ export function screenLines(state: ScreenState, { columns, rows }: Size): readon
 
 /** Rates and totals appear only if they leave room for the nodes and a few queues. */
 function headLines(state: ScreenState, { columns, rows }: Size): readonly Line[] {
-  const all = [headLine(state, columns), ...gaugeLines(state, columns), totalsLine(state, columns)];
+  const all = [headLine(state, columns), ...gaugeLines(state, columns), totalsLine(state, columns), ...gapLines(state)];
   const hasRoom = rows - all.length >= Math.min(state.record?.nodes.length ?? 0, 5) + 6;
   return hasRoom && !state.view.help && state.view.opened === undefined ? all : all.slice(0, 1);
 }

@@ -2,6 +2,7 @@ import { shorten } from '../format/prose.js';
 import { clockTime } from '../format/time-text.js';
 import { alarmLabel } from './events.js';
 import { formatAge, formatAmount, formatBytes, formatPercent, formatRate, percentUsed } from './format-numbers.js';
+import { gapTexts } from './gaps.js';
 import {
   cell,
   clipLine,
@@ -41,7 +42,7 @@ function healthSummary({ health }: WatchRecord): Line {
   return health === undefined ? [] : [segment(`${health.level}, `, tones[health.level])];
 }
 
-function clusterSummary({ nodes, answered_by, alarms, problem, time, statistics_time }: WatchRecord): Line {
+function clusterSummary({ nodes, answered_by, alarms, problem, time, statistics_time, gaps }: WatchRecord): Line {
   if (answered_by === null) return [segment(`no node answers: ${problem ?? ''}`, 'bad')];
   const running = nodes.filter((node) => node.running === true).length;
   const partitioned = nodes.filter(({ partitions }) => partitions.length > 0).length;
@@ -55,6 +56,7 @@ function clusterSummary({ nodes, answered_by, alarms, problem, time, statistics_
     ...(partitioned > 0 ? [segment(', partitioned', 'bad')] : []),
     ...staleness(time, statistics_time),
     ...(silent > 0 ? [segment(`, ${silent} silent`, 'warn')] : []),
+    ...(gaps && statistics_time !== null ? [segment(', incomplete', 'warn')] : []),
   ];
 }
 
@@ -64,6 +66,12 @@ function staleness(time: string, statistics: string | null): Line {
   const seconds = Math.round((Date.parse(time) - Date.parse(statistics)) / 1000);
   return seconds < 10 ? [] : [segment(`, statistics ${seconds} s old`, 'warn')];
 }
+
+/** Renders one line for each reason why the record lacks data. */
+export const gapLines = ({ record }: ScreenState): readonly Line[] =>
+  record?.gaps && record.answered_by !== null
+    ? gapTexts(record.gaps).map((text) => [segment(`incomplete ${text}`, 'warn')])
+    : [];
 
 /** Renders rates and queue lengths with sparklines of the last minutes, two per line if they fit. */
 export function gaugeLines({ record, history }: ScreenState, columns: number): readonly Line[] {

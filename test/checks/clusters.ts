@@ -68,6 +68,8 @@ export function nodeOf(name: string, members: readonly string[], facts: Facts = 
     'GET health/checks/certificate-expiration/30/days': ok,
     'GET deprecated-features/used': [],
     'GET feature-flags': [{ name: 'quorum_queue', state: 'enabled', stability: 'required' }],
+    ...administrator,
+    'GET global-parameters': [],
     'GET queues': [],
     'GET policies': [],
     'GET operator-policies': [],

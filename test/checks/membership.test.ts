@@ -156,14 +156,17 @@ test('a login that one node refuses is a finding of that node', async () => {
 });
 
 const lock = (more: object = {}) => ({
-  'GET global-parameters/rabbitctl_lock': {
-    value: {
-      ...{ run: '20261221-030000-ab12', kind: 'restart', members: three, beat: 7, paused: false },
-      ...{ owner: { user: 'ann', host: 'bastion', pid: 4711 }, started: '2026-12-21T03:00:00Z' },
-      ...{ heartbeat: new Date().toISOString(), node: mq2, state: 'stop' },
-      ...more,
+  'GET global-parameters': [
+    {
+      name: 'rabbitctl_lock',
+      value: {
+        ...{ run: '20261221-030000-ab12', kind: 'restart', members: three, beat: 7, paused: false },
+        ...{ owner: { user: 'ann', host: 'bastion', pid: 4711 }, started: '2026-12-21T03:00:00Z' },
+        ...{ heartbeat: new Date().toISOString(), node: mq2, state: 'stop' },
+        ...more,
+      },
     },
-  },
+  ],
 });
 
 test('leaves a node that a run has stopped to that run, but reports another down node', async () => {
@@ -195,12 +198,15 @@ test('advises resuming a run that is paused or has lost its owner', async () => 
     [{ paused: true, owner: { user, host, pid: 4711 } }, 'rolling-restart resume'],
   ] as const) {
     const report = await healthOf([{ view, answers: lock(more) }, { view }, { view }]);
-    expect(report.findings).toMatchObject([{ check: 'maintenance', advice: expect.stringContaining(command) }]);
+    expect(report.findings).toMatchObject([
+      { check: 'lock-out', level: 'critical', advice: expect.stringContaining(command) },
+      { check: 'maintenance', advice: expect.stringContaining(command) },
+    ]);
   }
 });
 
 test('reports that the user may not see runs', async () => {
-  const hidden = { 'GET global-parameters/rabbitctl_lock': new LoginRefused('no', { credentialsGiven: true }) };
+  const hidden = { 'GET global-parameters': new LoginRefused('no', { credentialsGiven: true }) };
   const view = [row(mq1), downRow(mq2), row(mq3)];
   const report = await healthOf([{ view, answers: hidden }, { silent: refused }, { view }]);
   expect(report.run).toBeUndefined();

@@ -58,10 +58,8 @@ it('verifies every file of the backup', async () => {
   });
 });
 
-it('replays every sample of the recording', async () => {
-  expect(await answer('watch', '--replay', stored('watch.ndjson'), '--speed', '0')).toMatchObject(
-    linesOf('watch.ndjson'),
-  );
+it.each(['watch.ndjson', 'health.ndjson'])('replays every record of %s', async (file) => {
+  expect(await answer('watch', '--replay', stored(file), '--speed', '0')).toMatchObject(linesOf(file));
 });
 
 // test/hosts/migration/stored.ts ends these migrations on a real node.

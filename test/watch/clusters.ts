@@ -3,7 +3,7 @@ import type { Clock } from '../../src/clock.js';
 import type { Cluster, Node } from '../../src/cluster/cluster.js';
 import type { WatchRecord } from '../../src/watch/record.js';
 import { Sampler, type SamplerOptions } from '../../src/watch/sampler.js';
-import { type Answers, fakeApi, type Seen } from '../commands/fakes.js';
+import { type Answers, administrator, fakeApi, type Seen } from '../commands/fakes.js';
 import { noon } from './records.js';
 
 export const refused = new ApiUnavailable('refused', 'connection refused', { reached: false });
@@ -33,6 +33,7 @@ export function fakeNode(name: string, members: readonly string[], over: Answers
     'GET nodes': ({ query }: { query?: Record<string, unknown> }) =>
       members.map((member) => (query?.disable_stats === true ? memberRow(member) : statisticsRow(member))),
     'GET queues': { items: [{ vhost: '/', name: 'orders', messages: 3, messages_ready: 3 }], total_count: 9 },
+    ...administrator,
     ...over,
   };
   const api = fakeApi(answers, seen);

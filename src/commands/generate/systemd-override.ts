@@ -90,6 +90,12 @@ async function runOverride({ cluster, flags, note }: SystemdOverrideContext): Pr
       note(
         `${name} blocks publishers at ${limit} bytes of memory: with ${flags['memory-max']} the kernel kills it first`,
       );
+  for (const { name, running, fd_used: used, mem_limit: limit } of nodes) {
+    const why = `${name} ${running === false ? 'is down' : 'reports no statistics'}`;
+    if (used === undefined) note(`${why}: LimitNOFILE was not checked against its open file descriptors`);
+    if (maxBytes !== undefined && limit === undefined)
+      note(`${why}: MemoryMax was not checked against its memory limit`);
+  }
   const text = systemdOverride(cluster.name, nodes, {
     ...{ fileDescriptors: descriptors, memoryMax: flags['memory-max'], tasks: flags.tasks, restart: flags.restart },
     ...{ startSeconds: flags['start-seconds'], stopSeconds: flags['stop-seconds'], coreDumps: flags['core-dumps'] },
@@ -119,7 +125,7 @@ const minDescriptors = 65_536;
 
 /** File descriptors: twice what the busiest node has open now, at least 65,536, a power of two. */
 function recommendedDescriptors(nodes: readonly ClusterNode[]): number {
-  const busiest = Math.max(0, ...nodes.map(({ fd_used }) => (typeof fd_used === 'number' ? fd_used : 0)));
+  const busiest = Math.max(0, ...nodes.flatMap(({ fd_used }) => (typeof fd_used === 'number' ? fd_used : [])));
   return Math.max(minDescriptors, 2 ** Math.ceil(Math.log2(Math.max(1, busiest * 2))));
 }
 

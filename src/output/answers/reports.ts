@@ -20,7 +20,6 @@ import {
   prepared,
   rows,
   single,
-  stream,
   table,
   text,
   texts,
@@ -75,8 +74,9 @@ const sample = {
   alarms: objects(each(text, 'node resource')),
   events: objects(each(text, 'time kind node message')),
 };
+const gaps = objects(each(text, 'subject reason'));
 const checked = { health: object({ level: text, changed: boolean, findings, not_checked: notChecked }) };
-const watch: Answer = { kind: 'stream', source: 'json', shape: object(sample, checked) };
+const watch: Answer = { kind: 'stream', source: 'json', shape: object(sample, { gaps, ...checked }) };
 
 const differences = objects({
   ...each(text, 'kind vhost name change'),
@@ -124,7 +124,7 @@ const plainText = named('text', text, 'text');
 
 /** rabbitctl's own reports, and the commands that compute a value or write a text. */
 export const reportAnswers: Answers = {
-  health: withOption('every', stream('json', { ...sample, ...checked }), health),
+  health: withOption('every', { ...watch, shape: object({ ...sample, ...checked }, { gaps }) }, health),
   'check-config': single('json', { node: text, boots: boolean, message: text, warnings: texts }),
   'migrate-queues:plan': migrationPlan,
   watch,

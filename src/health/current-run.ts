@@ -1,0 +1,141 @@
+import { commandToType } from '../advice.js';
+import { listGlobalParameters } from '../api/parameters.js';
+import { asRecord } from '../api/shapes.js';
+import type { HealthFinding } from '../checks/finding.js';
+import { answering, membersOf, type NodeAnswers } from '../checks/snapshot.js';
+import {
+  heartbeatIntervalMs,
+  isDeadHere,
+  type LockRecord,
+  lockParameter,
+  lockRecordOf,
+  mayStartDuringRun,
+  migrationParameterPrefix,
+  planParameter,
+  thisOwner,
+} from '../cluster/runs/lock-record.js';
+import { commandOf, type RunKind } from '../cluster/runs/run-kind.js';
+import { CliError, DataError, Interrupted, NotPermitted } from '../errors.js';
+
+/** What the cluster has stored about runs, or why that is unknown. */
+export type Runs =
+  | { readonly run: RunUnderWay | undefined; readonly closed: readonly ClosedVhost[] }
+  | { readonly run?: RunUnderWay | undefined; readonly unknown: string };
+
+/** A virtual host whose permissions a migration has removed. */
+export interface ClosedVhost {
+  readonly name: string;
+  /** The virtual host that names the migration in commands. */
+  readonly source: string;
+  readonly aborting: boolean;
+  /** True if the current run is this migration. */
+  readonly hasLock: boolean;
+}
+
+/** Reads the lock and the migrations in one request, so that a run that is just ending does not look abandoned. */
+export async function findRuns(nodes: readonly NodeAnswers[]): Promise<Runs> {
+  const [first] = answering(nodes);
+  if (first === undefined) return { unknown: 'no node answers' };
+  const members = membersOf(nodes);
+  let run: RunUnderWay | undefined;
+  try {
+    const stored = new Map(
+      (await listGlobalParameters(first.node.api)).map(({ name, value }) => [String(name), value]),
+    );
+    const held = lockRecordOf(stored.get(lockParameter), members);
+    run = held && runUnderWay(held);
+    const { options } = asRecord(asRecord(stored.get(planParameter)).plan);
+    const planned = asRecord(asRecord(options).migration).vhost;
+    const closed = [...stored]
+      .flatMap(([name, value]) => (name.startsWith(migrationParameterPrefix) ? closedBy(name, value, members) : []))
+      .map((one) => ({ ...one, hasLock: held?.kind === 'migrate-queues' && (planned ?? one.source) === one.source }));
+    return { run, closed };
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    return { run, unknown: error instanceof NotPermitted ? runsHidden : error.message };
+  }
+}
+
+const runsHidden = 'only users with the policymaker tag can see runs';
+
+/** Ignores a migration that was imported with another cluster's definitions. Throws DataError for a damaged one. */
+function closedBy(parameter: string, value: unknown, members: readonly string[]): Omit<ClosedVhost, 'hasLock'>[] {
+  const stored = asRecord(value);
+  if (!Array.isArray(stored.members) || !stored.members.some((name) => members.includes(name))) return [];
+  try {
+    const { vhost, access, aborting } = asRecord(JSON.parse(String(stored.migration)));
+    return access ? [{ name: String(asRecord(access).vhost), source: String(vhost), aborting: aborting === true }] : [];
+  } catch (cause) {
+    throw new DataError(`global parameter ${parameter} is damaged: it is not valid JSON`, { cause });
+  }
+}
+
+/** True for the disk alarm that `rolling-upgrade --drain-queues` raises to block the publishers. */
+export const isBlockingAlarm = ({ check, names }: HealthFinding, run: RunUnderWay): boolean =>
+  check === 'alarms' && names?.[0] === 'disk' && (run.state === 'block-publish' || run.state === 'await-empty');
+
+/** Changes the advice to point at the current run: the user must not start or revive a node that a run stopped or drained. */
+export function withRunAdvice(finding: HealthFinding, runs: Runs): HealthFinding {
+  const { run } = runs;
+  if (run && isBlockingAlarm(finding, run))
+    return { ...finding, advice: `${run.command} raised this alarm to empty the queues.\n${nextStep(run)}` };
+  if (finding.check !== 'running' && finding.check !== 'maintenance') return finding;
+  if ('unknown' in runs && runs.unknown === runsHidden)
+    return { ...finding, advice: `First check that no run is working on this node: ${runsHidden}.\n${finding.advice}` };
+  if (run === undefined) return finding;
+  if (finding.node !== undefined && waitsFor(run, finding.node)) return finding;
+  return { ...finding, advice: `${runText(run)}\n${nextStep(run)}` };
+}
+
+/** `rolling-restart is working on rabbit@mq2 (stop). It was started by ann on desk (process 4711).` */
+export function runText({ command, standing, owner, node, state }: RunUnderWay): string {
+  const place = `${node ?? 'the cluster'}${state === undefined ? '' : ` (${state})`}`;
+  const verbs = {
+    'at-work': 'is working on',
+    paused: 'is paused at',
+    silent: 'has sent no heartbeat since it worked on',
+  };
+  return `${command} ${verbs[standing]} ${place}. It was started by ${owner.user} on ${owner.host} (process ${owner.pid}).`;
+}
+
+function nextStep(run: RunUnderWay): string {
+  const { command, standing } = run;
+  const status = `Show its progress: ${commandToType(command, ['status'])}`;
+  if (standing === 'at-work') return `Let the run handle this node. ${status}`;
+  return `${status}\nTo continue it: ${commandToType(command, ['resume'], { 'take-over': !isOwnRun(run) })}`;
+}
+
+/** A whole-cluster operation that has the lock of this cluster. */
+export interface RunUnderWay {
+  readonly run: string;
+  /** The command name, such as `rolling-restart`. */
+  readonly command: string;
+  /** `silent`: the owner has sent no heartbeat for 30 s, or is dead. */
+  readonly standing: 'at-work' | 'paused' | 'silent';
+  readonly owner: LockRecord['owner'];
+  readonly started: string;
+  readonly node: string | undefined;
+  readonly state: string | undefined;
+}
+
+function runUnderWay(held: LockRecord): RunUnderWay {
+  const { run, kind, owner, started, node, state } = held;
+  const isSilent = isDeadHere(held) || Date.now() - Date.parse(held.heartbeat) > heartbeatIntervalMs * 3;
+  const standing = held.paused ? 'paused' : isSilent ? 'silent' : 'at-work';
+  return { run, command: commandOf[kind] ?? kind, standing, owner, started, node, state };
+}
+
+/**
+ * True if the run is on another node, or past all nodes, and would wait for this one if it is down. start-node and
+ * revive are then allowed.
+ */
+function waitsFor({ command, node, state }: RunUnderWay, name: string): boolean {
+  const kind = (Object.keys(commandOf) as RunKind[]).find((candidate) => commandOf[candidate] === command);
+  return kind !== undefined && mayStartDuringRun({ kind, node, state }, name);
+}
+
+/** True if this user started the run on this machine: `resume` needs no --take-over. */
+export function isOwnRun({ owner }: RunUnderWay): boolean {
+  const { user, host } = thisOwner();
+  return owner.user === user && owner.host === host;
+}

@@ -1,0 +1,54 @@
+import { commandToType } from '../advice.js';
+import { type HealthFinding, type Outcome, outcome } from '../checks/finding.js';
+import { type ClosedVhost, isBlockingAlarm, isOwnRun, type Runs, type RunUnderWay } from './current-run.js';
+
+/** Finds clients that a dead or paused run keeps out. `others` has the results of the checks of alarms and maintenance. */
+export function checkLockOut(runs: Runs, others: Outcome): Outcome {
+  if ('unknown' in runs) return outcome([], [{ check: 'lock-out', reason: runs.unknown }]);
+  const { run, closed } = runs;
+  const vhosts = closed.flatMap((one) => closedVhostFindings(one, one.hasLock ? run : undefined));
+  if (run === undefined || run.standing === 'at-work' || run.command === 'migrate-queues') return outcome(vhosts);
+  const effects = others.found.flatMap((finding) => {
+    if (isBlockingAlarm(finding, run)) return ['blocks all publishers with a disk alarm'];
+    return finding.check === 'maintenance' && finding.node === run.node ? [`keeps all clients out of ${run.node}`] : [];
+  });
+  return outcome(
+    [...vhosts, ...effects.map((effect) => stoppedRunFinding(run, effect))],
+    others.notChecked.filter(({ check }) => check === 'maintenance').map((one) => ({ ...one, check: 'lock-out' })),
+  );
+}
+
+function closedVhostFindings(
+  { name, source, aborting }: ClosedVhost,
+  run: RunUnderWay | undefined,
+): readonly HealthFinding[] {
+  if (run?.standing === 'at-work') return [];
+  const effect = `keeps all clients out of the virtual host ${name}`;
+  if (run !== undefined) return [{ ...stoppedRunFinding(run, effect, aborting), names: [name] }];
+  return [
+    {
+      ...{ check: 'lock-out', level: 'critical', names: [name] },
+      message: `migrate-queues has lost its lock and ${effect}`,
+      advice: endings(
+        aborting ? undefined : commandToType('migrate-queues run', [], { vhost: source }),
+        commandToType('migrate-queues abort', [], { vhost: source }),
+      ),
+    },
+  ];
+}
+
+function stoppedRunFinding(run: RunUnderWay, effect: string, aborting = false): HealthFinding {
+  const { command, standing } = run;
+  return {
+    ...{ check: 'lock-out', level: 'critical' },
+    message: `${command} ${standing === 'paused' ? 'is paused' : 'sends no heartbeat'} and ${effect}`,
+    advice: endings(
+      aborting ? undefined : commandToType(command, ['resume'], { 'take-over': !isOwnRun(run) }),
+      commandToType(command, ['abort'], { 'take-over': !isOwnRun(run) }),
+    ),
+  };
+}
+
+/** An abort that has begun cannot be resumed. */
+const endings = (resume: string | undefined, abort: string): string =>
+  `${resume === undefined ? '' : `To continue it: ${resume}\n`}To abort it: ${abort}`;
