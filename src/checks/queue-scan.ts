@@ -1,4 +1,5 @@
 import { type Queue, queueItems } from '../api/queues.js';
+import { countMessages } from '../cluster/message-counts.js';
 import { CliError, Interrupted } from '../errors.js';
 import type { AnsweringNode } from './snapshot.js';
 
@@ -12,7 +13,11 @@ export interface ScannedQueue {
  * Visits each queue that the user may see once. Streams the list, because a cluster may have 100,000 queues. Those
  * without statistics are asked for their totals. Throws the API errors of the first list.
  */
-export async function scanQueues({ node, overview }: AnsweringNode, visit: (one: ScannedQueue) => void): Promise<void> {
+export async function scanQueues(
+  { node, overview }: AnsweringNode,
+  apiOnly: boolean,
+  visit: (one: ScannedQueue) => void,
+): Promise<void> {
   const areOff = overview.disable_stats === true;
   const uncounted = new Map<string, Queue>();
   let total = 0;
@@ -24,13 +29,17 @@ export async function scanQueues({ node, overview }: AnsweringNode, visit: (one:
       else uncounted.set(keyOf(queue), queue);
     }
   }
+  const complete = (more: Queue) => {
+    const queue = uncounted.get(keyOf(more));
+    if (queue !== undefined) uncounted.set(keyOf(queue), { ...queue, ...more });
+  };
   try {
     if (uncounted.size > 0 && (areOff || total <= maxQueuesToAsk))
-      for await (const batch of queueItems(node.api, undefined, totalsColumns))
-        for (const totals of batch) {
-          const queue = uncounted.get(keyOf(totals));
-          if (queue !== undefined) uncounted.set(keyOf(queue), { ...queue, ...totals });
-        }
+      for await (const batch of queueItems(node.api, undefined, totalsColumns)) batch.forEach(complete);
+    // The totals have no count for a stream.
+    if (areOff && !apiOnly && [...uncounted.values()].some(isStream))
+      for (const { vhost, name, messages } of await countMessages(node.api, { only: isStream, node }))
+        if (messages !== undefined) complete({ vhost, name, messages });
   } catch (error) {
     // One queue that hangs blocks the totals. The caller reports the queues that are left without a count.
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
@@ -43,6 +52,8 @@ const columns = [...totalsColumns, 'type', 'leader', 'node', 'slave_nodes', 'syn
 
 /** The totals wake every queue. A large cluster nearly always has a new queue, which is not worth that. */
 const maxQueuesToAsk = 5000;
+
+const isStream = ({ type }: Queue): boolean => type === 'stream';
 
 const keyOf = ({ vhost, name }: Pick<Queue, 'vhost' | 'name'>): string => `${vhost}\0${name}`;
 

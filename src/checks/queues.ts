@@ -70,13 +70,13 @@ interface Amount {
 async function judgeQueues(
   member: AnsweringNode,
   checks: readonly QueueCheck[],
-  { limits }: Snapshot,
+  { limits, apiOnly }: Snapshot,
 ): Promise<Outcome> {
   const leaderless: string[] = [];
   const mirrors: MirroredQueue[] = [];
   const large = { 'queue-length': [] as Amount[], unacknowledged: [] as Amount[] };
   const unknown: Record<QueueCheck, string[]> = { leaders: [], mirrors: [], 'queue-length': [], unacknowledged: [] };
-  await scanQueues(member, ({ queue, hasStatistics }) => {
+  await scanQueues(member, apiOnly, ({ queue, hasStatistics }) => {
     const name = queueName(queue.vhost, queue.name);
     const isStream = queue.type === 'stream';
     const measure = (check: keyof typeof large, count: number | undefined) => {

@@ -60,11 +60,17 @@ function findingOf(member: NodeAnswers, nodes: readonly NodeAnswers[], waiting: 
       advice: [
         `Check whether it is running: ${commandToType('doctor', [member.name])}`,
         ...(member.problem?.hint === undefined ? [] : [member.problem.hint]),
+        ...(nodes.length > 1 && nodes.every(isRefused) ? [stoppedClusterAdvice()] : []),
       ].join('\n'),
     };
   }
   return runningButUnreachable(member, nodes, reason);
 }
+
+const isRefused = ({ problem }: NodeAnswers): boolean => problem instanceof ApiUnavailable && problem.why === 'refused';
+
+/** A stopped cluster cannot say which run stopped it. start-cluster reads that on the machines. */
+const stoppedClusterAdvice = (): string => `If all nodes are stopped, start them: ${commandToType('start-cluster')}`;
 
 const loginAdvice = 'Its users differ from those of the other nodes: check that it is in the same cluster.';
 

@@ -5,6 +5,7 @@ import { getFullOverview, type Overview } from '../api/overview.js';
 import { whoAmI } from '../api/users.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { isAddressOf, nodesBehind } from '../cluster/load-balancer.js';
+import { hostOf } from '../config/addresses.js';
 import { CliError, Interrupted, Unavailable } from '../errors.js';
 import type { CheckName, NotChecked, Thresholds } from './finding.js';
 import { statisticsOff } from './missing-data.js';
@@ -96,17 +97,19 @@ export function membersOf(nodes: readonly Pick<NodeAnswers, 'view'>[]): readonly
 }
 
 /**
- * Like `askNodes`, but marks the running nodes that this client has no way to ask. `entry` is the address that the user
+ * Like `askNodes`, but marks the running nodes that this client has no way to ask. `given` is the address that the user
  * gave for the whole cluster, if any. It may be a load balancer.
  */
 export async function askNodesVia(
   nodes: readonly Node[],
-  entry: ManagementApi | undefined,
+  given: ManagementApi | undefined,
 ): Promise<readonly NodeAnswers[]> {
-  if (entry === undefined) return askNodes(nodes);
+  const direct = given === undefined ? await askNodes(nodes) : [];
+  const entry = given ?? direct.find((answer) => isAnsweredByPeer(answer, nodes))?.node.address;
+  if (entry === undefined) return direct;
   const behind = nodes.length < 2 ? new Map<string, Overview>() : await nodesBehind(entry);
   const isBalanced = behind.size > 1;
-  const answers = isBalanced ? await askThroughBalancer(nodes, entry, behind) : await askNodes(nodes);
+  const answers = isBalanced ? await askThroughBalancer(nodes, entry, behind) : given ? await askNodes(nodes) : direct;
   const isFront = !nodes.some(({ name }) => isAddressOf(entry, name));
   return answers.map((answer) => {
     const { name, problem } = answer;
@@ -116,9 +119,19 @@ export async function askNodesVia(
     // A node that refuses connections on the real management port has a problem of its own.
     const isShut = why === 'refused' && usesListenerPort(answer, answers);
     const isClientProblem =
-      why === 'name' || (isUnconnected && (behind.has(name) || ((isFront || isBalanced) && !isShut)));
+      why === 'name' ||
+      isAnsweredByPeer(answer, nodes) ||
+      (isUnconnected && (behind.has(name) || ((isFront || isBalanced) && !isShut)));
     return isClientProblem ? { ...answer, indirect: `it cannot be asked from here: ${problem.message}` } : answer;
   });
+}
+
+/** True if all nodes have one URL that leads to another machine, as a port-forward does. */
+function isAnsweredByPeer({ name, node, problem }: NodeAnswers, nodes: readonly Node[]): boolean {
+  if (problem === undefined || !('why' in problem) || problem.why !== 'another-node') return false;
+  // Nodes on one machine are found at their own ports, unless one of them has a problem.
+  const isAloneOnHost = nodes.every((other) => other === node || hostOf(other.name) !== hostOf(name));
+  return nodes.length > 1 && isAloneOnHost && nodes.every(({ address }) => address.url === node.address.url);
 }
 
 /** Takes one view of the cluster through the balancer. Only the overview says which node has answered. */
@@ -149,7 +162,8 @@ async function askThroughBalancer(
   });
 }
 
-const withApi = (node: Node, api: ManagementApi): Node => ({
+/** Returns the node with all its requests sent to `api`, whichever node answers there. */
+export const withApi = (node: Node, api: ManagementApi): Node => ({
   ...{ name: node.name, api, address: api, host: node.host, sudo: node.sudo },
   tool: (...call) => node.tool(...call),
   version: () => node.version(),
@@ -174,6 +188,7 @@ export const notAsked = (nodes: readonly NodeAnswers[]): readonly NotChecked[] =
     return view === undefined ? lacking('the node does not answer', 'members', 'vhosts') : [];
   });
 
+export const noView = 'no node reports on the cluster';
 const nodeIsDown = 'the node is down';
 
 /** Says why a member's row lacks the figure of a check. */

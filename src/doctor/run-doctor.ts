@@ -1,8 +1,11 @@
+import type { ManagementApi } from '../api/management-api.js';
 import { checkHttpAccess, checkPeerConnections, type InspectedNode } from '../checks/connectivity.js';
-import { type Diagnosis, firstFailure, type NodeDiagnosis } from '../checks/diagnosis.js';
+import { type Branch, type Diagnosis, firstFailure, type NodeDiagnosis, skipped } from '../checks/diagnosis.js';
 import { checkMachine } from '../checks/machine.js';
 import { inspectMachine } from '../checks/machine-inspection.js';
+import { askNodesVia, type NodeAnswers, rowOf, withApi } from '../checks/snapshot.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
+import { addressOfCluster } from '../cluster/load-balancer.js';
 import type { Settings } from '../config/settings.js';
 import { CliError, Interrupted } from '../errors.js';
 import { type Paint, painter, type StreamColours } from '../format/colours.js';
@@ -60,6 +63,7 @@ async function examine(
   settings: Settings,
   names: readonly string[],
 ): Promise<readonly NodeDiagnosis[]> {
+  const entry = addressOfCluster(cluster);
   const targets = names.length > 0 ? await cluster.named(names) : await everyNode(cluster);
   const inspected = new Map<Node, InspectedNode>();
   // Without a cluster, the default node is the local one, which is unrelated to the named nodes.
@@ -70,19 +74,43 @@ async function examine(
       inspected.set(node, { node, machine: await inspectMachine(node, settings.apiOnly.value) });
     }),
   );
-  return Promise.all(targets.map((node) => examineOne(node, inspected, settings)));
+  let answers: Promise<readonly NodeAnswers[]> | undefined;
+  const checkHttp = async (node: Node): Promise<Branch> => {
+    const own = await checkHttpAccess(node, settings.forMember(node.name));
+    const hasOneUrl = entry !== undefined || peers.every(({ address }) => address.url === node.address.url);
+    const isUnreached = own.items.some(
+      ({ level, name }) => level === 'failed' && ['name', 'port', 'HTTP'].includes(name),
+    );
+    if (!isUnreached || !hasOneUrl || peers.length < 2) return own;
+    answers ??= askNodesVia(peers, entry);
+    return (await checkSharedUrl(node, entry ?? node.address, await answers, settings)) ?? own;
+  };
+  return Promise.all(targets.map((node) => examineOne(node, inspected, checkHttp)));
+}
+
+/** Checks the cluster's one URL in place of a running node that has no URL of its own. Undefined for any other node. */
+async function checkSharedUrl(
+  node: Node,
+  shared: ManagementApi,
+  answers: readonly NodeAnswers[],
+  settings: Settings,
+): Promise<Branch | undefined> {
+  const reason = answers.find(({ name }) => name === node.name)?.indirect;
+  if (reason === undefined || rowOf(node.name, answers) === undefined) return undefined;
+  const { title, items } = await checkHttpAccess(withApi(node, shared), settings.forMember(node.name));
+  return { title, items: [...items, skipped('own HTTP', `not checked: the node runs, but ${reason}`)] };
 }
 
 async function examineOne(
   node: Node,
   inspected: ReadonlyMap<Node, InspectedNode>,
-  settings: Settings,
+  checkHttp: (node: Node) => Promise<Branch>,
 ): Promise<NodeDiagnosis> {
   const target = inspected.get(node);
   const others = [...inspected.values()].filter((other) => other.node !== node);
   const [between, here] = await Promise.all([
     target === undefined ? undefined : checkPeerConnections(target, others),
-    checkHttpAccess(node, settings.forMember(node.name)),
+    checkHttp(node),
   ]);
   const branches = [
     ...(target === undefined ? [] : [checkMachine(node.name, target.machine)]),

@@ -2,7 +2,7 @@ import { commandToType } from '../advice.js';
 import { listGlobalParameters } from '../api/parameters.js';
 import { asRecord } from '../api/shapes.js';
 import type { HealthFinding } from '../checks/finding.js';
-import { answering, membersOf, type NodeAnswers } from '../checks/snapshot.js';
+import { answering, membersOf, type NodeAnswers, noView } from '../checks/snapshot.js';
 import {
   heartbeatIntervalMs,
   isDeadHere,
@@ -19,7 +19,11 @@ import { CliError, DataError, Interrupted, NotPermitted } from '../errors.js';
 
 /** What the cluster has stored about runs, or why that is unknown. */
 export type Runs =
-  | { readonly run: RunUnderWay | undefined; readonly closed: readonly ClosedVhost[] }
+  | {
+      readonly run: RunUnderWay | undefined;
+      readonly closed: readonly ClosedVhost[];
+      readonly blocksPublishers: boolean;
+    }
   | { readonly run?: RunUnderWay | undefined; readonly unknown: string };
 
 /** A virtual host whose permissions a migration has removed. */
@@ -35,7 +39,7 @@ export interface ClosedVhost {
 /** Reads the lock and the migrations in one request, so that a run that is just ending does not look abandoned. */
 export async function findRuns(nodes: readonly NodeAnswers[]): Promise<Runs> {
   const [first] = answering(nodes);
-  if (first === undefined) return { unknown: 'no node answers' };
+  if (first === undefined) return { unknown: noView };
   const members = membersOf(nodes);
   let run: RunUnderWay | undefined;
   try {
@@ -44,17 +48,20 @@ export async function findRuns(nodes: readonly NodeAnswers[]): Promise<Runs> {
     );
     const held = lockRecordOf(stored.get(lockParameter), members);
     run = held && runUnderWay(held);
-    const { options } = asRecord(asRecord(stored.get(planParameter)).plan);
-    const planned = asRecord(asRecord(options).migration).vhost;
+    const options = asRecord(asRecord(stored.get(planParameter)).options);
+    const planned = asRecord(options.migration).vhost;
     const closed = [...stored]
       .flatMap(([name, value]) => (name.startsWith(migrationParameterPrefix) ? closedBy(name, value, members) : []))
       .map((one) => ({ ...one, hasLock: held?.kind === 'migrate-queues' && (planned ?? one.source) === one.source }));
-    return { run, closed };
+    return { run, closed, blocksPublishers: options.drainQueues === true && blockingStates.includes(held?.state) };
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
     return { run, unknown: error instanceof NotPermitted ? runsHidden : error.message };
   }
 }
+
+/** The states in which `--drain-queues` may have raised its alarm. In later ones, the lock is not in the cluster. */
+const blockingStates: readonly LockRecord['state'][] = ['block-publish', 'await-empty', 'gate', 'remember'];
 
 const runsHidden = 'only users with the policymaker tag can see runs';
 
@@ -71,14 +78,14 @@ function closedBy(parameter: string, value: unknown, members: readonly string[])
 }
 
 /** True for the disk alarm that `rolling-upgrade --drain-queues` raises to block the publishers. */
-export const isBlockingAlarm = ({ check, names }: HealthFinding, run: RunUnderWay): boolean =>
-  check === 'alarms' && names?.[0] === 'disk' && (run.state === 'block-publish' || run.state === 'await-empty');
+export const isBlockingAlarm = ({ check, names }: HealthFinding, runs: Runs): boolean =>
+  check === 'alarms' && names?.[0] === 'disk' && 'blocksPublishers' in runs && runs.blocksPublishers;
 
 /** Changes the advice to point at the current run: the user must not start or revive a node that a run stopped or drained. */
 export function withRunAdvice(finding: HealthFinding, runs: Runs): HealthFinding {
   const { run } = runs;
-  if (run && isBlockingAlarm(finding, run))
-    return { ...finding, advice: `${run.command} raised this alarm to empty the queues.\n${nextStep(run)}` };
+  if (run && isBlockingAlarm(finding, runs))
+    return { ...finding, advice: `${run.command} raises a disk alarm to empty the queues.\n${nextStep(run)}` };
   if (finding.check !== 'running' && finding.check !== 'maintenance') return finding;
   if ('unknown' in runs && runs.unknown === runsHidden)
     return { ...finding, advice: `First check that no run is working on this node: ${runsHidden}.\n${finding.advice}` };

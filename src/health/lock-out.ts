@@ -9,7 +9,7 @@ export function checkLockOut(runs: Runs, others: Outcome): Outcome {
   const vhosts = closed.flatMap((one) => closedVhostFindings(one, one.hasLock ? run : undefined));
   if (run === undefined || run.standing === 'at-work' || run.command === 'migrate-queues') return outcome(vhosts);
   const effects = others.found.flatMap((finding) => {
-    if (isBlockingAlarm(finding, run)) return ['blocks all publishers with a disk alarm'];
+    if (isBlockingAlarm(finding, runs)) return ['blocks all publishers with a disk alarm'];
     return finding.check === 'maintenance' && finding.node === run.node ? [`keeps all clients out of ${run.node}`] : [];
   });
   return outcome(

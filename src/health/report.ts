@@ -7,7 +7,7 @@ import {
   type Outcome,
   worstOf,
 } from '../checks/finding.js';
-import type { AnsweringNode } from '../checks/snapshot.js';
+import { type AnsweringNode, noView } from '../checks/snapshot.js';
 import { unreportedFeatures } from '../checks/tables/version-requirements.js';
 import { hideInReport } from '../hide-secrets.js';
 import type { RunUnderWay } from './current-run.js';
@@ -78,7 +78,7 @@ export function healthReport({
   return {
     ...{ cluster, level: worstOf(findings), nodes, totals: totalsOf(first, lacksQueues), findings, run },
     passed: first === undefined ? [] : rest,
-    notChecked: first === undefined ? [...rest.map((check) => ({ check, reason: 'no node answers' })), ...left] : left,
+    notChecked: first === undefined ? [...rest.map((check) => ({ check, reason: noView })), ...left] : left,
   };
 }
 

@@ -38,7 +38,13 @@ export interface Facts {
   >;
 }
 
-export const row = (name: string, more: object = {}) => ({ ...recorded.nodes[0], name, ...more });
+export const row = (name: string, more: object = {}) => ({
+  ...recorded.nodes[0],
+  connection_created_details: { rate: 0 },
+  channel_created_details: { rate: 0 },
+  name,
+  ...more,
+});
 
 /** The row of a down node, as its peers report it. */
 export const downRow = (name: string) => ({ name, type: 'disc', running: false, being_drained: false });

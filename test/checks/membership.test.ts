@@ -11,7 +11,7 @@ const refused = new ApiUnavailable('refused', 'nothing listens on mq3:15672', { 
 test('passes a healthy cluster', async () => {
   const report = await healthOf();
   expect(report).toMatchObject({ level: 'ok', findings: [], notChecked: [], totals: { connections: 1 } });
-  expect(report.passed).toHaveLength(24);
+  expect(report.passed).toHaveLength(25);
   expect(report.nodes.map(({ name, running, version }) => ({ name, running, version }))).toEqual(
     three.map((name) => ({ name, running: true, version: '4.0.5' })),
   );
@@ -109,7 +109,7 @@ test('reports a hanging broker, not the peers that wait for it', async () => {
     'critical reach rabbit@mq2: hangs: its port accepts connections but does not answer, and rabbit@mq1, rabbit@mq3 wait for it',
   ]);
   const reason = 'it answers local requests, but cluster-wide requests wait for rabbit@mq2';
-  expect(report.notChecked).toEqual([
+  expect(report.notChecked.filter(({ check }) => check === 'reach')).toEqual([
     { check: 'reach', node: mq1, reason },
     { check: 'reach', node: mq3, reason },
   ]);

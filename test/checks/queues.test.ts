@@ -18,7 +18,7 @@ test('reports queues that are down or have no leader', async () => {
     queue('fine', { messages: 1000 }),
     queue('down', { state: 'down' }),
     queue('lost', { type: 'quorum', vhost: '/shop', state: 'minority', leader: 'rabbit@mq1' }),
-    queue('new', { type: 'stream', state: 'running', node: undefined }),
+    queue('new', { type: 'quorum', state: 'running', node: undefined }),
   );
   expect(findingLines(report)).toEqual([
     'critical leaders: queues without a leader, or down: down, lost in /shop, new',
@@ -76,7 +76,7 @@ test('reports a failed queue list and skips a forbidden one', async () => {
   const hidden = await healthOf([{ answers: { 'GET queues': new NotPermitted('mon may not see queues') } }]);
   expect(hidden).toMatchObject({
     level: 'ok',
-    notChecked: [{ check: 'leaders', node: 'rabbit@mq1' }, { check: 'deprecated-features' }],
+    notChecked: ['leaders', 'queue-length', 'unacknowledged', 'deprecated-features'].map((check) => ({ check })),
   });
   expect(hidden.passed).not.toContain('leaders');
 });
@@ -99,4 +99,32 @@ test('reports nodes that are quorum-critical now or by replica count', async () 
     'warning quorum rabbit@mq1: queues have too few replicas to stay available without this node: single',
     'warning quorum rabbit@mq1: queues would lose their majority without this node: orders',
   ]);
+});
+
+test('does not advise consumers for a long stream', async () => {
+  const { findings } = await healthWith(queue('audit', { type: 'stream', messages: 2000 }));
+  expect(findings).toMatchObject([
+    { advice: expect.stringMatching(/^Consumers do not shorten a stream .*max-age.*$/) },
+  ]);
+});
+
+test('asks a new queue for its totals, and passes nothing if it has none', async () => {
+  const list = ({ query }: { query: Record<string, unknown> }) => [
+    queue('new', query.enable_queue_totals ? { messages: 1500, messages_unacknowledged: 0 } : {}),
+  ];
+  expect(await healthOf([{ answers: { 'GET queues': list } }])).toMatchObject({
+    findings: [{ value: 1500 }],
+    notChecked: [],
+  });
+  const report = await healthOf([
+    { version: '3.13.7', answers: { 'GET queues': [queue('new', { state: undefined })] } },
+  ]);
+  expect(
+    report.notChecked.filter(({ reason }) => reason.startsWith('unknown for new')).map(({ check }) => check),
+  ).toEqual(['leaders', 'mirrors', 'queue-length', 'unacknowledged']);
+});
+
+test('does not call a stream leaderless because the totals omit its node', async () => {
+  const report = await healthWith(queue('audit', { type: 'stream', node: undefined }));
+  expect(report).toMatchObject({ findings: [], notChecked: [{ check: 'leaders' }, { check: 'queue-length' }] });
 });

@@ -64,3 +64,20 @@ test('reports connection churn per node', async () => {
     'warning connection-churn rabbit@mq1: has 150.2 new connections a second (more than 100 a second)',
   ]);
 });
+
+test.each([
+  ['memory', 'mem_used'],
+  ['memory', 'mem_limit'],
+  ['disk', 'disk_free'],
+  ['disk', 'disk_free_limit'],
+  ['file-descriptors', 'fd_used'],
+  ['file-descriptors', 'fd_total'],
+  ['connection-churn', 'connection_created_details'],
+  ['channel-churn', 'channel_created_details'],
+])('%s is not checked without a number in %s', async (check, field) => {
+  for (const missing of [undefined, null, 'unknown']) {
+    const report = await healthOf([{ row: { [field]: missing } }]);
+    expect(report.notChecked).toMatchObject([{ check, node: 'rabbit@mq1' }]);
+    expect(report.passed).not.toContain(check);
+  }
+});

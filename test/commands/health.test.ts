@@ -27,13 +27,17 @@ async function health(answers: Answers, { flags, ...given }: Given = {}): Promis
 }
 
 const alarm = { 'GET health/checks/alarms': failed({ alarms: [{ node: name, resource: 'memory' }] }) };
-const long = { 'GET queues': [{ name: 'a\x1b[31m|b', vhost: '/', type: 'classic', state: 'running', messages: 2000 }] };
+const long = {
+  'GET queues': [
+    { name: 'a\x1b[31m|b', vhost: '/', type: 'classic', state: 'running', messages: 2000, messages_unacknowledged: 0 },
+  ],
+};
 
 test('exits with 0 and counts the passed checks', async () => {
   const { code, stdout } = await health({});
   expect(code).toBe(0);
-  expect(stdout.split('\n')[0]).toBe('lab: ok, 1 of 1 node run');
-  expect(stdout).toContain('23 checks passed: reach, members,');
+  expect(stdout.split('\n')[0]).toBe('lab: ok, 1 of 1 node run, 1 not checked');
+  expect(stdout).toContain('24 checks passed: reach, members,');
   expect(stdout).toContain('not checked\n  · clock: this check needs SSH, which --api-only forbids\n');
 });
 
@@ -48,7 +52,7 @@ test('exits with 2 on a critical finding, and lists the worst first', async () =
   const { code, stdout } = await health({ ...long, ...alarm });
   expect(code).toBe(2);
   expect(stdout).toMatch(
-    /^lab: critical, .*1 critical, 1 warning\n\n {2}✗ alarms rabbit@mq1: .*\n( {6}.*\n)+\n {2}! queue-length/,
+    /^lab: critical, .*1 critical, 1 warning, 1 not checked\n\n {2}✗ alarms rabbit@mq1: .*\n( {6}.*\n)+\n {2}! queue-length/,
   );
 });
 
@@ -100,7 +104,7 @@ test('prints a line with measurements for Nagios', async () => {
   const healthy = await health({}, { flags });
   expect(healthy.code).toBe(0);
   expect(healthy.stdout).toMatch(
-    /^RABBITMQ OK - lab: 1 of 1 nodes run; 23 checks passed \| 'nodes'=1 .*'connections'=1 /,
+    /^RABBITMQ OK - lab: 1 of 1 nodes run; 24 checks passed \| 'nodes'=1 .*'connections'=1 /,
   );
   expect(healthy.stdout).toContain("'rabbit@mq1 memory'=1.2%;80;95;0;100");
   const { code, stdout } = await health({ ...long, ...alarm }, { flags });
@@ -176,7 +180,7 @@ test('--queues can name any queues', () => {
 });
 
 test.each([
-  [[{ name: 'a', consumers: 2 }], 0, '25 checks passed'],
+  [[{ name: 'a', consumers: 2 }], 0, '26 checks passed'],
   [[{ name: 'a', consumers: 1 }], 2, 'consumers: a has 1 of 2'],
   [[{ name: 'b', consumers: 2 }], 2, 'queues: a does not exist'],
   [[{ name: 'a' }], 1, 'reports no count for a'],

@@ -56,7 +56,7 @@ test('continues through an outage and a refused login, and ends with the worst l
     lines: [
       '23:58:00 ok',
       expect.stringContaining('23:58:30 critical  reach rabbit@mq1: does not answer'),
-      '23:59:00 critical  reach: cannot check the cluster: ops is refused',
+      expect.stringContaining('23:59:00 critical  reach: cannot check the cluster: ops is refused · not checked: '),
       '23:59:30 ok        over after 1 min 00 s',
       '2026-01-02',
       '00:00:00 ok',

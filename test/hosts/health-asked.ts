@@ -15,6 +15,8 @@ export const healthRunner =
     const { code, stdout } = await operator.run('health', '--json', ...argv);
     const { findings, level, passed, not_checked } = JSON.parse(stdout) as {
       readonly findings: readonly Found[];
+      readonly passed: readonly string[];
+      readonly not_checked: readonly { check: string; node: string | null; reason: string }[];
       readonly [key: string]: unknown;
     };
     return { code, level, findings, passed, notChecked: not_checked };

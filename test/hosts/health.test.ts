@@ -29,10 +29,11 @@ withLab('trixie', 'health', (lab: () => Lab) => {
   });
 
   test('finds nothing in a healthy cluster', async () => {
+    await until('the first statistics of both nodes', async () => (await health()).notChecked.length === 0);
     const { code, level, findings, notChecked, passed } = await health('--disk', '1');
     expect(findings).toEqual([]);
     expect({ code, level, notChecked, passed }).toMatchObject({ code: 0, level: 'ok', notChecked: [] });
-    expect(passed).toHaveLength(24);
+    expect(passed).toHaveLength(25);
     const { code: nagios, stdout } = await operator.run('health', '--nagios', '--disk', '1');
     expect({ nagios, stdout }).toMatchObject({
       nagios: 0,

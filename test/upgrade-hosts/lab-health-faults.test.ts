@@ -64,7 +64,7 @@ withLab('trixie', 'health with faults in nodes and machines', (lab: () => Lab) =
     expect(findings[0]?.message).toContain(
       `hangs: its port accepts connections but does not answer, and ${first.node}`,
     );
-    expect(notChecked).toMatchObject([{ check: 'reach', node: first.node }]);
+    expect(notChecked.filter(({ check }) => check === 'reach')).toMatchObject([{ node: first.node }]);
   });
 
   test('reports an expired certificate, a disabled feature flag, low memory and mixed versions', async () => {

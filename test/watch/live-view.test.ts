@@ -97,7 +97,7 @@ test('a queue that is down does not look empty', async () => {
   const request: ManagementApi['request'] = async (_method, path) => (path === 'queues' ? { items: [down] } : down);
   const { press } = open(record(), 80, 24, { api: () => ({ request }) as ManagementApi });
   await press('/arch\r');
-  await expect.poll(() => press()).toMatch(/archive +– +– +–/);
+  await expect.poll(() => press()).toMatch(/archive +unknown +unknown +unknown/);
   await press('\r');
   await expect.poll(() => press()).toMatch(/state +down\nmessages +unknown/);
 });

@@ -21,7 +21,7 @@ test('a record has its source, rates, totals, nodes and queues', async () => {
     ...{ version: 1, cluster: 'lab', interval: 2, answered_by: names[0], problem: null, events: [], alarms: [] },
     totals: { messages: 7, ready: 5, unacknowledged: 2, queues: 3, connections: 4, channels: 5, consumers: 6 },
     rates: { publish: 12.5, deliver: 0, connections_opened: 3 },
-    queues: { count: 9, sorted_by: 'messages', longest: [{ name: 'orders', messages: 3, unacknowledged: 0 }] },
+    queues: { count: 9, sorted_by: 'messages', longest: [{ name: 'orders', messages: 3, unacknowledged: null }] },
   });
   expect(record?.nodes).toHaveLength(3);
   expect(record?.nodes[2]).toMatchObject({
@@ -165,4 +165,16 @@ test('stops recording after --for', async () => {
   const records = await recordsOf(fakeCluster(three()), Array(50).fill(same), { until: noon + 10_000 });
   expect(records.length).toBeGreaterThanOrEqual(4);
   expect(records.length).toBeLessThanOrEqual(6);
+});
+
+test('an alarm does not end because its node stops reporting', async () => {
+  const name = 'rabbit@mq1';
+  const fake = fakeNode(name, [name], { 'GET nodes': [statisticsRow(name, { mem_alarm: true })] });
+  const [, silent] = await recordsOf(fakeCluster([fake]), [
+    () => Object.assign(fake.answers, { 'GET nodes': [memberRow(name)] }),
+  ]);
+  expect(silent).toMatchObject({
+    events: [],
+    gaps: ['statistics', 'partitions', 'alarms'].map((subject) => ({ subject })),
+  });
 });

@@ -1,0 +1,60 @@
+import { expect, test } from 'vitest';
+import { failed, healthOf, three } from '../checks/clusters.js';
+
+const lock = (more: object) => ({
+  name: 'rabbitctl_lock',
+  value: {
+    ...{ run: 'r', kind: 'migrate-queues', members: three, heartbeat: new Date().toISOString(), paused: false },
+    ...{ owner: { user: 'ann', host: 'bastion', pid: 4711 }, ...more },
+  },
+});
+const dead = lock({ heartbeat: '2020-01-01T00:00:00Z' });
+const plan = (options: object) => ({ name: 'rabbitctl_plan', value: { options } });
+const migration = (more: object = {}, members: readonly string[] = three) => ({
+  name: 'rabbitctl_migration_1',
+  value: { members, migration: JSON.stringify({ vhost: 'shop', access: { vhost: 'shop' }, ...more }) },
+});
+const healthWith = (stored: readonly object[], more = {}) =>
+  healthOf([{ answers: { 'GET global-parameters': stored, ...more } }]);
+
+test.each([
+  ['dead', [dead, migration()], /--take-over resume\n.*--take-over abort$/],
+  ['paused', [lock({ paused: true }), migration()], /resume/],
+  ['dead in its abort', [dead, migration({ aborting: true })], /^To abort it: .*$/],
+  ['without a lock', [migration()], /run -p shop\n.*abort -p shop$/],
+  ['beside a restart', [lock({ kind: 'restart' }), migration()], /run -p shop/],
+  ['beside another migration', [lock({}), plan({ migration: { vhost: 'b' } }), migration()], /run -p shop/],
+])('a migration that is %s is critical', async (_, stored, advice) => {
+  expect((await healthWith(stored)).findings).toMatchObject([
+    { check: 'lock-out', level: 'critical', names: ['shop'], advice: expect.stringMatching(advice) },
+  ]);
+});
+
+test.each([
+  ['is at work', [lock({}), plan({ migration: { vhost: 'shop' } }), migration()]],
+  ['has let the clients in', [dead, migration({ access: undefined })]],
+  ['belongs to another cluster', [migration({}, ['rabbit@other'])]],
+])('passes a migration that %s', async (_, stored) => {
+  expect((await healthWith(stored)).passed).toContain('lock-out');
+});
+
+test('a damaged record does not pass', async () => {
+  const { notChecked } = await healthWith([{ ...migration(), value: { members: three, migration: '{' } }]);
+  expect(notChecked).toMatchObject([{ check: 'lock-out', reason: expect.stringContaining('damaged') }]);
+});
+
+test('attributes the disk alarm of --drain-queues to its run', async () => {
+  const stored = [
+    lock({ kind: 'upgrade-all-at-once', paused: true, state: 'await-empty' }),
+    plan({ drainQueues: true }),
+  ];
+  const report = await healthWith(stored, {
+    'GET health/checks/alarms': failed({ alarms: [{ node: three[2], resource: 'disk' }] }),
+  });
+  const advice = expect.stringContaining('rolling-upgrade --take-over resume');
+  expect(report.findings).toMatchObject([
+    { check: 'lock-out', advice },
+    { check: 'alarms', advice },
+  ]);
+  expect(report.passed).not.toContain('disk');
+});
