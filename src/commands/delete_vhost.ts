@@ -61,7 +61,7 @@ export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
     const names = (kind: string): readonly string[] =>
       new RegExp(`"${kind}_nodes":\\[(.*?)\\]`).exec(status)?.[1]?.match(/[^",]+/g) ?? [];
     const running = names('running');
-    if (running.length === 0) throw new CheckFailed('rabbitmqctl cluster_status did not list the members');
+    if (running.length === 0) throw new CheckFailed('the node tool did not list the members');
     return [...names('disk'), ...names('ram')].filter((name) => !running.includes(name));
   }
 
