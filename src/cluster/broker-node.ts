@@ -18,6 +18,8 @@ export interface SharedNodeState extends SharedCredentials {
   /** Request timeout in seconds. */
   readonly timeout: number | undefined;
   readonly retry?: Retry | undefined;
+  /** Whether another known node has the same machine and address. */
+  readonly hasNeighbour?: (node: Node) => boolean;
 }
 
 /** A node built from its settings. Connects on first use. */
@@ -51,6 +53,7 @@ export class BrokerNode implements Node {
       api: this.address,
       open,
       fixed: settings.api.fixed,
+      hasNeighbour: () => shared.hasNeighbour?.(this) === true,
       ...(!shared.apiOnly && { ownListeners: () => listenersViaTool(this) }),
     });
   }

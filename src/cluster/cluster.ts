@@ -47,6 +47,13 @@ export interface Cluster {
   readonly nodes: readonly Node[];
   /** The API with failover: if a node does not answer, reads go to the next one, with a note on stderr. */
   readonly api: ManagementApi;
+  /** The nodes of the config entry, even if -n or --url selects one. */
+  readonly listedNames?: readonly string[];
+  /**
+   * Replaces `api` with one that fails over to all these members, even with -n. `peer` is a member that answers while
+   * the configured nodes do not. Absent if the cluster must stay with one node.
+   */
+  failOverTo?(members: readonly string[], peer?: Node): Promise<void>;
   /** True until `create-cluster --install` has set up the first node. Until then there is no API and no lock. */
   awaitsInstall?: boolean;
   /** Present with --retry. */

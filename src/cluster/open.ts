@@ -1,6 +1,6 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { getOverview, identityColumns } from '../api/overview.js';
-import { isFullName, matchingNode } from '../config/addresses.js';
+import { hostOf, isFullName, matchingNode } from '../config/addresses.js';
 import type { NodeSettings } from '../config/node-settings.js';
 import { Passwords, Tokens } from '../config/secrets.js';
 import type { ProcessContext, Settings } from '../config/settings.js';
@@ -23,15 +23,18 @@ export function openCluster(settings: Settings, options: ProcessContext, retry?:
 class ConfiguredCluster implements Cluster {
   readonly name: string;
   readonly nodes: readonly BrokerNode[];
-  readonly api: ManagementApi;
+  readonly listedNames: readonly string[];
+  api: ManagementApi;
   readonly retry: Retry | undefined;
   readonly #settings: Settings;
   readonly #context: ProcessContext;
   readonly #shared: SharedNodeState;
   /** Unconfigured members, cached so that each node's connection is shared. */
   readonly #found = new Map<string, BrokerNode>();
-  /** Undefined with -n, which disables failover. */
-  readonly #failover: FailoverApi | undefined;
+  /** Undefined with -n, which disables failover until `failOverTo`. */
+  #failover: FailoverApi | undefined;
+  /** The node at a bare address is silent, and its machine's default node may be another member. */
+  #isTargetAmbiguous = false;
   #version: Promise<NodeVersion> | undefined;
 
   constructor(settings: Settings, options: ProcessContext, retry: Retry | undefined) {
@@ -45,13 +48,40 @@ class ConfiguredCluster implements Cluster {
       passwords: new Passwords(options),
       tokens: new Tokens(options),
       retry,
+      hasNeighbour: (node) =>
+        this.#opened.some((other) => sharesAddress(node, other) && hostOf(other.name) === hostOf(node.name)),
     };
+    this.listedNames = settings.listedNames;
     this.nodes = settings.nodes.map((node) => this.#open(node));
     this.#failover = settings.nodeGiven ? undefined : this.#failingOver();
-    this.api = withExportFallback(this.#retrying(this.#failover ?? this.#target.api), {
-      nodes: settings.apiOnly.value ? undefined : () => this.#exporters(),
-      warn: options.warn,
+    this.api = this.#clusterApi();
+  }
+
+  async failOverTo(names: readonly string[], peer?: Node): Promise<void> {
+    this.#isTargetAmbiguous = peer !== undefined && new Set(names.map(hostOf)).size < names.length;
+    const members = await this.#membersNamed(names);
+    const first = peer?.api ?? this.#failover?.answering ?? this.#target.api;
+    // A configured node that has not joined yet would answer for a cluster of its own.
+    const configured: readonly Node[] = this.#settings.nodeGiven
+      ? []
+      : this.nodes.filter((node) => members.includes(node) || node.address === first);
+    // A derived or shared address may belong to another node, so these members verify their name and find their port.
+    const pinned = members.filter(
+      (node) => !configured.includes(node) || members.some((other) => sharesAddress(node, other)),
+    );
+    const candidates = [
+      ...configured.map(({ name, address }) => ({ name, api: address })),
+      ...pinned.map(({ name, api }) => ({ name, api })),
+    ];
+    if (peer !== undefined) this.#context.warn(`${this.#target.name} does not answer: using ${peer.name} instead`);
+    this.#failover = new FailoverApi({
+      name: this.name,
+      candidates: candidates.toSorted((one, other) => Number(other.api === first) - Number(one.api === first)),
+      discover: async () => [],
+      warn: this.#context.warn,
+      deadline: timeoutInMs(this.#shared.timeout),
     });
+    this.api = this.#clusterApi();
   }
 
   async target(): Promise<Node> {
@@ -61,7 +91,7 @@ class ConfiguredCluster implements Cluster {
 
   async answering(): Promise<Node> {
     const api = this.#failover?.answering;
-    const node = [...this.nodes, ...this.#found.values()].find((candidate) => candidate.address === api);
+    const node = this.#opened.find((candidate) => candidate.address === api || candidate.api === api);
     if (node === undefined) return this.target();
     await node.learnName();
     return node;
@@ -77,8 +107,12 @@ class ConfiguredCluster implements Cluster {
 
   async members(): Promise<readonly Node[]> {
     const names = await memberNames(this.api, this.#shared.apiOnly ? undefined : () => this.#membersByTools());
+    return this.#membersNamed(names);
+  }
+
+  async #membersNamed(names: readonly string[]): Promise<readonly Node[]> {
     // Resolve the name of a node known only by address, so that it is not created again as a member.
-    if (this.#settings.nodes[0].name.value === undefined) await this.target();
+    if (this.#settings.nodes[0].name.value === undefined && !this.#isTargetAmbiguous) await this.target();
     return names.map((name) => this.#member(name));
   }
 
@@ -91,7 +125,18 @@ class ConfiguredCluster implements Cluster {
   async close(): Promise<void> {
     this.retry?.stop();
     await this.api.close();
-    await Promise.all([...this.nodes, ...this.#found.values()].map((node) => node.close()));
+    await Promise.all(this.#opened.map((node) => node.close()));
+  }
+
+  #clusterApi(): ManagementApi {
+    return withExportFallback(this.#retrying(this.#failover ?? this.#target.api), {
+      nodes: this.#shared.apiOnly ? undefined : () => this.#exporters(),
+      warn: this.#context.warn,
+    });
+  }
+
+  get #opened(): readonly BrokerNode[] {
+    return [...this.nodes, ...this.#found.values()];
   }
 
   get #target(): BrokerNode {
@@ -178,3 +223,6 @@ class ConfiguredCluster implements Cluster {
 }
 
 const nodeNames = (nodes: readonly Node[]): readonly string[] => nodes.map(({ name }) => name);
+
+const sharesAddress = (node: Node, other: Node): boolean =>
+  node.name !== other.name && node.address.url === other.address.url;

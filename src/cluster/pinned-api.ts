@@ -16,6 +16,8 @@ export interface PinnedOptions {
   readonly open: (url: string) => ManagementApi;
   /** The address is configured for this specific node, so no other port is tried. */
   readonly fixed: boolean;
+  /** Whether another known node has the same machine and address. */
+  readonly hasNeighbour?: () => boolean;
   /** Fetches the listeners with the node tool; absent if SSH is forbidden. */
   readonly ownListeners?: (() => Promise<readonly Listener[]>) | undefined;
 }
@@ -98,14 +100,17 @@ export class PinnedApi implements ManagementApi {
   }
 
   async #pin(): Promise<PinnedTarget> {
-    const { name, api, fixed } = this.#options;
+    const { name, api, fixed, hasNeighbour } = this.#options;
     let overview: Overview;
     try {
       overview = await getOverview(api, identityColumns);
     } catch (error) {
-      // The default port may belong to a stopped neighbour on this machine.
+      // The default port may belong to a stopped neighbour on the same machine.
       const mayHaveOwnPort =
-        error instanceof Unavailable && !fixed && name !== undefined && isLocalExtra(name, api.url);
+        error instanceof Unavailable &&
+        !fixed &&
+        name !== undefined &&
+        (isLocalExtra(name, api.url) || hasNeighbour?.());
       const found = mayHaveOwnPort ? await this.#search(name, name) : undefined;
       if (found === undefined) throw error;
       this.#url = found.api.url;

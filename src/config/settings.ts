@@ -22,6 +22,8 @@ export interface Settings {
   readonly entry: string | undefined;
   /** In order of preference. A command for a single node targets the first. */
   readonly nodes: readonly [NodeSettings, ...NodeSettings[]];
+  /** The nodes of the config entry, even if -n or --url selects one. */
+  readonly listedNames: readonly string[];
   /** True if a node was named explicitly, which disables failover. */
   readonly nodeGiven: boolean;
   /** Never use SSH. */
@@ -78,6 +80,7 @@ export function resolveSettings({ flags, env, config, machine, commandTimeout }:
       : { value: target.value ?? chosen.api.url.value, origin: target.origin },
     entry: entry?.name,
     nodes: [chosen, ...others.map((name) => settingsOf({ value: name, origin: target.origin }))],
+    listedNames: entry?.nodes ?? [],
     nodeGiven: node !== undefined,
     apiOnly: firstSetting(general, 'apiOnly') ?? builtIn(false),
     timeout:

@@ -2,7 +2,7 @@ import { commandToType } from '../advice.js';
 import { systemClock } from '../clock.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { memberNames } from '../cluster/discovery.js';
-import { commandOf, type NodeKind, type RunKind } from '../cluster/runs/run-kind.js';
+import { commandOf, type NodeKind, type RunKind, takesMembersOut } from '../cluster/runs/run-kind.js';
 import type { RunOptions } from '../cluster/runs/run-options.js';
 import { isFullName } from '../config/addresses.js';
 import { CheckFailed } from '../errors.js';
@@ -15,10 +15,11 @@ import { currentUpgradeKind } from './all-at-once/procedure.js';
 import type { RunConsole } from './engine/engine.js';
 import { readMachine } from './install/machine.js';
 import { fullName } from './nodes/open-run-nodes.js';
+import { reachThroughAnyMember } from './nodes/reach-cluster.js';
 import { type NodeOperationFlags, nodeOptionsOf, parseNodeArguments } from './options/node-arguments.js';
 import type { Action, OperationFlags } from './options/operation-flags.js';
 import { historyColumns, historyRows, runReport, runReportJson, runReportText } from './progress/history-text.js';
-import { type RecordedRun, runsOf, stateDirectory, unfinishedRun } from './records/journal.js';
+import { openRunsOf, type RecordedRun, runsOf, stateDirectory, unfinishedRun } from './records/journal.js';
 import { installsFirstNode, type Plan } from './records/plan.js';
 import { abortRun } from './runner/abort-run.js';
 import { changedOptionsOf, fixedOptionsIn, resumeRun } from './runner/resume-run.js';
@@ -93,6 +94,9 @@ async function runAction(
 ): Promise<number> {
   const unused = action === 'resume' || action === 'abort' ? fixedOptionsIn(flags) : [];
   if (unused.length > 0) note(`${action} keeps the options that the run began with, and ignores ${unused.join(', ')}`);
+  const { cluster } = console;
+  if (takesMembersOut(commandKind))
+    await reachThroughAnyMember(cluster, () => openRunsOf(console.stateDirectory, cluster));
   const isNewRun = action === 'plan' || action === 'run';
   const kind = commandKind === 'upgrade' && !isNewRun ? await currentUpgradeKind(console) : commandKind;
   switch (action) {

@@ -67,7 +67,7 @@ runs_alone() {
   done
 }
 
-read_service_facts() { facts=$(systemctl show -p ActiveState -p Result -p MainPID -p FragmentPath "$service" 2>/dev/null); }
+read_service_facts() { facts=$(systemctl show -p ActiveState -p Result -p ExecMainCode -p ExecMainStatus -p MainPID -p FragmentPath "$service" 2>/dev/null); }
 
 # Whether service $1 runs a broker whose open files name another node. Stopping it would stop that node, whatever its settings say.
 runs_other_node() {

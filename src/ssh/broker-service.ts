@@ -16,6 +16,8 @@ export interface BrokerProbe {
   readonly unit?: string;
   /** systemd's failure reason: `exit-code`, `timeout` … */
   readonly result?: string;
+  /** SIGKILL ended the service's last main process. */
+  readonly killed?: boolean;
   /** Identifies the process for its lifetime; compare with `isSameInstance`. Undefined if none runs. */
   readonly instance: string | undefined;
   /** When that process started: seconds since 1970, on that machine's clock. */
@@ -36,8 +38,11 @@ export interface BrokerProbe {
 
 /** Probes, stops and starts the broker on one machine. */
 export interface BrokerService {
-  /** Takes one round trip. Throws Unavailable if the probe fails, and the errors of Host.run. */
-  probe(): Promise<BrokerProbe>;
+  /**
+   * Takes one round trip. Throws Unavailable if the probe fails, and the errors of Host.run.
+   * @param earlier the `instance` of an earlier probe, for a service that cannot find a stopping process by itself
+   */
+  probe(earlier?: string): Promise<BrokerProbe>;
   /** To be run as root; ends when the broker has ended. */
   readonly stopArgv: readonly string[];
   /** To be run as root; ends when the broker is up, or has failed. */
@@ -91,6 +96,8 @@ function parseProbe(text: string, machine: string): BrokerProbe {
     ...(runner !== undefined && { runner }),
     ...(facts.Service && { unit: facts.Service }),
     ...(facts.Result && facts.Result !== 'success' && { result: facts.Result }),
+    // Code 2 is CLD_KILLED; the status is then the signal.
+    ...(facts.ExecMainCode === '2' && facts.ExecMainStatus === '9' && { killed: true }),
     others: (facts.Others ?? '').split(' ').filter((name) => name !== ''),
     instance: facts.Instance || undefined,
     startedAt: facts.StartedAt ? Number(facts.StartedAt) : undefined,
@@ -114,6 +121,19 @@ export function checkBrokerDown({ service, processes, registered }: BrokerProbe)
   if (service !== 'inactive' && service !== 'failed') return `its service is ${service}`;
   if (processes > 0) return `${processes} of its processes ${processes === 1 ? 'is' : 'are'} still running`;
   return registered ? 'it is still registered with epmd' : true;
+}
+
+/** Returns a warning if a stopped service did not shut down by itself. `systemctl stop` succeeds even then. */
+export function uncleanStop({ result, killed, unit = brokerUnit }: BrokerProbe): string | undefined {
+  const effect = 'Its next start may take longer, and messages that were not yet on disk may be lost';
+  if (result === 'timeout') {
+    const end = killed ? 'killed the broker' : 'ended the broker with a signal';
+    return `systemd ${end}, because ${unit} reached its time limit. ${effect}. To give a stop more time, raise TimeoutStopSec in that unit`;
+  }
+  const isAbrupt = killed || ['signal', 'core-dump', 'oom-kill', 'watchdog'].includes(result ?? '');
+  return isAbrupt
+    ? `the broker did not shut down cleanly: ${unit} ended with ${killed ? 'SIGKILL' : `the result ${result}`}. ${effect}`
+    : undefined;
 }
 
 export const unverifiedMessage =

@@ -68,11 +68,7 @@ export function systemdLauncher(host: Host): Launcher {
       return stdout.trim();
     },
     clear: async (name) => {
-      await runAsRoot(
-        host,
-        ['sh', '-c', 'systemctl stop "$1"; systemctl reset-failed "$1"; true', 'rabbitctl', unitName(name)],
-        systemdDeadline,
-      );
+      await runAsRoot(host, ['sh', '-c', clearUnitScript, 'rabbitctl', unitName(name)], systemdDeadline);
     },
   };
 }
@@ -83,11 +79,35 @@ const unitName = (name: string): string => `${name}.service`;
 // systemd expands variables in a command line; `$$` is a literal dollar sign.
 const escapeDollars = (word: string): string => word.replaceAll('$', '$$$$');
 
+/**
+ * A job may start epmd, as the RPM's scripts do, and brokers then register there. Stopping the unit would end it, so
+ * `spare_epmd UNIT` moves it to a scope of its own, and fails if it is still in the unit. KillMode=process would keep the
+ * unit's name in use.
+ */
+const spareEpmd = `
+epmd_in() {
+  for pid in $(pgrep -x epmd); do
+    ! grep -qsE "^(0:|[0-9]+:name=systemd):.*/$1\\$" "/proc/$pid/cgroup" || echo "$pid"
+  done
+}
+spare_epmd() {
+  for pid in $(epmd_in "$1"); do
+    echo 'grep "[.]scope$" /proc/self/cgroup | while IFS=: read -r _ tree group; do
+      [ -n "$tree" ] || [ ! -d /sys/fs/cgroup/unified ] || tree=unified
+      echo "$1" >"/sys/fs/cgroup/\${tree#name=}$group/cgroup.procs"
+    done' | systemd-run --quiet --collect --scope --description=epmd sh -s "$pid"
+  done
+  [ -z "$(epmd_in "$1")" ]
+}
+`;
+
+const clearUnitScript = `${spareEpmd}spare_epmd "$1" && systemctl stop "$1"; systemctl reset-failed "$1"; true`;
+
 // RemainAfterExit keeps the unit, and with it the exit code, until it is cleared away.
-const startUnitScript = `
+const startUnitScript = `${spareEpmd}
 unit=$1; shift
 case $(systemctl show -p ActiveState -p SubState --value "$unit" | tr '\\n' ' ') in
-*exited*) systemctl stop "$unit" ;;
+*exited*) spare_epmd "$unit"; systemctl stop "$unit" ;;
 active* | activating*) exit 0 ;;
 failed*) systemctl reset-failed "$unit" ;;
 esac

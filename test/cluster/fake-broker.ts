@@ -13,6 +13,8 @@ export interface BrokerFacts {
   readonly name: string;
   readonly members?: readonly string[];
   readonly listeners?: readonly object[];
+  /** Further answers, by path. */
+  readonly answers?: Readonly<Record<string, unknown>>;
   /** Answers with this status instead. */
   status?: number;
   rabbitmq?: string;
@@ -36,10 +38,11 @@ export async function fakeBroker(facts: BrokerFacts): Promise<FakeBroker> {
       },
       '/api/nodes': (facts.members ?? [facts.name]).map((name) => ({ name })),
       '/api/whoami': { name: 'guest', from: facts.name },
+      ...facts.answers,
     };
     const status = facts.status ?? (answers[path] === undefined ? 404 : 200);
-    const refusal =
-      status === 401 ? { error: 'not_authorized', reason: 'Login failed' } : { error: 'x', reason: 'because' };
+    const error = path.startsWith('/api/global-parameters/') ? 'Object Not Found' : 'x';
+    const refusal = status === 401 ? { error: 'not_authorized', reason: 'Login failed' } : { error, reason: 'because' };
     const body = status === 200 ? answers[path] : refusal;
     response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
   });

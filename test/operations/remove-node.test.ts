@@ -195,6 +195,14 @@ it('pauses before the node leaves if a queue is declared on it meanwhile', async
   expect(fourth(scene)).toMatchObject({ drained: false, service: 'active' });
 });
 
+it('an abort names a member that is down although it has no turn in the run', async () => {
+  const scene = open();
+  await scene.use('run', { killedIn: 'gate' });
+  powerOff(scene.world, scene.world.node(mq1));
+  expect(await scene.use('abort')).toMatchObject({ code: 76 });
+  expect(endedOf(scene)).toContain(`not in service: ${mq1}`);
+});
+
 describe('a run that dies', () => {
   const reached: readonly StateName[] = [
     ...([

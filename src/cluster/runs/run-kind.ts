@@ -51,3 +51,9 @@ export const mayBeStopped = (kind: RunKind): kind is StopKind => kind === 'stop-
 
 /** Whether the run installs another version, node by node or with one outage. */
 export const isUpgrade = (kind: RunKind): boolean => kind === 'upgrade' || kind === 'upgrade-all-at-once';
+
+/** Whether members are drained or stopped during this kind of run. */
+export const takesMembersOut = (kind: RunKind): boolean =>
+  isUpgrade(kind) ||
+  mayBeStopped(kind) ||
+  ['restart', 'backup', 'restart-node', 'drain-node', 'remove-node', 'replace-node'].includes(kind);

@@ -2,6 +2,7 @@ import { startOrder } from '../../checks/survey/start-order.js';
 import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';
 import { CheckFailed, CliError, Defect, Interrupted, Locked } from '../../errors.js';
+import { uncleanStop } from '../../ssh/broker-service.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { jobName, runJob } from '../engine/job.js';
 import { hasReachedPhase, inspectNode } from '../engine/node-facts.js';
@@ -27,12 +28,13 @@ export async function stopAll(engine: Engine, touch: (node: string) => void): Pr
       await assertNoDowngrade(context);
       await context.wait(() => checkNoRollback(context));
       const facts = await inspectNode(context);
-      const { instance, unverified } = await context.member.service.probe();
+      const probe = await context.member.service.probe();
+      const { instance, unverified } = probe;
       const isPlannedProcess = instance === node.instance;
       touch(node.name);
       if (facts.onTarget && hasReachedPhase(facts, 'starting') && !isPlannedProcess) return;
       if (facts.phase !== 'down' || unverified) await performOnMachine(engine, node, stop);
-      else if ((await checkBrokerDown(context)) === true) return;
+      else if (uncleanStop(probe) === undefined && (await checkBrokerDown(context)) === true) return;
       await performOnMachine(engine, node, proveDown);
     });
   }

@@ -1,5 +1,7 @@
 import { headOf } from '../../config/addresses.js';
 import { CheckFailed, CliError, TimedOut, Unavailable } from '../../errors.js';
+import { localHost } from '../../ssh/local.js';
+import { runAsRoot } from '../../ssh/sudo.js';
 import { type Engine, Paused } from './engine.js';
 import type { NodeContext } from './node-turn.js';
 
@@ -89,4 +91,13 @@ async function assertPrecondition(context: NodeContext, mayBegin: JobPreconditio
     throw error;
   });
   if (answer !== true) throw new Paused(state, `not started, because ${answer}`, { node: member.name });
+}
+
+/** Stops a broker that did not start properly, outside any job. A custom command runs where its job would, without root. */
+export async function stopFailedBroker({ member, engine }: Pick<NodeContext, 'member' | 'engine'>): Promise<void> {
+  const { commands } = engine.plan.options;
+  const { node, service } = member;
+  const limits = { deadline: 120_000 };
+  if (commands === undefined) await runAsRoot(node.host, service.stopArgv, limits);
+  else await (commands.where === 'local' ? localHost() : node.host).run(service.stopArgv, limits);
 }

@@ -30,7 +30,7 @@ export async function readClusterLock(cluster: Cluster, kind: RunKind): Promise<
     const [value, members] = await Promise.all([
       getGlobalParameter(cluster.api, lockParameter),
       cluster.members(),
-    ]).catch(rethrowWithStartHint);
+    ]).catch((error) => rethrowWithStartHint(cluster, error));
     const names = members.map(({ name }) => name);
     return { names, held: lockRecordOf(value, names) };
   }
@@ -55,7 +55,7 @@ async function readLockAroundOutage(cluster: Cluster): Promise<LockSnapshot> {
     const [value, names] = await Promise.all([
       getGlobalParameter(cluster.api, lockParameter),
       memberNames(cluster.api),
-    ]).catch(rethrowWithStartHint);
+    ]).catch((error) => rethrowWithStartHint(cluster, error));
     seen = { names, held: lockRecordOf(value, names) };
   } catch (error) {
     if (!mayBeUnreachable(error)) throw error;
@@ -74,10 +74,11 @@ async function readLockAroundOutage(cluster: Cluster): Promise<LockSnapshot> {
 }
 
 /** If all nodes are down, the lock cannot be read: adds a hint to start them. */
-function rethrowWithStartHint(error: unknown): never {
+function rethrowWithStartHint({ nodes }: Cluster, error: unknown): never {
   if (!(error instanceof Unavailable)) throw error;
   const { message, hint, node, reached } = error;
-  const startHint = `If all nodes are down, start them before you retry: ${commandToType('start-cluster')}`;
+  const otherMember = nodes.length === 1 ? 'If another member is in service, name it with -n or --url.\n' : '';
+  const startHint = `${otherMember}If all nodes are down, start them before you retry: ${commandToType('start-cluster')}`;
   throw new Unavailable(message, {
     ...{ hint: hint === undefined ? startHint : `${hint}\n${startHint}`, reached, cause: error },
     ...(node !== undefined && { node }),

@@ -50,7 +50,7 @@ export async function openOutsiders(
       ? packageMember(node, options)
       : {
           ...customCommandMember(node, commands, { anyNode: node.api, alone: true, here: false }),
-          service: machineProbedService(node, cluster.nodes, commands),
+          service: machineProbedService(node, cluster, commands),
         },
   );
 }
@@ -60,14 +60,14 @@ export async function openOutsiders(
  * or leaving node or a stopped cluster. The probe sees neither a stopped container nor a broker on another machine, so
  * HTTP and the node tool tell the two apart.
  */
-function machineProbedService(node: Node, peers: readonly Node[], templates: CommandTemplates): BrokerService {
+function machineProbedService(node: Node, cluster: Cluster, templates: CommandTemplates): BrokerService {
   const { host, name } = node;
   return {
     probe: async () => {
       const seen = await nodeBroker(host, name).probe();
       if (seen.service !== 'unknown') return seen;
-      const witnesses = [node, ...peers.filter((peer) => peer.name !== name)];
-      const answers = await Promise.all(witnesses.map(({ address }) => runsByApi(address, name).catch(noAnswer)));
+      const witnesses = new Set([node.address, ...cluster.nodes.map(({ address }) => address), cluster.api]);
+      const answers = await Promise.all([...witnesses].map((api) => runsByApi(api, name).catch(noAnswer)));
       // HTTP also reports a node as down if only its application is stopped, or if a partition hides it.
       const runs = answers.includes(true) || (await runsByTool(node).catch(noAnswer));
       if (runs === true) return { ...seen, service: 'active', processes: 1 };

@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { homeDirectory } from '../../account.js';
+import type { Cluster } from '../../cluster/cluster.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
 import { commandOf, isUpgrade, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -154,6 +155,16 @@ export const isDataRestore = ({ options }: Plan): boolean => options.restores?.i
 /** Runs of this cluster, oldest first. */
 export function runsOf(state: string, cluster: string, members: readonly string[]): readonly RecordedRun[] {
   return recordedRuns(state).filter((run) => isOfCluster(run, cluster, members));
+}
+
+/** The unfinished runs that used this cluster's name or address, or involve a configured node. Contacts no node. */
+export function openRunsOf(state: string, { name, nodes }: Cluster) {
+  const involves = (plan: Plan, node: string) =>
+    plan.members.includes(node) || plan.nodes.some((planned) => planned.name === node);
+  return recordedRuns(state)
+    .filter((run) => !isFinished(run))
+    .filter(({ plan }) => plan.cluster === name || nodes.some((node) => involves(plan, node.name)))
+    .map(({ run, plan }) => ({ run, members: plan.members }));
 }
 
 /** Throws CheckFailed because there is no run to continue. */

@@ -4,9 +4,8 @@ import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
 import { TimedOut } from '../../errors.js';
-import { runAsRoot } from '../../ssh/sudo.js';
 import { type Engine, Paused } from '../engine/engine.js';
-import { jobName, runJob } from '../engine/job.js';
+import { jobName, runJob, stopFailedBroker } from '../engine/job.js';
 import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { type NodeContext, nodeContext } from '../engine/node-turn.js';
 import type { NodeAfterAbort, Rollback } from '../engine/procedure.js';
@@ -209,11 +208,11 @@ export async function enterState(engine: Engine, node: NodePlan, state: NodeStat
 }
 
 /** Stops systemd's restart loop for a broker that fails to boot. */
-export async function stopRestartLoop({ member, state }: NodeContext): Promise<void> {
+export async function stopRestartLoop({ member, engine, state }: NodeContext): Promise<void> {
   const { service } = await member.service.probe();
   if (service === 'active')
     throw new Paused(state, `${member.name} has started in the meantime`, { node: member.name });
-  if (service === 'activating') await runAsRoot(member.node.host, member.service.stopArgv, { deadline: 120_000 });
+  if (service === 'activating') await stopFailedBroker({ member, engine });
 }
 
 export async function hasOldPackages({ member, plan }: NodeContext): Promise<boolean> {

@@ -6,10 +6,10 @@ import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/view
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';
-import { brokerUnit } from '../../ssh/broker-service.js';
+import { type BrokerProbe, brokerUnit, uncleanStop } from '../../ssh/broker-service.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { Paused } from '../engine/engine.js';
-import { jobName, runJob } from '../engine/job.js';
+import { jobName, runJob, stopFailedBroker } from '../engine/job.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
@@ -34,21 +34,41 @@ export const stop: Step = {
 export const proveDown: Step = {
   state: 'prove-down',
   isDone: (facts) => hasReachedPhase(facts, 'starting'),
-  perform: (context) => context.wait(() => checkBrokerDown(context), { every: 1000 }),
+  perform: (context) =>
+    context.wait(
+      async () => {
+        const { answer, probe } = await inspectStop(context);
+        const warning = uncleanStop(probe);
+        if (answer === true && warning !== undefined) context.warn(warning);
+        return answer;
+      },
+      { every: 1000 },
+    ),
 };
 
 /** Returns true if the broker is completely down, otherwise the reason. Probe errors propagate. */
-export async function checkBrokerDown({ member, engine, peers }: NodeContext): Promise<true | string> {
+export const checkBrokerDown = async (context: NodeContext): Promise<true | string> =>
+  (await inspectStop(context)).answer;
+
+async function inspectStop({ member, engine, peers, plan }: NodeContext) {
   // Probe the machine last, because peers may be slow. In a two-node cluster the peer may be down too, which must not
   // block this node.
   const views = peers.length === 0 ? [] : await engine.fromPeers(member, viewFrom).catch(ifUnreachable([]));
-  const { service, processes, registered } = await member.service.probe();
+  const probe = await member.service.probe(plan.instance);
+  return {
+    probe,
+    answer: judgeStop(
+      probe,
+      views.some(({ name, running }) => name === member.name && running),
+    ),
+  };
+}
+
+function judgeStop({ service, processes, registered }: BrokerProbe, peersSeeIt: boolean): true | string {
   if (service !== 'inactive' && service !== 'failed' && service !== 'unknown') return `its service is ${service}`;
   if (processes > 0) return `${processes} of its processes ${processes === 1 ? 'is' : 'are'} still running`;
   if (registered) return 'it is still registered with epmd';
-  return views.some(({ name, running }) => name === member.name && running)
-    ? 'its peers still count it as running'
-    : true;
+  return peersSeeIt ? 'its peers still count it as running' : true;
 }
 
 /** Starts the broker. On failure, stops the service to end systemd's restart loop and reports the reason from the log. */
@@ -141,7 +161,7 @@ async function handleFailedStart(context: NodeContext, error: CheckFailed): Prom
   const log = await readLogTail(member.node);
   await engine.lock.check().catch(ifUnreachable(undefined));
   if ((await member.service.probe()).service === 'active') return undefined;
-  await runAsRoot(member.node.host, [...member.service.stopArgv], { deadline: 120_000 });
+  await stopFailedBroker({ member, engine });
   const reason = reasonInLog(log);
   return new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
     node: member.name,
@@ -216,9 +236,9 @@ async function isAlone({ engine, member }: NodeContext): Promise<boolean> {
 }
 
 async function stopEmptyNode({ engine, member }: NodeContext): Promise<CameBackEmpty> {
-  const { name: node, service } = member;
+  const { name: node } = member;
   await engine.lock.check();
-  await runAsRoot(member.node.host, [...service.stopArgv], { deadline: 120_000 });
+  await stopFailedBroker({ member, engine });
   return new CameBackEmpty('await-boot', `${node} came back without its data: it started, but lists no other member`, {
     node,
     hint: `It was stopped again so that no client uses an empty broker. Check that its data disk is mounted. Once the data is back, resume the run.\nIf the data is lost, the other nodes still have their replicas. Abort the run, then: ${commandToType('remove-node', [node])}\nand after that: ${commandToType('add-node', [node])}`,

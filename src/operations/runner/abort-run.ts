@@ -1,6 +1,7 @@
 import { commandToType } from '../../advice.js';
+import { drainedNodes, viewFrom } from '../../checks/views.js';
 import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
-import { type CliError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
+import { CliError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
 import { allowsUnreachedNode, type Engine, type RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import { type Abort, hasTurns, type NodeAfterAbort, type Procedure, type Rollback } from '../engine/procedure.js';
@@ -80,11 +81,31 @@ async function planNodeRollbacks(engine: Engine, procedure: Procedure, takeOver:
     );
     const outOfService = ends.filter(({ inService }) => !inService).map(({ name }) => name);
     return {
-      message: outOfService.length === 0 ? 'every node is in service' : `not in service: ${outOfService.join(', ')}`,
+      message: await describeService(engine, outOfService),
       nodes: Object.fromEntries(ends.map(({ name, standing }) => [name, standing])),
     };
   };
   return { lines: [...rollbacks.flatMap(({ words }) => words ?? []), 'Nodes that are done stay as they are.'], go };
+}
+
+/** Names the nodes that are out of service: those of the plan, and the members that have no turn in it. */
+async function describeService({ members, plan }: Engine, planned: readonly string[]): Promise<string> {
+  const others = members.filter(({ name }) => !plan.nodes.some((node) => node.name === name));
+  const names = others.map(({ name }) => name);
+  const describe = (out: readonly string[]) =>
+    out.length === 0 ? 'every node is in service' : `not in service: ${out.join(', ')}`;
+  if (others.length === 0) return describe(planned);
+  for (const member of new Set([...others, ...members])) {
+    try {
+      const views = await viewFrom(member);
+      const drained = await drainedNodes(member, views);
+      const serves = (name: string) => !drained.has(name) && views.some((view) => view.name === name && view.running);
+      return describe([...planned, ...names.filter((name) => !serves(name))]);
+    } catch (error) {
+      if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    }
+  }
+  return `${planned.length === 0 ? '' : `${describe(planned)}; `}not checked: ${names.join(', ')}`;
 }
 
 async function rollBackAndRelease(engine: Engine, abort: Abort, takeOver: boolean): Promise<number> {

@@ -146,7 +146,9 @@ async function withTrial(console: RunConsole, { members }: RunNodes, planned: Pl
   const { plan, verdicts } = planned;
   if (nothingToDo(plan)) return planned;
   console.print('Trying the new version in isolation on each node ...\n\n');
-  const tried = await trialVerdicts({ cluster: console.cluster, signal: console.signal, members, plan });
+  const tried = await trialVerdicts({ cluster: console.cluster, signal: console.signal, members, plan }, (node, line) =>
+    console.print(`${node}: ${line}\n`),
+  );
   const details = [
     ...(plan.details ?? []),
     'A trial downloads the packages to a temporary directory in memory on each node, and removes them again.',

@@ -12,12 +12,14 @@ import { mayStartDuringRun } from '../../cluster/runs/lock-record.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, Interrupted, NotPermitted, TimedOut, Unavailable } from '../../errors.js';
 import type { Result } from '../../format/result.js';
-import { type BrokerProbe, isDown, isKnownDown, unverifiedMessage } from '../../ssh/broker-service.js';
+import { type BrokerProbe, isDown, isKnownDown, uncleanStop, unverifiedMessage } from '../../ssh/broker-service.js';
 import { readClusterLock } from '../lock/read-lock.js';
 import { lockedBy } from '../lock/run-lock.js';
 import { openOutsiders } from '../nodes/open-members.js';
 import { fullName } from '../nodes/open-run-nodes.js';
+import { reachThroughAnyMember } from '../nodes/reach-cluster.js';
 import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../options/operation-flags.js';
+import { openRunsOf, stateDirectory } from '../records/journal.js';
 
 /** The input of the `start-node` and `stop-node` commands. */
 export interface BrokerCommandInput {
@@ -27,6 +29,7 @@ export interface BrokerCommandInput {
     readonly wait: number;
     readonly 'allow-unavailable-queues'?: boolean;
   };
+  readonly env: Readonly<Record<string, string | undefined>>;
   readonly signal: AbortSignal;
   readonly outputFormat: 'text' | 'json' | 'erlang';
   note(line: string): void;
@@ -78,6 +81,8 @@ export async function stopNode(input: BrokerCommandInput): Promise<Result> {
       node: member.name,
       hint: 'Something on its machine restarted it.',
     });
+  const warning = uncleanStop(now);
+  if (warning !== undefined) input.note(`warning: ${member.name}: ${warning}`);
   return brokerResult(input, member, { ...probe, ...now }, 'stopped', 'stopped');
 }
 
@@ -86,7 +91,7 @@ export async function stopNode(input: BrokerCommandInput): Promise<Result> {
  * CheckFailed if the process cannot be identified.
  */
 async function findBroker(
-  { cluster, args, flags, note }: BrokerCommandInput,
+  { cluster, args, flags, env, note }: BrokerCommandInput,
   action: 'start' | 'stop',
 ): Promise<{ member: Member; probe: BrokerProbe }> {
   const name = fullName(
@@ -101,6 +106,7 @@ async function findBroker(
   const options = runOptionsOf('restart-node', { ...defaultOperationFlags, nodes: [name], ...commands });
   const [member] = await openOutsiders(cluster, [name], options);
   if (member === undefined) throw new CheckFailed(`${name} was not found`);
+  await reachThroughAnyMember(cluster, () => openRunsOf(stateDirectory(env), cluster));
   // A stopped cluster or an unclustered node shows no lock.
   const held = await readClusterLock(cluster, 'stop-cluster').then(
     (seen) => seen.held,

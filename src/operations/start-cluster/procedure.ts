@@ -8,10 +8,9 @@ import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { isApplicationRunning, readLocalView } from '../../checks/views.js';
 import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
-import { runAsRoot } from '../../ssh/sudo.js';
 import { deleteRestoreMarkers } from '../backup-files/node-data.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
-import { runJob } from '../engine/job.js';
+import { runJob, stopFailedBroker } from '../engine/job.js';
 import { type NodeContext, nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
 import { isRetryableAfterStart, waitUntil, withTimeLimit } from '../engine/wait-until.js';
@@ -204,7 +203,7 @@ async function start(context: NodeContext): Promise<void> {
 /** Stops a broker that fails to boot and returns the error. Otherwise systemd would retry forever and hide the cause. */
 async function handleBootFailure({ member, plan, engine }: NodeContext, error: CheckFailed): Promise<CheckFailed> {
   const log = await readLogTail(member.node);
-  await runAsRoot(member.node.host, [...member.service.stopArgv], { deadline: 120_000 });
+  await stopFailedBroker({ member, engine });
   await revokeBootAlone(engine, member.name);
   const reason = reasonInLog(log);
   const others = engine.plan.nodes.filter(({ name }) => name !== plan.name).map(({ name }) => name);

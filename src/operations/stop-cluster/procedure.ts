@@ -7,7 +7,7 @@ import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
 import { viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { thisOwner } from '../../cluster/runs/lock-record.js';
 import { CliError } from '../../errors.js';
-import { checkBrokerDown, isDown, isKnownDown, unverifiedMessage } from '../../ssh/broker-service.js';
+import { checkBrokerDown, isDown, isKnownDown, uncleanStop, unverifiedMessage } from '../../ssh/broker-service.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { type NodeContext, nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
@@ -71,14 +71,17 @@ async function stop(context: NodeContext): Promise<void> {
 }
 
 /** Returns true if the machine and all running peers see the node as down, otherwise the reason. */
-async function checkNodeDown({ member, engine }: NodeContext): Promise<true | string> {
-  const status = checkBrokerDown(await member.service.probe());
+async function checkNodeDown({ member, engine, warn }: NodeContext): Promise<true | string> {
+  const probe = await member.service.probe();
+  const status = checkBrokerDown(probe);
   if (status !== true) return status;
   for (const peer of engine.members.filter((other) => other !== member)) {
     const views = await viewFrom(peer).catch(ignoreCliError);
     if (views?.some(({ name, running }) => name === member.name && running))
       return `${peer.name} still sees it running`;
   }
+  const warning = uncleanStop(probe);
+  if (warning !== undefined) warn(warning);
   return true;
 }
 

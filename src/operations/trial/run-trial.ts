@@ -1,10 +1,11 @@
 import type { Node } from '../../cluster/cluster.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
-import { CheckFailed, DataError, Unavailable } from '../../errors.js';
+import { CheckFailed, DataError, Interrupted, Unavailable } from '../../errors.js';
 import { type Result, value } from '../../format/result.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { agent, type DefinitionStep, parseReport, printSteps } from './agent.js';
 import { type BrokerSetup, packagedServer, parseSections, printSections, readBrokerSetup } from './broker-setup.js';
+import { noteIfBusy } from './busy-machine.js';
 import { judgeTrial, notTried, type TrialRecord, type TrialResult } from './judge.js';
 import { launchFiles, sandboxScript } from './sandbox-scripts.js';
 
@@ -15,6 +16,8 @@ export interface TrialRequest {
   /** The time limit. */
   readonly seconds: number;
   readonly signal: AbortSignal;
+  /** Receives the reason if the trial is slow. */
+  readonly note?: (line: string) => void;
 }
 
 const [leastKb, mostKb] = [512 * 1024, 4096 * 1024];
@@ -39,11 +42,12 @@ export async function runTrial(
   const limitKb = Math.min(Math.floor(setup.availableKb / 2 / (setup.neighbours + 1)), mostKb);
   if (!(limitKb >= leastKb)) return notTried('the machine has less than 1 GiB of memory available for each broker');
   const values = [String(Math.ceil(seconds)), String(limitKb), setup.pid, ...(target?.unpackArgv ?? [])];
-  const output = await runAsRoot(host, ['sh', '-c', sandboxScript, 'rabbitctl', ...values], {
+  const trial = runAsRoot(host, ['sh', '-c', sandboxScript, 'rabbitctl', ...values], {
     input: printSections({ ...launchFiles(name, setup), agent, steps: printSteps(steps) }),
     deadline: (seconds + 60) * 1000,
     signal,
   });
+  const output = await (request.note ? noteIfBusy(host, trial, request.note) : trial);
   const sections = parseSections(output.stdout);
   const [console, limit] = [sections.get('console'), sections.get('limit')];
   // Older start scripts drop the exit code of the VM, but their shell names the signal.
@@ -65,6 +69,12 @@ export async function runTrial(
   });
 }
 
+/** A `catch` handler that names the trial instead of the remote program that a signal ended. */
+export function explainInterruption(error: unknown): never {
+  if (!(error instanceof Interrupted)) throw error;
+  throw new Interrupted('interrupted in the trial, which changed no node', { cause: error });
+}
+
 function cutOffOf(limit: string | undefined, seconds: number, limitKb: number): TrialRecord['cutOff'] {
   if (!limit) return undefined;
   if (limit === 'time') return { isTime: true, text: `reached its time limit of ${seconds} s` };
@@ -77,15 +87,21 @@ interface CheckConfigInput {
   readonly flags: { readonly timeout?: number | undefined };
   readonly signal: AbortSignal;
   readonly outputFormat: 'text' | 'json' | 'erlang';
+  note(line: string): void;
 }
 
 /**
  * Tries the installed version with the configuration on disk. Throws DataError if it does not boot, and Unavailable
  * if the trial is inconclusive: a script must not take that for permission to restart.
  */
-export async function checkConfig({ node, flags, signal, outputFormat }: CheckConfigInput): Promise<Result> {
+export async function checkConfig({ node, flags, signal, outputFormat, note }: CheckConfigInput): Promise<Result> {
   const seconds = Math.min(flags.timeout ?? defaultTimeouts.trial, longestSeconds);
-  const { boots, findings } = await runTrial(node, { steps: [], seconds, signal });
+  const { boots, findings } = await runTrial(node, {
+    steps: [],
+    seconds,
+    signal,
+    note: (line) => note(`${node.name}: ${line}`),
+  }).catch(explainInterruption);
   const messages = findings.map(({ message }) => message);
   // A broker may boot and then stop.
   const fails = findings.some(({ level }) => level === 'blocker');

@@ -23,7 +23,7 @@ import type { NodePlan } from '../records/plan.js';
 import { withoutLock } from '../steps/before-nodes.js';
 import { definitionSteps } from './agent.js';
 import { notTried } from './judge.js';
-import { runTrial, type TrialRequest } from './run-trial.js';
+import { explainInterruption, runTrial, type TrialRequest } from './run-trial.js';
 import { requirementsScript } from './sandbox-scripts.js';
 
 type TrialScope = Pick<Engine, 'cluster' | 'members' | 'plan' | 'signal'>;
@@ -33,7 +33,8 @@ export async function passTrial(engine: Engine): Promise<void> {
   // The export follows the trial, so its file shows that this run has passed.
   if (engine.plan.options.trial !== true || existsSync(engine.file('definitions.json'))) return;
   await runClusterState(engine, 'trial', async () => {
-    const verdicts = await engine.stopwatch.waiting(() => trialVerdicts(engine));
+    const note = (node: string, message: string) => engine.emit({ event: 'note', node, message });
+    const verdicts = await engine.stopwatch.waiting(() => trialVerdicts(engine, note));
     for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
     const blockers = blockersIn(verdicts).length;
     if (blockers === 0) return;
@@ -44,18 +45,26 @@ export async function passTrial(engine: Engine): Promise<void> {
 }
 
 /** Tries the target version on all nodes that are not done, in parallel. Throws only if it is interrupted. */
-export async function trialVerdicts(scope: TrialScope): Promise<readonly Verdict[]> {
+export async function trialVerdicts(
+  scope: TrialScope,
+  note?: (node: string, line: string) => void,
+): Promise<readonly Verdict[]> {
   const { plan, members, signal } = scope;
   const seconds = plan.options.timeouts.trial ?? defaultTimeouts.trial;
-  const { steps, findings } = await readSteps(scope);
+  const { steps, findings } = await readSteps(scope).catch(explainInterruption);
   const ofNodes = await Promise.all(
     members.map(async (member) => {
       const node = plan.nodes.find(({ name }) => name === member.name);
       if (node === undefined || node.standing === 'done') return [];
-      const found = await tryMember(member, node, { steps, seconds, signal });
+      const found = await tryMember(member, node, {
+        steps,
+        seconds,
+        signal,
+        note: (line) => note?.(member.name, line),
+      });
       return found.map((finding) => ({ ...finding, node: member.name }));
     }),
-  );
+  ).catch(explainInterruption);
   const verdicts = [...findings, ...ofNodes.flat()].map(
     (finding): Verdict => ({
       check: 'trial',

@@ -65,22 +65,30 @@ export interface RunningBroker {
 
 /**
  * A broker that the operator's own commands stop and start. `lookUp` asks the cluster, which also sees a drained node,
- * and returns undefined if the broker is down. Leftover processes are checked on its machine, if known. Instances
- * differ by pid and approximate start time.
+ * and returns undefined if the broker is down. Its machine, if known, shows whether its last pid still runs; other
+ * brokers there do not count. Instances differ by pid and approximate start time.
  */
 export function commandBroker(
   { node, templates, machine }: TemplateTarget,
   lookUp: () => Promise<RunningBroker | undefined>,
 ): BrokerService {
+  let lastInstance: string | undefined;
   return {
-    probe: async (): Promise<BrokerProbe> => {
-      const [running, leftovers] = await Promise.all([lookUp(), findLeftovers(machine, node)]);
+    probe: async (earlier): Promise<BrokerProbe> => {
+      const [running, { pids, hasName }] = await Promise.all([lookUp(), listBrokers(machine, node)]);
+      if (running !== undefined) {
+        const isApart = hasName && pids.length > 0 && !pids.includes(running.pid);
+        lastInstance = `${node} ${running.version} ${running.pid} ~${running.startedAt}${isApart ? apartMark : ''}`;
+      }
+      const known = lastInstance ?? earlier ?? '';
+      const registered = hasName && !known.endsWith(apartMark);
       return {
         service: running === undefined ? 'inactive' : 'active',
-        instance: running && `${node} ${running.version} ${running.pid} ~${running.startedAt}`,
+        instance: running && lastInstance,
         startedAt: running?.startedAt,
         ...(running !== undefined && { version: running.version }),
-        ...leftovers,
+        processes: registered || pids.some((pid) => known.includes(` ${pid} ~`)) ? 1 : 0,
+        registered,
       };
     },
     stopArgv: fillTemplate(templates.stop, node),
@@ -88,22 +96,20 @@ export function commandBroker(
   };
 }
 
-type LeftoverProcesses = Pick<BrokerProbe, 'processes' | 'registered'>;
+/** Ends the instance of a node that runs apart from its machine's epmd, as in a container: the name there is another broker's. */
+const apartMark = ' ~apart';
 
-async function findLeftovers(machine: Host | undefined, node: string): Promise<LeftoverProcesses> {
-  if (machine === undefined) return { processes: 0, registered: false };
-  const { stdout } = await machine.run(['sh', '-c', leftoversScript], { deadline: 60_000 });
-  const [count = '', ...names] = stdout.trim().split('\n');
-  const registered = names.includes(node.split('@')[0] ?? '');
-  // A process does not show its node, so subtract the other nodes registered with epmd.
-  const others = names.filter((name) => name !== node.split('@')[0] && !name.startsWith('rabbitmqcli')).length;
-  return { processes: Math.max(Number(count) - others, registered ? 1 : 0), registered };
+/** Returns the pids of all brokers on the machine, and whether its epmd knows the node's name. */
+async function listBrokers(machine: Host | undefined, node: string) {
+  const output = await machine?.run(['sh', '-c', brokersScript], { deadline: 60_000 });
+  const [first = '', ...names] = output?.stdout.split('\n') ?? [];
+  return { pids: first.split(' ').filter((pid) => pid !== ''), hasName: names.includes(node.split('@')[0] ?? '') };
 }
 
-/** Prints the number of running brokers and the registered names, if pgrep and epmd are available. */
-const leftoversScript = `
+/** Prints a line of pids, then the registered names, if pgrep and epmd are available. */
+const brokersScript = `
 PATH=$PATH:/usr/lib/erlang/bin:/usr/local/lib/erlang/bin:/usr/lib64/erlang/bin
-pgrep -c -f -- 'beam.* -s (rabbit|rabbit_prelaunch) (boot|start)' || [ $? = 1 ] || echo 0
+echo $(pgrep -f -- 'beam.* -s (rabbit|rabbit_prelaunch) (boot|start)')
 epmd -names 2>/dev/null | sed -n 's/^name \\([^ ]*\\) at port .*/\\1/p'
 `;
 

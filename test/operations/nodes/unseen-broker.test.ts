@@ -27,7 +27,11 @@ async function unseenMember(own: object | Error, ofPeer: object | Error, ofTool:
     return { name: nodeName, api, address: api, host, tool };
   };
   const nodes = [nodeWith(name, own), nodeWith('rabbit@mq1', ofPeer)];
-  const cluster = { nodes, named: async () => nodes.slice(0, 1) } as unknown as Cluster;
+  const cluster = {
+    nodes: nodes.slice(0, 1),
+    api: nodes[1]?.api,
+    named: async () => nodes.slice(0, 1),
+  } as unknown as Cluster;
   const [member] = await openOutsiders(cluster, [name], options);
   return member as Member;
 }

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { CheckFailed } from '../../../src/errors.js';
+import { isSameInstance } from '../../../src/ssh/broker-service.js';
 import type { Host } from '../../../src/ssh/host.js';
 import { localHost } from '../../../src/ssh/local.js';
 import type { CommandTemplates } from '../../../src/ssh/packages/command.js';
@@ -80,7 +81,7 @@ describe('the broker', () => {
   const names = (...all: string[]) => all.map((name) => `${name}\n`).join('');
 
   test('runs when the cluster says so', async () => {
-    const { host } = answeringHost({ stdout: names('1', 'rabbit') });
+    const { host } = answeringHost({ stdout: names('612', 'rabbit') });
     const broker = commandBroker({ ...place(host), machine: host }, async () => running);
     expect(await broker.probe()).toEqual({
       ...{
@@ -96,17 +97,30 @@ describe('the broker', () => {
   });
 
   test.each([
-    ['all gone', names('0'), { processes: 0, registered: false }],
-    ['a process that is about to end', names('1'), { processes: 1, registered: false }],
-    ['others of the same machine', names('2', 'rabbit2', 'rabbit3'), { processes: 0, registered: false }],
-    ['one of three', names('3', 'rabbit2', 'rabbit3', 'rabbit'), { processes: 1, registered: true }],
-    ['a machine without pgrep', names('0', 'rabbit'), { processes: 1, registered: true }],
-    ['a tool at work', names('1', 'rabbitmqcli-42-rabbit'), { processes: 1, registered: false }],
-  ])('reports what remains after a stop: %s', async (_, stdout, left) => {
-    const { host } = answeringHost({ stdout });
-    const probe = await commandBroker({ ...place(host), machine: host }, async () => undefined).probe();
-    expect(probe).toEqual({ service: 'inactive', instance: undefined, startedAt: undefined, ...left });
-  });
+    ['all gone', names('612', 'rabbit'), names(''), 0, false],
+    ['its process is about to end', names('612', 'rabbit'), names('612'), 1, false],
+    ['a neighbour', names('61 612', 'rabbit', 'rabbit2'), names('61', 'rabbit2'), 0, false],
+    ['a broker with its own epmd', names('12 612', 'rabbit'), names('12'), 0, false],
+    ['a broker with the same name outside its container', names('70', 'rabbit'), names('70', 'rabbit'), 0, false],
+    ['a supervisor restarted it', names('612', 'rabbit'), names('700', 'rabbit'), 1, true],
+    ['a machine without pgrep', names('', 'rabbit'), names('', 'rabbit'), 1, true],
+  ])(
+    'reports what remains after a stop, also to a resumed run: %s',
+    async (_, before, after, processes, registered) => {
+      let runs = true;
+      const machine = {
+        ...localHost(),
+        run: async () => ({ stdout: runs ? before : after, stderr: '', code: 0, seconds: 0 }),
+      };
+      const open = () => commandBroker({ ...place(machine), machine }, async () => (runs ? running : undefined));
+      const broker = open();
+      const { instance = '' } = await broker.probe();
+      expect(isSameInstance(instance, 'rabbit@mq1.lan 4.0.5 612 ~1795594657'), 'the form in older plans').toBe(true);
+      runs = false;
+      expect(await broker.probe()).toEqual({ service: 'inactive', processes, registered });
+      expect(await open().probe(instance)).toEqual({ service: 'inactive', processes, registered });
+    },
+  );
 
   test('is checked only through the cluster if its machine is unknown', async () => {
     const { host, asked } = answeringHost({ code: 1 });
@@ -120,6 +134,6 @@ describe('the broker', () => {
     const node = 'nobody_has_this_name@mq1';
     const probe = await commandBroker({ ...place(machine), node, machine }, async () => undefined).probe();
     expect(probe).toMatchObject({ registered: false });
-    expect(probe.processes).toBeGreaterThanOrEqual(0);
+    expect(probe.processes).toBe(0);
   });
 });

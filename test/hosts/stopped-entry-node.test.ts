@@ -1,0 +1,123 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { systemdLauncher } from '../../src/ssh/launcher.js';
+import { openHost } from '../../src/ssh/ssh-host.js';
+import type { LabHost } from '../lab/lab-host.js';
+import { until } from '../lab/until.js';
+import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
+import { expectDone, pausedIn, runAndAct } from '../upgrade-hosts/run-with-fault.js';
+import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
+import { ensureAlone, ensureCluster, members, outputOf, runningMembers } from './states.js';
+
+const custom = [
+  ...['--stop-command', 'sudo systemctl stop rabbitmq-server'],
+  ...['--start-command', 'sudo systemctl start rabbitmq-server', '--version-command', 'echo 4.0.5'],
+];
+const confirmed = ['--allow-unavailable-queues', '--yes'];
+
+withLab('trixie', 'a run that stops the node through which it reaches the cluster', (lab) => {
+  let [entry, peer] = [] as unknown as [LabHost, LabHost];
+  let operator: UpgradeOperator;
+  const onEntry = async (script: string) => outputOf(script, await entry.run(['sh', '-ec', script]));
+  const run = (...argv: string[]) => operator.run('-n', entry.node, ...argv);
+  const restart = (...route: string[]) => [...route, 'rolling-restart', '--nodes', entry.node, ...confirmed];
+
+  async function killWhileDown(argv: readonly string[], state = 'prove-down') {
+    await runAndAct(operator, argv, { event: 'state', state }, async (child) => child.kill('SIGKILL'));
+  }
+
+  beforeAll(async () => {
+    [entry, peer] = lab().hosts as [LabHost, LabHost];
+    await ensureCluster(entry, peer);
+    operator = new UpgradeOperator(lab());
+    await operator.awaitUnblocked('restart-node', 'plan', entry.node, '--allow-unavailable-queues');
+  });
+  afterAll(() => operator?.leave());
+
+  test('keeps its lock and resumes with -n and custom commands, beside an unrelated broker', async () => {
+    // Only its command line makes this process look like a broker.
+    await onEntry('systemd-run --collect --unit=unrelated sh -c "sleep 900; :" beam.smp -s rabbit boot');
+    onTestFinished(async () => void (await onEntry('systemctl stop unrelated')));
+    await killWhileDown([...restart('-n', entry.node), ...custom]);
+    expect(JSON.parse((await run('rolling-restart', 'status')).stdout)).toMatchObject({ claim: 'ours' });
+    expect((await run('stop-node', peer.node, '--yes')).stderr).toContain('has locked this cluster');
+    expectDone(await run('rolling-restart', 'resume'));
+    expect(await runningMembers(peer)).toHaveLength(2);
+  });
+
+  test('leaves alone an epmd that a job started, and frees the name of the job', async () => {
+    const host = openHost({ host: entry.address, user: 'ops', configFile: lab().sshConfigFile });
+    onTestFinished(() => host.close());
+    const [launcher, job] = [systemdLauncher(host), 'rabbitctl-test-install'];
+    for (const port of ['4371', '4372']) {
+      await launcher.begin(job, ['epmd', '-port', port, '-daemon']);
+      await until('the job to end', async () => (await launcher.state(job)).state === 'succeeded');
+      await until('epmd to answer', async () => (await entry.run(['epmd', '-port', port, '-names'])).code === 0);
+    }
+    await launcher.clear(job);
+    expect(await launcher.state(job)).toEqual({ state: 'absent' });
+    expect(await onEntry('epmd -port 4371 -kill; epmd -port 4372 -kill')).toMatch(/Killed\s+Killed/);
+  });
+
+  describe.runIf(runsTier('all'))('also', () => {
+    // The names of the other members resolve only on the hosts.
+    const byUrl = () => ['-C', 'lab', '--tunnel', '--url', `http://${entry.address}:15672`];
+
+    test('finishes with one URL and custom commands', async () => {
+      expectDone(await operator.run(...restart(...byUrl()), ...custom));
+    });
+
+    test('is aborted with one URL and without the journal', async () => {
+      const colleague = new UpgradeOperator(lab());
+      onTestFinished(() => colleague.leave());
+      await killWhileDown(restart(...byUrl()));
+      const { events, stderr } = await colleague.run(...byUrl(), 'rolling-restart', 'abort', '--take-over', '--yes');
+      expect(events.at(-1), stderr).toMatchObject({ message: 'the run was aborted; every node is in service' });
+    });
+
+    test('drains that node', async () => {
+      expectDone(await run('drain-node', entry.node, ...confirmed));
+      expect(await run('drain-node', 'status')).toMatchObject({ code: 0 });
+      expect(await entry.tool('rabbitmq-upgrade', ['revive'])).toMatchObject({ code: 0 });
+    });
+
+    test('reports that systemd killed the broker', async () => {
+      const folder = '/run/systemd/system/rabbitmq-server.service.d';
+      await onEntry(
+        `mkdir -p ${folder}; printf '[Service]\\nTimeoutStopSec=20ms\\n' >${folder}/short.conf; systemctl daemon-reload`,
+      );
+      onTestFinished(async () => void (await onEntry(`rm ${folder}/short.conf; systemctl daemon-reload`)));
+      const message = expect.stringContaining('systemd killed the broker');
+      for (const argv of [restart(), ['stop-cluster', '--yes']]) {
+        const ran = await run(...argv);
+        expectDone(ran);
+        expect(ran.events).toContainEqual(expect.objectContaining({ event: 'warning', node: entry.node, message }));
+      }
+      expectDone(await run('start-cluster', '--yes'));
+      expect(await run('stop-node', entry.node, ...confirmed)).toMatchObject({ code: 0, stderr: message });
+      expect(await run('start-node', entry.node)).toMatchObject({ code: 0 });
+    }, 600_000);
+
+    test('runs a local stop command on this machine after a failed start', async () => {
+      const ssh = `ssh -F ${lab().sshConfigFile} {host} sudo systemctl`;
+      const [stops, mayStart] = [join(operator.home, 'stops'), join(operator.home, 'may-start')];
+      const local = [
+        ...['--commands-on', 'local', '--stop-command', `sh -c 'echo >>${stops}; ${ssh} stop rabbitmq-server'`],
+        ...['--start-command', `sh -c 'test -e ${mayStart} && ${ssh} start rabbitmq-server'`, ...custom.slice(-2)],
+      ];
+      pausedIn(await run(...restart(), ...local), 'start');
+      expect(readFileSync(stops, 'utf8')).toBe('\n\n');
+      writeFileSync(mayStart, '');
+      expect(await run('rolling-restart', 'abort', '--yes')).toMatchObject({ code: 76 });
+    });
+
+    test('removes that node, and resumes after it has left', async () => {
+      onTestFinished(() => ensureAlone(entry, peer));
+      await killWhileDown(['-n', entry.node, 'remove-node', entry.node, '--allow-queue-loss', '--yes'], 'stop');
+      expectDone(await run('remove-node', 'resume'));
+      expect(await members(peer)).toEqual([peer.node]);
+    });
+  });
+});
