@@ -164,8 +164,8 @@ withLab('trixie', 'nothing passes without data', (lab) => {
       node: null,
       reason: expect.stringContaining('classic in shop'),
     });
-    for (const file of ['haproxy', 'systemd-override'])
-      expect((await operator.run('generate', file)).stderr).toContain(`${second.node} is down`);
+    expect((await operator.run('generate', 'haproxy')).stderr).toMatch(new RegExp(`Down now.*${second.node}`));
+    expect((await operator.run('generate', 'systemd-override')).stderr).toContain(`${second.node} is down`);
   });
 
   test.runIf(runsTier('all'))('with management_agent.disable_metrics_collector', async () => {
