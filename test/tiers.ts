@@ -63,6 +63,7 @@ export const sweepFiles = [
   'upgrade-hosts/matrix-',
   'upgrade-hosts/migrated-release.test.ts',
   'upgrade-hosts/mirrored-release.test.ts',
+  'upgrade-hosts/missing-data.test.ts',
   'upgrade-hosts/not-starting.test.ts',
   'upgrade-hosts/operations-',
   'upgrade-hosts/refusals.test.ts',

@@ -36,8 +36,8 @@ export interface Queue {
  * Lists the queues of one virtual host, or of all visible to the user. `columns` are HTTP field names;
  * name and vhost are always included. Requesting only cheap columns bypasses the statistics, which is faster and
  * current. Then streams have no message counts, `exclusive` is null for quorum queues and streams, and `policy` is
- * absent if there is none. Other columns are up to 5 s old, and absent for a new queue. Throws NotFound if the virtual
- * host does not exist.
+ * absent if there is none. Other columns are as old as collect_statistics_interval, and absent for a new queue or
+ * with the statistics off. Throws NotFound if the virtual host does not exist.
  */
 export async function listQueues(
   api: ManagementApi,
@@ -45,8 +45,12 @@ export async function listQueues(
   columns?: readonly string[],
 ): Promise<readonly Queue[]> {
   const queues = await collectItems(queueItems(api, vhost, columns));
-  if (!columns?.includes('members') || !queues.some(({ members }) => Array.isArray(members))) return queues;
-  const placement = ['node', 'leader', 'members', 'online'].filter((column) => columns.includes(column));
+  const hasReplicas = (queue: Queue) =>
+    ['members', ...mirrorColumns].some((column) => columns?.includes(column) && Array.isArray(queue[column]));
+  if (columns === undefined || !queues.some(hasReplicas)) return queues;
+  const placement = ['node', 'leader', 'members', 'online', ...mirrorColumns].filter((column) =>
+    columns.includes(column),
+  );
   const query = { columns: columnList(['vhost', 'name', ...placement]), disable_stats: true };
   const stored = await collectItems(streamItems<Queue>(api, queuesPath(vhost), query));
   const storedByKey = new Map(stored.map((queue) => [keyOf(queue), queue]));
@@ -59,11 +63,16 @@ export async function listQueues(
  * the record: their `online` lists running replicas, not running nodes.
  */
 function withCurrentPlacement(queue: Queue, stored: Queue | undefined): Queue {
+  // A classic queue emits statistics only every collect_statistics_interval.
+  if (stored !== undefined && mirrorColumns.some((column) => Array.isArray(queue[column])))
+    return { ...queue, slave_nodes: undefined, synchronised_slave_nodes: undefined, ...stored };
   if (!Array.isArray(stored?.members) || !Array.isArray(queue.members)) return queue;
   const hasOtherMembers = stored.members.toSorted().join() !== queue.members.toSorted().join();
   const hasOtherLeader = Boolean(stored.leader) && Boolean(queue.leader) && stored.leader !== queue.leader;
   return hasOtherMembers || hasOtherLeader ? { ...queue, ...stored } : queue;
 }
+
+const mirrorColumns = ['slave_nodes', 'synchronised_slave_nodes'];
 
 const keyOf = ({ vhost, name }: Queue): string => JSON.stringify([vhost, name]);
 
@@ -103,18 +112,19 @@ export async function getQueue(api: ManagementApi, vhost: string, name: string):
 
 /**
  * Returns the current number of ready messages in a classic queue. Up to 3.x only the list of all queues has it, and
- * one hung queue blocks that list forever. After 5 s, falls back to the statistics, which may be a few seconds old.
+ * one hung queue blocks that list forever. After 5 s, falls back to the statistics, which may be old.
+ * Undefined if the queue reports no count.
  */
-export async function countReadyMessages(api: ManagementApi, vhost: string, name: string): Promise<number> {
+export async function countReadyMessages(api: ManagementApi, vhost: string, name: string): Promise<number | undefined> {
   const columns = { columns: 'name,messages_ready' };
   const query = { ...columns, disable_stats: true, enable_queue_totals: true };
   try {
     const queues = expectList<Queue>(api, await api.request('GET', path`queues/${vhost}`, { query, deadline: 5000 }));
-    return queues.find((queue) => queue.name === name)?.messages_ready ?? 0;
+    return queues.find((queue) => queue.name === name)?.messages_ready;
   } catch (error) {
     if (!(error instanceof TimedOut)) throw error;
     const queue: Queue = expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query: columns }));
-    return queue.messages_ready ?? 0;
+    return queue.messages_ready;
   }
 }
 

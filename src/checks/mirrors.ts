@@ -1,7 +1,8 @@
 import { commandToType } from '../advice.js';
-import { listQueues, type Queue } from '../api/queues.js';
+import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { migrationAdvice } from '../cluster/mirroring.js';
+import { listQueuesWithPolicies } from '../cluster/queue-policies.js';
 import { type HealthFinding, joinNames, queueName } from './finding.js';
 import { type NamedNode, runsAtLeast } from './node-queries.js';
 import { type CriticalQueue, criticalQueues } from './quorum.js';
@@ -55,7 +56,7 @@ export const isSyncing = ({ state = '', sync_messages: sent }: Queue): boolean =
 
 /** Returns the queues whose mirrors are synchronising or will do so automatically, as `VHOST\0NAME`. Throws API errors. */
 export async function listSyncingQueues({ node }: NamedNode): Promise<ReadonlySet<string>> {
-  const queues = await listQueues(node.api, undefined, ['state', 'sync_messages', 'effective_policy_definition']);
+  const queues = await listQueuesWithPolicies(node.api, ['state', 'sync_messages']);
   const filling = queues.filter((queue) => isSyncing(queue) || syncsAutomatically(queue));
   return new Set(filling.map(({ vhost, name }) => `${vhost}\0${name}`));
 }

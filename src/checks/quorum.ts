@@ -1,8 +1,9 @@
 import { commandToType } from '../advice.js';
 import { ApiRefused } from '../api/errors.js';
 import { path } from '../api/management-api.js';
-import { listQueues, type Queue } from '../api/queues.js';
+import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
+import { listPlacements } from '../cluster/queue-replicas.js';
 import { CheckFailed, NotFound } from '../errors.js';
 import { type HealthFinding, joinNames, queueNames } from './finding.js';
 import { askNodeTool, askNodeToolOrThrow, failedServerCheck, type NamedNode, runsAtLeast } from './node-queries.js';
@@ -19,7 +20,7 @@ export async function checkQuorum(
 ): Promise<readonly HealthFinding[]> {
   const critical = await quorumCritical(member);
   if (critical.length === 0) return [];
-  const queues = knownQueues ?? (await listQueues(member.node.api, undefined, ['type', 'members']));
+  const queues = knownQueues ?? (await listPlacements(member.node));
   const structural = underReplicated(critical, queues, members);
   const tooFew = queueNames(structural);
   const degraded = queueNames(critical.filter((queue) => !structural.includes(queue)));
@@ -112,7 +113,7 @@ export async function findUnderReplicated(
   nodes: readonly string[],
 ): Promise<readonly CriticalQueue[]> {
   if (critical.length === 0) return [];
-  return underReplicated(critical, await listQueues(via.node.api, undefined, ['type', 'members']), nodes);
+  return underReplicated(critical, await listPlacements(via.node), nodes);
 }
 
 /** Like `findUnderReplicated`, with the queues and their members already fetched. */

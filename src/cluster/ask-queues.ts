@@ -28,7 +28,7 @@ export async function askQueues(node: ToolNode, queues: readonly Queue[], questi
     deadline: 120_000,
   });
   if (code !== 0 || !/^queues_asked$/m.test(stdout)) {
-    throw new CheckFailed(`rabbitmqctl eval could not ask the queues on ${node.name} (code ${code})`, {
+    throw new CheckFailed(`the node tool could not ask the queues on ${node.name} (code ${code})`, {
       node: node.name,
       hint: stderr.trim(),
     });

@@ -1,6 +1,7 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { listEveryQueue, type Queue } from '../api/queues.js';
 import { CliError, Interrupted } from '../errors.js';
+import { counted } from '../format/prose.js';
 import { askQueues, type ToolNode } from './ask-queues.js';
 import { isServing } from './shards.js';
 
@@ -40,14 +41,17 @@ export async function countMessages(api: ManagementApi, request: CountRequest): 
     return (await list()).map((queue) => fromTotals(queue, ['classic', 'quorum']));
   }
   return queues.map((queue) => {
-    const counted = fromTotals(queue, ['classic']);
-    const [messages = counted.messages, consumers] = answers?.(queue)?.map(Number) ?? [];
-    return { ...counted, messages, consumers };
+    const listed = fromTotals(queue, ['classic']);
+    const [messages = listed.messages, consumers] = answers?.(queue)?.map(Number) ?? [];
+    return { ...listed, messages, consumers };
   });
 }
 
 /** Two ticks of a quorum queue, which publishes its count on each. No key of rabbitmq.conf changes the tick. */
 export const quorumCountLagMs = 11_000;
+
+export const messagesText = (messages: number | undefined): string =>
+  messages === undefined ? 'number of messages unknown' : counted(messages, 'message');
 
 const columns = ['type', 'arguments', 'exclusive', 'messages', 'state'];
 

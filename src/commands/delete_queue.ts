@@ -97,7 +97,7 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
       throw new DataError(error.message, { exitCode, cause: error });
     }
     const ready = hasFeature(rabbitmq, 'delete_queue_says_ready') ? 'ready ' : '';
-    const done = `Queue was successfully deleted with ${messages} ${ready}messages`;
+    const done = `Queue was successfully deleted with ${messages ?? 'an unknown number of'} ${ready}messages`;
     return value(outputFormat === 'json' ? { message: done } : done);
   }
 

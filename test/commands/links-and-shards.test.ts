@@ -175,7 +175,7 @@ describe('shards', () => {
     answers[`GET ${kind}/v`]?.push(object);
     const levelWith = async (...overrides: string[]) => {
       const options = { sharding: { vhost: 'v', name: 'q' }, overrides };
-      const call = [{ api: fakeApi(answers) }, { members: [] }, options] as unknown;
+      const call = [{ api: fakeApi(answers), answering: async () => undefined }, { members: [] }, options] as unknown;
       const { verdicts } = await deleteShardedQueue.plan(...(call as Parameters<typeof deleteShardedQueue.plan>));
       return verdicts.find(({ check }) => check === 'references')?.level;
     };

@@ -15,18 +15,23 @@ export interface Versions {
 
 /** Clusters all hosts on the present package version, and publishes higher revisions in their repository. */
 export async function freshCluster(lab: Lab): Promise<Versions> {
-  const files = [...(await presentPackages(lab.suite)), ...(await patchedPackages(lab.suite))];
-  await lab.heal();
-  bringRepositoryBack(lab);
-  await Promise.all(lab.hosts.map((host) => host.startSsh()));
-  await publish(lab, files);
-  const versions = await versionsOf(files);
+  const versions = await publishVersions(lab);
   await Promise.all(lab.hosts.map((host) => putBack(host, versions.present)));
   if (!(await isOneCluster(lab))) {
     await lab.reset();
     await lab.formCluster();
   }
   return versions;
+}
+
+/** Publishes the present package version and higher revisions in the hosts' repository. */
+export async function publishVersions(lab: Lab): Promise<Versions> {
+  const files = [...(await presentPackages(lab.suite)), ...(await patchedPackages(lab.suite))];
+  await lab.heal();
+  bringRepositoryBack(lab);
+  await Promise.all(lab.hosts.map((host) => host.startSsh()));
+  await publish(lab, files);
+  return versionsOf(files);
 }
 
 /** Ensures that this package version is installed and the broker runs. Does not reinstall the same version. */

@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
-import { listQueues, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
+import { type CountedQueue, type CountRequest, countMessages } from '../../cluster/message-counts.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { joinNames, queueName } from '../finding.js';
@@ -68,16 +68,19 @@ export const promotion: Check = ({ queues = [] }) => {
 };
 
 /** Consumers do not empty a stream. A queue of unknown length counts as filled. */
-export async function filledQueues(api: ManagementApi): Promise<readonly Queue[]> {
-  const queues = await listQueues(api, undefined, ['type', 'messages', 'consumers']);
-  return queues.filter(({ type, messages }) => type !== 'stream' && messages !== 0);
+export async function filledQueues(
+  api: ManagementApi,
+  sources: Pick<CountRequest, 'node' | 'sleep'>,
+): Promise<readonly CountedQueue[]> {
+  const queues = await countMessages(api, { ...sources, withConsumers: true, only: ({ type }) => type !== 'stream' });
+  return queues.filter(({ messages }) => messages !== 0);
 }
 
-export const queuesWithLengths = (queues: readonly Queue[]): string =>
+export const queuesWithLengths = (queues: readonly CountedQueue[]): string =>
   joinNames(queues.map(({ vhost, name, messages }) => `${queueName(vhost, name)} (${messages ?? 'length unknown'})`));
 
 /** Checks that publishers can be blocked and admitted again, and that each filled queue has a consumer. */
-export const canDrainQueues: Check = async ({ members }, options) => {
+export const canDrainQueues: Check = async ({ members, queues }, options) => {
   const [via] = answeringMembers(members);
   if (options.drainQueues !== true || via === undefined) return [];
   const found = answeringMembers(members)
@@ -89,18 +92,18 @@ export const canDrainQueues: Check = async ({ members }, options) => {
           'its disk_free_limit is unknown, and --drain-queues needs it to block publishers. Stop the publishers yourself, and omit that option',
       }),
     );
-  const filled = await filledQueues(via.member.node.api);
+  const filled = await filledQueues(via.member.node.api, { node: via.member.node });
   const unknown = filled.filter(
     ({ messages, consumers }) => typeof messages !== 'number' || typeof consumers !== 'number',
   );
   if (unknown.length > 0) {
-    const message = `--drain-queues needs the number of messages and consumers, and these queues lack statistics: ${queuesWithLengths(unknown)}. If they are new, retry in a few seconds. Otherwise enable the management statistics, or omit that option`;
-    found.push({ level: 'blocker', message });
+    const message = `--drain-queues needs the number of messages and consumers, and these queues did not report it to the node tool: ${queuesWithLengths(unknown)}. Try again when they run, or omit that option`;
+    found.push({ level: 'blocker', unchecked: true, message });
   }
   const unread = filled.filter((queue) => queue.consumers === 0 && !unknown.includes(queue));
   if (unread.length > 0) {
     const message = `these queues have messages and no consumer, so they will not become empty: ${queuesWithLengths(unread)}. Start their consumers`;
     found.push({ level: 'blocker', message, override: 'queued-messages' });
   }
-  return toVerdicts('drain-queues', found, 'every queue with messages has a consumer');
+  return toVerdicts('drain-queues', found, 'every queue with messages has a consumer', queues !== undefined);
 };

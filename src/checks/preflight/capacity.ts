@@ -6,21 +6,19 @@ import { compareVersions } from '../../cluster/capabilities.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { customDataBase, type MemberSurvey, pendingMembers, targetVersion } from '../survey/survey.js';
 import { seriesOf } from '../tables/upgrade-path.js';
-import { type Check, type RunFinding, toVerdicts } from './verdict.js';
+import { type Check, missingDataBlockers, notChecked, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Checks that the other nodes have enough memory and file descriptors to take over one node's load. */
 export const capacity: Check = ({ members }) => {
-  const nodes = members.flatMap(
-    ({ name, view }): readonly ClusterNode[] => view?.filter((node) => node.name === name) ?? [],
-  );
-  if (nodes.length < 2) return [];
+  if (members.length < 2) return [];
+  const nodes = members.map(({ name, view }): ClusterNode => view?.find((node) => node.name === name) ?? { name });
   const found = [
     ...overloadFindings(
-      nodes.map(({ mem_used: used, mem_limit: limit }) => ({ used, limit })),
+      nodes.map(({ name, mem_used: used, mem_limit: limit }) => ({ name, used, limit })),
       'memory',
     ),
     ...overloadFindings(
-      nodes.map(({ fd_used: used, fd_total: limit }) => ({ used, limit })),
+      nodes.map(({ name, fd_used: used, fd_total: limit }) => ({ name, used, limit })),
       'file descriptors',
     ),
   ];
@@ -28,16 +26,24 @@ export const capacity: Check = ({ members }) => {
 };
 
 interface Usage {
+  readonly name: string | undefined;
   readonly used: number | undefined;
   readonly limit: number | undefined;
 }
 
+const isMeasured = (usage: Usage): usage is Usage & { readonly used: number; readonly limit: number } =>
+  typeof usage.used === 'number' && typeof usage.limit === 'number' && usage.limit > 0;
+
 /** Compares total usage with the capacity that remains without the largest node. */
 function overloadFindings(nodes: readonly Usage[], resource: string): readonly RunFinding[] {
-  const limits = nodes.map(({ limit = 0 }) => limit);
-  const total = nodes.reduce((sum, { used = 0 }) => sum + used, 0);
+  if (!nodes.every(isMeasured)) {
+    const names = nodes.filter((node) => !isMeasured(node)).map(({ name }) => name);
+    return [notChecked(`there are no statistics on the ${resource} of ${names.join(', ')}`)];
+  }
+  const limits = nodes.map(({ limit }) => limit);
+  const total = nodes.reduce((sum, { used }) => sum + used, 0);
   const left = limits.reduce((sum, limit) => sum + limit, 0) - Math.max(...limits);
-  const percent = left > 0 ? Math.round((total / left) * 100) : 0;
+  const percent = Math.round((total / left) * 100);
   if (percent <= 80) return [];
   const message = `with one node down the others would use ${percent} % of their ${resource}. Reduce the load, or raise their limits`;
   return [percent > 100 ? { level: 'blocker', message, override: 'low-capacity' } : { level: 'warning', message }];
@@ -57,7 +63,8 @@ export const shape: Check = ({ members }) => {
 };
 
 /** Checks that the node can be drained. This needs another node, 3.8.8 or later, and a feature flag before 3.11. */
-export const maintenance: Check = ({ members, flags = [] }, { nodes = [] }) => {
+export const maintenance: Check = (survey, { nodes = [] }) => {
+  const { members, flags } = survey;
   const found = members
     .filter(({ name }) => nodes.includes(name))
     .flatMap(({ name, overview }): readonly RunFinding[] => {
@@ -70,8 +77,10 @@ export const maintenance: Check = ({ members, flags = [] }, { nodes = [] }) => {
       if (members.length === 1)
         return [blocker('is the only node: no other node can take over its clients and leaders')];
       const version = overview?.rabbitmq_version;
-      if (version === undefined || compareVersions(version, '3.11.0') >= 0) return [];
+      if (version === undefined) return [notChecked('its version is unknown', name)];
+      if (compareVersions(version, '3.11.0') >= 0) return [];
       if (compareVersions(version, '3.8.8') < 0) return [blocker(`RabbitMQ ${version} has no maintenance mode`)];
+      if (flags === undefined) return missingDataBlockers(survey, 'flags');
       if (flags.some((flag) => flag.name === 'maintenance_mode_status' && flag.state === 'enabled')) return [];
       const turnOn = commandToType('enable_feature_flag', ['maintenance_mode_status']);
       return [blocker(`the feature flag maintenance_mode_status is off, but draining needs it: ${turnOn}`)];
@@ -113,9 +122,11 @@ function roomForCopy(
   { packages }: RunOptions,
 ): readonly RunFinding[] {
   const changes = isOtherSeries(overview?.rabbitmq_version ?? installed?.rabbitmq, to) && packages !== 'command';
-  if (disk?.data === undefined || !changes) return [];
+  if (disk === undefined || !changes) return [];
+  if (disk.data === undefined) return [notChecked('the size of its data, which the upgrade copies, is unknown', name)];
   const { data, free, freeLimit = 0 } = disk;
-  if (free - data > freeLimit) return [];
+  if (free - data > freeLimit)
+    return disk.freeLimit === undefined ? [notChecked('its disk_free_limit is unknown', name)] : [];
   const blocks = `. With less than ${megabytes(freeLimit)} free (disk_free_limit) RabbitMQ blocks publishers on every node`;
   const message = `its data takes ${megabytes(data)}, the upgrade keeps a copy on the same disk, and only ${megabytes(free)} are free: free up space${free > data ? blocks : ''}`;
   return [{ level: 'blocker', node: name, message, override: 'small-disk' }];

@@ -5,11 +5,11 @@ import { findMirroringPolicies, gainWarnings } from '../../cluster/definitions/m
 import { findNewRefusals } from '../../cluster/definitions/refusals.js';
 import type { CliError } from '../../errors.js';
 import { refusedDefinitions } from '../features.js';
-import { errorWithHint, joinNames } from '../finding.js';
+import { joinNames } from '../finding.js';
 import { askEach } from '../node-queries.js';
 import { type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.js';
 import { entersSpan, seriesOf, type VersionSpan } from '../tables/upgrade-path.js';
-import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';
+import { answeringMembers, type Check, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.js';
 
 /** Warns about connected clients that the target refuses or treats differently. */
 export const clients: Check = async (survey, options) => {
@@ -42,12 +42,16 @@ export const declarations: Check = async (survey, options) => {
     return [...problems, ...gains.map(warning)];
   };
   const { found } = await askEach([via], ask, unchecked);
-  return toVerdicts('declarations', found, `no queue or policy has a known problem with ${to}`);
+  return toVerdicts(
+    'declarations',
+    found,
+    `no queue or policy has a known problem with ${to}`,
+    survey.queues !== undefined,
+  );
 };
 
 /** These checks never block, even if they fail. */
-const unchecked = (_: MemberSurvey, error: CliError): RunFinding =>
-  warning(`could not be checked: ${errorWithHint(error)}`);
+const unchecked = (_: MemberSurvey, error: CliError): RunFinding => ({ ...uncheckedBlocker(error), level: 'warning' });
 
 interface ClientChange extends VersionSpan {
   readonly affects: (connection: Connection) => boolean;

@@ -1,6 +1,6 @@
 import type { Queue } from '../../api/queues.js';
+import { messagesText } from '../../cluster/message-counts.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
-import { getAlarms } from '../../cluster/status/node-check.js';
 import { type HealthFinding, joinNames, queueName, queueNames } from '../finding.js';
 import { checkMaintenance, compareViews, disagreementFinding } from '../membership.js';
 import { mirrorCritical, syncCommands, syncsAutomatically } from '../mirrors.js';
@@ -14,9 +14,9 @@ import {
   metadataStoreFinding,
 } from '../quorum.js';
 import { replicaAdvice } from '../replica-commands.js';
-import { alarmFinding } from '../resources.js';
-import { copiesIn, type MembershipChange, queuesWithoutSpare, queueTitle } from '../survey/queue-copies.js';
-import { type MemberSurvey, pendingMembers, type Survey } from '../survey/survey.js';
+import { alarmFinding, clusterAlarms } from '../resources.js';
+import { copiesIn, type MembershipChange, majorityOf, queuesWithoutSpare, queueTitle } from '../survey/queue-copies.js';
+import { knowsPartitions, type MemberSurvey, pendingMembers, type Survey } from '../survey/survey.js';
 import { checkVhosts } from '../vhosts.js';
 import {
   answeringMembers,
@@ -27,6 +27,7 @@ import {
   membersBefore,
   membersSince,
   missingDataBlockers,
+  notChecked,
   type RunFinding,
   toVerdicts,
 } from './verdict.js';
@@ -37,7 +38,7 @@ export const membership: Check = async ({ members }) => {
   const drained = await drainedOf(members);
   const disagreements = compareViews(members, names).map((found) => asBlocker(disagreementFinding(found)));
   const found = [...disagreements, ...drained.found];
-  const seenAll = drained.all && members.every(({ view }) => view !== undefined);
+  const seenAll = drained.all && members.every(knowsPartitions);
   return toVerdicts(
     'membership',
     found,
@@ -59,7 +60,7 @@ async function drainedOf(members: readonly MemberSurvey[]): Promise<MemberFindin
 export const alarms: Check = async ({ members }) => {
   const [via] = answeringMembers(members);
   if (via === undefined) return [];
-  const raised = await getAlarms(via.member.node.api, { allowUnknown: true });
+  const raised = await clusterAlarms(via.member);
   // An alarm blocks the whole cluster, so the verdict belongs to no node.
   const found = raised
     .map(alarmFinding)
@@ -79,12 +80,20 @@ export const vhosts: Check = async ({ members }) => {
 export const leaders: Check = async (survey) => {
   const [via] = answeringMembers(survey.members);
   const unelected = (via && (await withoutElectedLeader(via.member))) ?? [];
-  const leaderless = (survey.queues ?? []).filter(isLeaderless);
+  const leaderless = (survey.queues ?? []).filter((queue) => isLeaderless(queue) || lacksMajority(queue));
   const without = new Set(queueNames([...leaderless, ...unelected]));
   const found =
     without.size === 0 ? missingDataBlockers(survey, 'queues') : [transientBlocker(leaderlessFinding([...without]))];
   return toVerdicts('leaders', found, 'every queue has a leader');
 };
+
+/** Before 3.13, a queue without statistics has the state `live`, even in a minority. */
+const lacksMajority = ({ type, state, members, online }: Queue): boolean =>
+  type === 'quorum' &&
+  state === 'live' &&
+  Array.isArray(members) &&
+  Array.isArray(online) &&
+  online.length < majorityOf(members.length);
 
 /** From 3.13: new replicas have finished their initial sync. */
 export const initialSync: Check = async (survey) => {
@@ -117,7 +126,12 @@ export const metadataStore: Check = async (survey) => {
     (await checkMetadataStore(member)).map(transientBlocker),
   );
   const allFound = [...found, ...(group?.found ?? [])];
-  return toVerdicts('metadata-store', allFound, 'every metadata store has its data', all && group?.all !== false);
+  return toVerdicts(
+    'metadata-store',
+    allFound,
+    'every metadata store has its data',
+    all && group?.all !== false && survey.flags !== undefined,
+  );
 };
 
 /** Checks Khepri's Raft group through one node. Returns undefined without Khepri. */
@@ -138,10 +152,9 @@ const transientBlocker = (finding: HealthFinding): RunFinding => asBlocker({ ...
 
 /** Checks that no node's turn breaks a majority. Separates structural problems from those that waiting resolves. */
 export const quorum: Check = async (survey, options) => {
-  const { queues = [] } = survey;
   const nodes = survey.members.map(({ name }) => name);
   const { found, all } = await eachMember(pendingMembers(survey, options), async ({ member }) =>
-    (await checkQuorum(member, nodes, queues)).map(
+    (await checkQuorum(member, nodes, survey.queues)).map(
       (finding): RunFinding => ({
         ...asBlocker(finding),
         ...(finding.lasting === 'structural' && { override: 'unavailable-queues' }),
@@ -149,6 +162,28 @@ export const quorum: Check = async (survey, options) => {
     ),
   );
   return toVerdicts('quorum', found, 'no queue, stream or Raft component depends on a single node', all);
+};
+
+/** Warns about classic queues that no other node can serve during a turn. `shape` covers a single node. */
+export const unreplicated: Check = (survey, options) => {
+  const { queues, members } = survey;
+  if (members.length === 1) return [];
+  if (queues === undefined) return toVerdicts('unreplicated', [notChecked('the queues could not be listed')], '');
+  const alone = queues.filter(
+    ({ type, exclusive, slave_nodes: mirrors }) =>
+      type === 'classic' && exclusive !== true && !(Array.isArray(mirrors) && mirrors.length > 0),
+  );
+  const found = pendingMembers(survey, options).flatMap(({ name }) => {
+    const warning = (durable: boolean, text: string): readonly RunFinding[] => {
+      const names = queueNames(alone.filter((queue) => queue.node === name && queue.durable === durable));
+      return names.length === 0 ? [] : [{ level: 'warning', node: name, message: `${text}: ${joinNames(names)}` }];
+    };
+    return [
+      ...warning(true, 'classic queues without a replica are unavailable while this node restarts'),
+      ...warning(false, 'non-durable queues and their messages are lost when this node restarts'),
+    ];
+  });
+  return toVerdicts('unreplicated', found, '');
 };
 
 /** Every mirrored queue has a synchronised mirror (up to 3.13). */
@@ -195,10 +230,10 @@ export const mirrorSync: Check = (survey, options) => {
   if (turns.size === 0) return [];
   const { queues = [] } = survey;
   const emptied = queues
-    .filter((queue) => losesMirrors(queue, turns) && !syncsAutomatically(queue) && (queue.messages ?? 0) > 0)
+    .filter((queue) => losesMirrors(queue, turns) && !syncsAutomatically(queue) && queue.messages !== 0)
     .toSorted((one, other) => (other.messages ?? 0) - (one.messages ?? 0));
   const names = joinNames(
-    emptied.map(({ vhost, name, messages }) => `${queueName(vhost, name)} (${messages} messages)`),
+    emptied.map(({ vhost, name, messages }) => `${queueName(vhost, name)} (${messagesText(messages)})`),
   );
   const limit = options.timeouts['await-catchup'] ?? defaultTimeouts['await-catchup'];
   const message =

@@ -102,7 +102,7 @@ export const deprecatedFeatures: Check = async (survey, options) => {
     hidden.length === 0 ? [] : searchFor(hidden, to, via, survey),
   ]);
   const passed = `the broker reports no deprecated feature in use, but cannot detect ${unreported.join(', ')}`;
-  return toVerdicts('deprecated-features', found.flat(), passed);
+  return toVerdicts('deprecated-features', found.flat(), passed, hidden.length === 0 || survey.queues !== undefined);
 };
 
 async function reportedFinding(

@@ -20,12 +20,22 @@ export const joiningNodeChecks = (nodes: readonly JoiningNode[]): Checks => ({
       'the node is running and belongs to no other cluster',
     ),
   'newcomer-data': () =>
-    toVerdicts('newcomer-data', nodes.flatMap(data), 'the node has no data to lose', allSeen(nodes)),
+    toVerdicts(
+      'newcomer-data',
+      nodes.flatMap(data),
+      'the node has no data to lose',
+      nodes.every((node) => node.data !== undefined),
+    ),
   'newcomer-version': (survey) => {
     const versions = runningVersions(survey);
     const fine = `it runs ${versions.join(' and ')}, too`;
     const found = nodes.flatMap((joining) => version(joining, versions));
-    return toVerdicts('newcomer-version', found, fine, allSeen(nodes));
+    return toVerdicts(
+      'newcomer-version',
+      found,
+      fine,
+      nodes.every(({ view }) => view !== undefined),
+    );
   },
   cookie: (_, { syncCookie }) => {
     const found = nodes.flatMap((joining) => cookie(joining, syncCookie === true));

@@ -1,10 +1,11 @@
 import { commandToType } from '../../advice.js';
+import { messagesText } from '../../cluster/message-counts.js';
 import { errorWithHint, joinNames, queueName } from '../finding.js';
 import { maxAdvisedCommands, replicaCommand } from '../replica-commands.js';
 import type { LeavingNode } from '../survey/joining-and-leaving.js';
-import { isReplicated, majorityOf, type QueueCopies } from '../survey/queue-copies.js';
+import { isOnlyOn, isReplicated, losesMajorityWithout, majorityOf, type QueueCopies } from '../survey/queue-copies.js';
 import type { MemberSurvey } from '../survey/survey.js';
-import { type Check, membersBefore, type RunFinding, toVerdicts } from './verdict.js';
+import { type Check, membersBefore, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.js';
 
 /** Checks for a leaving node and its queues. */
 export const leavingNodeChecks = (leaving: LeavingNode): Readonly<Record<string, Check>> => ({
@@ -35,6 +36,7 @@ export const leavingNodeChecks = (leaving: LeavingNode): Readonly<Record<string,
       'discovery',
       naming.length === 0 ? [] : [{ level: 'warning', message }],
       'no peer discovery setting names this node',
+      members.every(({ files }) => files !== undefined),
     );
   },
 });
@@ -67,16 +69,22 @@ function readinessFindings({ member, runs, probe, problem, ownApplication }: Lea
 }
 
 /** Names every queue that exists only on this node: the operator needs to know which would be lost. */
-function onlyCopies({ member, copies = [] }: LeavingNode, others: readonly MemberSurvey[]): readonly RunFinding[] {
-  const only = copies.filter(({ members }) => members.every((name) => name === member.name));
+function onlyCopies(leaving: LeavingNode, others: readonly MemberSurvey[]): readonly RunFinding[] {
+  const { member, runs, copies, copiesProblem } = leaving;
+  if (copies === undefined) return copiesProblem === undefined ? [] : [uncheckedBlocker(copiesProblem)];
+  const only = copies.filter((queue) => isOnlyOn(queue, member.name));
   if (only.length === 0) return [];
-  const text = only.map((queue) => `${displayName(queue)} (${queue.type}, ${queue.messages} messages)`);
+  const text = only.map((queue) => `${displayName(queue)} (${queue.type}, ${messagesText(queue.messages)})`);
   const message = `queues exist only on this node and would be lost: ${text.join(', ')}`;
-  const lines = [message, ...rescueAdvice(only, others)];
+  const start = `The node is down, and its disk may still hold their messages. To count and save them, start it and plan again: ${startCommand(leaving)}`;
+  const lines = [message, ...(runs ? rescueAdvice(only, others) : [start])];
   return [
     { level: 'blocker', node: member.name, message: lines.join('\n'), lasting: 'structural', override: 'queue-loss' },
   ];
 }
+
+const startCommand = ({ member: { name }, probe }: LeavingNode): string =>
+  probe?.service === 'active' ? commandToType('start_app', [], { node: name }) : commandToType('start-node', [name]);
 
 /** Advises how to save replicated queues, and what to do about classic queues, which cannot be moved. */
 function rescueAdvice(only: readonly QueueCopies[], others: readonly MemberSurvey[]): readonly string[] {
@@ -102,11 +110,9 @@ function rescueAdvice(only: readonly QueueCopies[], others: readonly MemberSurve
 
 /** Removing a replica needs the queue's majority, and the remaining replicas must have a majority too. */
 function majorities({ member, copies = [] }: LeavingNode): readonly RunFinding[] {
-  const others = (names: readonly string[]) => names.filter((name) => name !== member.name);
-  const replicated = copies.filter(({ type, members }) => type !== 'classic' && others(members).length > 0);
+  const replicated = copies.filter((queue) => isReplicated(queue) && !isOnlyOn(queue, member.name));
   const without = replicated.filter(
-    ({ members, online }) =>
-      online.length < majorityOf(members.length) || others(online).length < majorityOf(others(members).length),
+    (queue) => queue.online.length < majorityOf(queue.members.length) || losesMajorityWithout(queue, member.name),
   );
   if (without.length === 0) return [];
   const message = `queues would lose their majority: ${joinNames(without.map(displayName))}. Their other replicas are down: wait until they are back`;

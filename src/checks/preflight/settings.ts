@@ -79,7 +79,7 @@ export const ramNodes: Check = (survey, options) => {
       ...(gone && { override: 'ram-nodes' as const }),
     }),
   );
-  return toVerdicts('ram-nodes', found, 'no RAM nodes');
+  return toVerdicts('ram-nodes', found, 'no RAM nodes', views.length > 0);
 };
 
 /**

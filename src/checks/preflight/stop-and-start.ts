@@ -5,7 +5,7 @@ import { isDown } from '../../ssh/broker-service.js';
 import { errorWithHint, joinNames, queueName } from '../finding.js';
 import { compareViews } from '../membership.js';
 import type { StartingNode, StartOrder } from '../survey/start-order.js';
-import type { MemberSurvey, Survey } from '../survey/survey.js';
+import { knowsPartitions, type MemberSurvey, type Survey } from '../survey/survey.js';
 import { brokerFindings } from './reach.js';
 import { type Check, missingDataBlockers, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
 
@@ -71,7 +71,12 @@ const together: Check = ({ members }) => {
       message: 'is down already, and is started last',
     }),
   );
-  return toVerdicts('together', [...found, ...down], `${members.length} nodes run, none partitioned`);
+  return toVerdicts(
+    'together',
+    [...found, ...down],
+    `${members.length} nodes run, none partitioned`,
+    running.every(knowsPartitions),
+  );
 };
 
 /** Warns about queues that do not survive a cluster stop. */

@@ -1,5 +1,6 @@
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
+import type { CliError } from '../../errors.js';
 import { errorWithHint, type Finding, type HealthFinding } from '../finding.js';
 import { askEach } from '../node-queries.js';
 import type { MemberSurvey, Survey } from '../survey/survey.js';
@@ -8,6 +9,8 @@ import type { MemberSurvey, Survey } from '../survey/survey.js';
 export interface RunFinding extends Omit<Finding<'ok' | 'warning' | 'blocker'>, 'advice' | 'value' | 'names'> {
   /** The option that turns this blocker into a warning. */
   readonly override?: Override;
+  /** The check lacked its data, so its result is unknown. */
+  readonly unchecked?: true;
 }
 
 /** A finding as plans and journals store it. */
@@ -19,7 +22,10 @@ export interface Verdict extends RunFinding {
 /** A read-only check of one condition, mostly based on the survey. Throws only if a query to the cluster fails. */
 export type Check = (survey: Survey, options: RunOptions) => readonly Verdict[] | Promise<readonly Verdict[]>;
 
-/** Converts a check's findings to verdicts. Without findings, reports ok only if `seenAll` is true. */
+/**
+ * Converts a check's findings to verdicts. Without findings, it has passed only if `seenAll` is true.
+ * A check without `okMessage` reports only findings.
+ */
 export function toVerdicts(
   check: string,
   found: readonly RunFinding[],
@@ -27,14 +33,29 @@ export function toVerdicts(
   seenAll = true,
 ): readonly Verdict[] {
   if (found.length > 0) return found.map((verdict) => ({ check, ...verdict }));
-  return seenAll ? [{ check, level: 'ok', message: okMessage }] : [];
+  if (okMessage === '') return [];
+  return [seenAll ? { check, level: 'ok', message: okMessage } : { check, ...notChecked(noData) }];
 }
+
+/** Other checks, mostly `reach`, name the cause. */
+const noData = 'some of the data could not be read';
+
+/** A check lacks its data, and the run is safe without it. */
+export const notChecked = (reason: string, node?: string): RunFinding => ({
+  ...{ level: 'warning', unchecked: true, message: `not checked: ${reason}` },
+  ...(node !== undefined && { node }),
+});
+
+/** A check lacks its data, and the run must not start without it. */
+export const uncheckedBlocker = (error: CliError): RunFinding => ({
+  level: 'blocker',
+  unchecked: true,
+  message: `could not be checked: ${errorWithHint(error)}`,
+});
 
 /** Returns blockers for cluster-wide data that the survey could not fetch, which prevents its check. */
 export const missingDataBlockers = ({ problems }: Survey, what: 'flags' | 'queues'): readonly RunFinding[] =>
-  problems
-    .filter((problem) => problem.what === what)
-    .map(({ error }) => ({ level: 'blocker', message: `could not be checked: ${errorWithHint(error)}` }));
+  problems.filter((problem) => problem.what === what).map(({ error }) => uncheckedBlocker(error));
 
 /** Converts a problem of the running cluster to a blocker. */
 export const asBlocker = ({ node, message, advice, lasting }: HealthFinding): RunFinding => ({
@@ -72,7 +93,7 @@ export async function eachMember(
     // The node tool needs SSH and root, as the survey did.
     problems.some(({ what }) => what === 'ssh' || what === 'sudo')
       ? undefined
-      : { level: 'blocker', node: name, message: `could not be checked: ${errorWithHint(error)}` },
+      : { ...uncheckedBlocker(error), node: name },
   );
   return { found, all: reachable.length === members.length && unchecked.length === 0 };
 }

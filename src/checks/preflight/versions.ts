@@ -15,11 +15,12 @@ export const versions: Check = (survey, options) => {
   const running = runningVersions(survey);
   const others = running.filter((version) => version !== targetVersion(survey, options));
   const text = running.join(' and ');
+  const seenAll = survey.members.every(({ overview }) => overview !== undefined);
   if (!isUpgrade(options.kind)) {
     const message = `members run ${text}: an upgrade is unfinished. Finish it soon: ${upgradeTo(running.at(-1))}`;
     const mixed: RunFinding[] = others.length > 1 ? [{ level: 'warning', message }] : [];
     const hidden = survey.members.flatMap((member) => hiddenUpgrade(member, factsOf(survey)));
-    return toVerdicts('versions', [...mixed, ...hidden], `all run ${text}`);
+    return toVerdicts('versions', [...mixed, ...hidden], `all run ${text}`, seenAll);
   }
   const present = distinctVersions([...running, ...survey.members.map(({ installed }) => installed?.rabbitmq)]);
   if (isErlangOnly(options) && present.length > 1) {
@@ -28,7 +29,7 @@ export const versions: Check = (survey, options) => {
     return toVerdicts('versions', [{ level: 'blocker', message }], '');
   }
   const message = `members run ${text}: finish that upgrade first: ${upgradeTo(running.at(-1))}`;
-  return toVerdicts('versions', others.length > 1 ? [{ level: 'blocker', message }] : [], `all run ${text}`);
+  return toVerdicts('versions', others.length > 1 ? [{ level: 'blocker', message }] : [], `all run ${text}`, seenAll);
 };
 
 const upgradeTo = (version: string | undefined): string => commandToType('rolling-upgrade', [], { to: version });
@@ -111,7 +112,12 @@ export const packages: Check = (survey, options) => {
   const held = turns.filter(({ installed }) => installed?.held === true).map(({ name }) => name);
   const note = held.length === 0 ? '' : `; it is held on ${held.join(', ')}, and the hold will be restored`;
   const subject = isErlangOnly(options) ? `Erlang ${options.erlang}` : candidates.join('') || 'it';
-  return toVerdicts('packages', found, `every host can install ${subject}${note}`);
+  return toVerdicts(
+    'packages',
+    found,
+    `every host can install ${subject}${note}`,
+    turns.every(({ installed }) => installed !== undefined),
+  );
 };
 
 /** Warns of the older versions that a pin would bring back. One package stands for all parts of Erlang. */

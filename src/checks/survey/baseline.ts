@@ -1,7 +1,9 @@
 import { getFullOverview, getOverview, identityColumns } from '../../api/overview.js';
-import { listQueues, type Queue } from '../../api/queues.js';
+import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import { countMessages } from '../../cluster/message-counts.js';
+import { listQueuesWithPolicies } from '../../cluster/queue-policies.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { hasStaleMirror, syncsAutomatically } from '../mirrors.js';
 import { isLeaderless } from '../queues.js';
@@ -14,10 +16,11 @@ export interface Baseline {
   readonly leaderless: readonly string[];
   /** The `queues` with unsynchronised mirrors that do not synchronise automatically. */
   readonly unsynchronised?: readonly string[];
-  readonly messages: number;
+  /** Null if unknown, like `connections`. */
+  readonly messages: number | null;
   /** Leaders by node, of queues and streams of every type. */
   readonly leaders: Readonly<Record<string, number>>;
-  readonly connections: number;
+  readonly connections: number | null;
   readonly members: readonly string[];
   /** RabbitMQ's version by node. */
   readonly versions: Readonly<Record<string, string>>;
@@ -26,7 +29,7 @@ export interface Baseline {
 /** Captures the current state of the cluster. API errors propagate. */
 export async function takeBaseline(cluster: Cluster, members: readonly Member[]): Promise<Baseline> {
   const [queues, overview, versions] = await Promise.all([
-    listQueues(cluster.api, undefined, columns),
+    listQueuesWithPolicies(cluster.api, columns),
     getFullOverview(cluster.api),
     Promise.all(
       members.map(async ({ name, node }) => {
@@ -41,17 +44,22 @@ export async function takeBaseline(cluster: Cluster, members: readonly Member[])
     queues: durable.map(identityOf).toSorted(),
     leaderless: durable.filter(isLeaderless).map(identityOf).toSorted(),
     ...(mirrored.length > 0 && { unsynchronised: mirrored.map(identityOf).toSorted() }),
-    messages: overview.queue_totals?.messages ?? 0,
+    messages: overview.queue_totals?.messages ?? (await countAllMessages(cluster, members)),
     leaders: leadersOf(queues),
-    connections: overview.object_totals?.connections ?? 0,
+    connections: overview.object_totals?.connections ?? null,
     members: members.map(({ name }) => name).toSorted(),
     versions: Object.fromEntries(versions),
   };
 }
 
+async function countAllMessages({ api }: Cluster, [via]: readonly Member[]): Promise<number | null> {
+  const counts = (await countMessages(api, { node: via?.node })).map(({ messages }) => messages);
+  return counts.every((count) => count !== undefined) ? counts.reduce((sum, count) => sum + count, 0) : null;
+}
+
 const columns = [
   ...['type', 'node', 'leader', 'state', 'durable', 'auto_delete', 'exclusive'],
-  ...['arguments', 'effective_policy_definition', 'slave_nodes', 'synchronised_slave_nodes'],
+  ...['arguments', 'slave_nodes', 'synchronised_slave_nodes'],
 ];
 
 /** Excludes queues that depend on their clients: exclusive, auto-delete and expiring ones, such as MQTT sessions. */

@@ -1,4 +1,5 @@
 import { asRecord } from '../../api/shapes.js';
+import { countMessages } from '../../cluster/message-counts.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { hostOf } from '../../config/addresses.js';
 import { CheckFailed, CliError } from '../../errors.js';
@@ -6,7 +7,8 @@ import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { parseToolJson } from '../../ssh/rabbitmqctl.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { isApplicationRunning, type LocalClusterView, readLocalView } from '../views.js';
-import { listCopiesOn, type QueueCopies } from './queue-copies.js';
+import { isOnlyOn, listLiveCopiesOn, type QueueCopies, queueKey } from './queue-copies.js';
+import { requireAllVhosts } from './queue-survey.js';
 import type { MemberSurvey } from './survey.js';
 
 /** The survey of a joining node. A field is undefined if it could not be fetched; `problem` says why. */
@@ -85,7 +87,8 @@ async function surveyJoiningNode(
 
 const addressOf = ({ member, port }: MachineView) => ({ name: member.name, port });
 
-async function readNodeData(member: Member): Promise<JoiningNodeData> {
+/** Throws CheckFailed if RabbitMQ is not running there, and the errors of `Node.tool`. */
+export async function readNodeData(member: Member): Promise<JoiningNodeData> {
   // Without a formatter: that would put the document into a string.
   const { stdout } = await member.node.tool('rabbitmqctl', ['export_definitions', '-'], {
     quiet: true,
@@ -183,6 +186,8 @@ export interface LeavingNode {
   readonly ownApplication: boolean | undefined;
   /** Queues and streams with a copy on the node. */
   readonly copies: readonly QueueCopies[] | undefined;
+  /** Why `copies` is undefined, if a peer was asked. */
+  readonly copiesProblem?: CliError | undefined;
   /** Why its machine could not be asked. */
   readonly problem: CliError | undefined;
 }
@@ -195,8 +200,8 @@ export async function surveyLeavingNode(member: Member, peers: readonly MemberSu
   const knowsCluster = ({ view = [] }: MemberSurvey) =>
     peers.every((peer) => view.some(({ name }) => name === peer.name));
   if (seen.length === 0 && !peers.some(knowsCluster))
-    return { member, listed: true, runs: machine.ownApplication === true, copies, ...machine };
-  return { member, listed: seen.length > 0, runs: seen.some(({ running }) => running === true), copies, ...machine };
+    return { member, listed: true, runs: machine.ownApplication === true, ...copies, ...machine };
+  return { member, listed: seen.length > 0, runs: seen.some(({ running }) => running === true), ...copies, ...machine };
 }
 
 async function surveyMachine(member: Member): Promise<Pick<LeavingNode, 'probe' | 'ownApplication' | 'problem'>> {
@@ -213,14 +218,35 @@ async function surveyMachine(member: Member): Promise<Pick<LeavingNode, 'probe' 
 async function replicasFromPeers(
   node: string,
   peers: readonly MemberSurvey[],
-): Promise<readonly QueueCopies[] | undefined> {
+): Promise<Pick<LeavingNode, 'copies' | 'copiesProblem'>> {
+  let copiesProblem: CliError | undefined;
   for (const { member, view } of peers) {
     if (view === undefined) continue;
     try {
-      return await listCopiesOn(node, member);
+      await requireAllVhosts(member.node.api);
+      return { copies: await withCountsOfSoleCopies(await listLiveCopiesOn(node, member), node, member) };
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
+      copiesProblem = error;
     }
   }
-  return undefined;
+  return { copies: undefined, copiesProblem };
+}
+
+/** The operator decides about a loss by these counts. They stay unknown if a queue is down or hangs. */
+async function withCountsOfSoleCopies(
+  copies: readonly QueueCopies[],
+  leaving: string,
+  { node }: Member,
+): Promise<readonly QueueCopies[]> {
+  const sole = new Set(copies.filter((queue) => isOnlyOn(queue, leaving)).map(queueKey));
+  if (sole.size === 0) return copies;
+  try {
+    const counted = await countMessages(node.api, { node, only: (queue) => sole.has(queueKey(queue)) });
+    const counts = new Map(counted.map((queue) => [queueKey(queue), queue.messages]));
+    return copies.map((queue) => ({ ...queue, messages: counts.get(queueKey(queue)) }));
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return copies;
+  }
 }

@@ -1,9 +1,6 @@
 import { listQueues, type Queue } from '../../api/queues.js';
-import { asRecord } from '../../api/shapes.js';
+import { lacksReplicas, withLiveReplicas } from '../../cluster/queue-replicas.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
-import { toolOption } from '../../cluster/tool-words.js';
-import { CliError } from '../../errors.js';
-import { parseToolJson } from '../../ssh/rabbitmqctl.js';
 import { runsAtLeast } from '../node-queries.js';
 import { needsMajority, type Survey } from './survey.js';
 
@@ -12,7 +9,8 @@ export interface QueueCopies {
   readonly name: string;
   readonly vhost: string;
   readonly type: string;
-  readonly messages: number;
+  /** Undefined if unknown. Counted only for the queues that a leaving node would take with it. */
+  readonly messages?: number | undefined;
   /** The nodes that have a copy, and those whose copy is online. */
   readonly members: readonly string[];
   readonly online: readonly string[];
@@ -22,71 +20,55 @@ export interface QueueCopies {
 export const queueTitle = ({ name, vhost }: Pick<QueueCopies, 'name' | 'vhost'>): string =>
   vhost === '/' ? name : `${name} in ${vhost}`;
 
-export const queueKey = ({ name, vhost }: Pick<QueueCopies, 'name' | 'vhost'>): string => `${vhost}\0${name}`;
+export const queueKey = ({ name, vhost }: Pick<Queue, 'name' | 'vhost'>): string => `${vhost}\0${name}`;
 
-/** Returns the queues and streams with a copy on the node, according to `via`. Throws API errors. */
+/** Returns the queues and streams with a copy on the node, according to `via`. Throws like `listAllCopies`. */
 export const listCopiesOn = async (node: string, via: QueryableMember): Promise<readonly QueueCopies[]> =>
   (await listAllCopies(via)).filter(({ members }) => members.includes(node));
 
-/** Returns all queues and streams, according to `via`. Throws API errors. */
-export async function listAllCopies(via: QueryableMember): Promise<readonly QueueCopies[]> {
-  const copies = copiesIn(await listQueues(via.node.api, undefined, columns));
-  const vhosts = new Set(copies.filter(({ type }) => type === 'stream').map(({ vhost }) => vhost));
-  if (vhosts.size === 0 || (await runsAtLeast(via, '3.13.0'))) return copies;
-  const current = new Map<string, ReadonlyMap<string, Placement>>();
-  for (const vhost of vhosts) current.set(vhost, await readPlacements(vhost, via));
-  return copies.map((queue) =>
-    queue.type === 'stream' ? { ...queue, ...current.get(queue.vhost)?.get(queue.name) } : queue,
-  );
+/** Like `listCopiesOn`, but asks which replicas run now. Use it to decide that a copy can go. */
+export async function listLiveCopiesOn(node: string, via: QueryableMember): Promise<readonly QueueCopies[]> {
+  const copies = await readCopies(via, ({ members }) => members?.includes(node) === true);
+  return copies.filter(({ members }) => members.includes(node));
 }
 
-type Placement = Pick<QueueCopies, 'members' | 'online'>;
+/** Returns all queues and streams, according to `via`. Throws API errors and those of `withLiveReplicas`. */
+export const listAllCopies = (via: QueryableMember): Promise<readonly QueueCopies[]> => readCopies(via, () => false);
 
-/**
- * Asks the node tool where the replicas are, by queue name. Before 3.13, HTTP reports a stream's replicas only in the
- * statistics, which can be minutes old (see `listQueues`). Returns no entry if the tool does not answer: the statistics
- * then remain the best source.
- */
-async function readPlacements(vhost: string, { node }: QueryableMember): Promise<ReadonlyMap<string, Placement>> {
-  const placements = new Map<string, Placement>();
-  const args = [
-    'list_queues',
-    'name',
-    'members',
-    'online',
-    '--online',
-    ...toolOption('vhost', vhost),
-    '--formatter',
-    'json',
-  ];
-  try {
-    const rows = parseToolJson((await node.tool('rabbitmqctl', args, { quiet: true, deadline: 30_000 })).stdout);
-    for (const { name, members, online } of Array.isArray(rows) ? rows.map(asRecord) : []) {
-      if (!Array.isArray(members) || !Array.isArray(online)) continue;
-      placements.set(String(name), { members: members.map(String), online: online.map(String) });
-    }
-  } catch (error) {
-    if (!(error instanceof CliError)) throw error;
-  }
-  return placements;
+async function readCopies(
+  via: QueryableMember,
+  mustBeLive: (queue: Queue) => boolean,
+): Promise<readonly QueueCopies[]> {
+  const queues = await listQueues(via.node.api, undefined, columns);
+  const isStream = ({ type }: Queue) => type === 'stream';
+  // Before 3.13, HTTP reports a stream's replicas only in the statistics, which can be minutes old (see `listQueues`).
+  const asksStreams = queues.some(isStream) && !(await runsAtLeast(via, '3.13.0'));
+  const isAsked = (queue: Queue) => lacksReplicas(queue) || (asksStreams && isStream(queue)) || mustBeLive(queue);
+  return copiesIn(await withLiveReplicas(via.node, queues, isAsked));
 }
 
-/** Converts queues listed with `columns`. Skips exclusive queues, which disappear with their clients. */
+/** True if no other node has a copy. */
+export const isOnlyOn = ({ members }: QueueCopies, node: string): boolean => members.every((name) => name === node);
+
+/** True if the replicas that remain after the node's is removed would have no running majority. */
+export function losesMajorityWithout(queue: QueueCopies, node: string): boolean {
+  const others = (names: readonly string[]) => names.filter((name) => name !== node).length;
+  return isReplicated(queue) && !isOnlyOn(queue, node) && others(queue.online) < majorityOf(others(queue.members));
+}
+
+/** Converts queues whose replicas are known. Skips exclusive queues, which disappear with their clients. */
 export const copiesIn = (queues: readonly Queue[]): readonly QueueCopies[] =>
   queues.filter(({ exclusive }) => exclusive !== true).map(toQueueCopies);
 
-const columns = [
-  ...['type', 'node', 'leader', 'members', 'online', 'state', 'exclusive', 'messages'],
-  'synchronised_slave_nodes',
-];
+const columns = ['type', 'node', 'leader', 'members', 'online', 'exclusive', 'synchronised_slave_nodes'];
 
 /** Quorum queues and streams: they have replicas that a node can be given. */
 export const isReplicated = ({ type }: QueueCopies): boolean => type !== 'classic';
 
 /** An unsynchronised mirror of a classic queue does not count as a copy. */
 function toQueueCopies(queue: Queue): QueueCopies {
-  const { name = '', vhost = '', type = 'classic', node, members, online, messages = 0 } = queue;
-  const base = { name, vhost, type, messages };
+  const { name = '', vhost = '', type = 'classic', node, members, online } = queue;
+  const base = { name, vhost, type };
   if (type !== 'classic') return { ...base, members: members ?? [], online: online ?? [] };
   const mirrors = Array.isArray(queue.synchronised_slave_nodes) ? queue.synchronised_slave_nodes.map(String) : [];
   const copies = node === undefined ? [] : [node, ...mirrors.filter((other) => other !== node)];

@@ -91,6 +91,9 @@ export function customDataBase({ name, view }: MemberSurvey): string | undefined
   return base === '/var/lib/rabbitmq/mnesia' ? undefined : base;
 }
 
+export const knowsPartitions = ({ view }: MemberSurvey): boolean =>
+  view?.some(({ partitions }) => partitions !== undefined) === true;
+
 /** Returns the RabbitMQ version of the target; undefined for a restart or if unknown. */
 export function targetVersion({ members }: Survey, { kind, target }: RunOptions): string | undefined {
   if (!isUpgrade(kind)) return undefined;

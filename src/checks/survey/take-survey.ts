@@ -1,17 +1,19 @@
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import { getOverview } from '../../api/overview.js';
-import { listQueues } from '../../api/queues.js';
 import { getCurrentUser } from '../../api/users.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { isErlangOnly, type RunOptions } from '../../cluster/runs/run-options.js';
+import { figuresByTool } from '../../cluster/status/node-figures.js';
 import { CheckFailed, CliError, NotPermitted } from '../../errors.js';
 import { incomingErlang } from '../../ssh/packages/erlang-packages.js';
 import type { InstalledPackages } from '../../ssh/packages/package-manager.js';
 import { runAsRoot } from '../../ssh/sudo.js';
+import { withPartitions } from '../views.js';
 import { chooseErlang } from './erlang-choice.js';
+import { surveyQueues } from './queue-survey.js';
 import {
   type ClusterTopic,
   type MemberSurvey,
@@ -30,16 +32,11 @@ export async function takeSurvey(cluster: Cluster, members: readonly Member[], o
   const [surveys, flags, queues, user] = await Promise.all([
     Promise.all(members.map((member) => surveyOf(member, options))),
     attempts.attempt('flags', listFeatureFlags(cluster.api)),
-    attempts.attempt('queues', listQueues(cluster.api, undefined, queueColumns)),
+    attempts.attempt('queues', surveyQueues(cluster.api, members)),
     attempts.attempt('user', getCurrentUser(cluster.api)),
   ]);
   return { members: surveys, flags, queues, user, problems: attempts.problems };
 }
-
-const queueColumns = [
-  ...['type', 'state', 'node', 'leader', 'members', 'durable', 'auto_delete', 'exclusive'],
-  ...['online', 'slave_nodes', 'synchronised_slave_nodes', 'effective_policy_definition', 'messages'],
-];
 
 const nodeColumns = [
   ...['name', 'type', 'running', 'being_drained', 'partitions', 'uptime', 'enabled_plugins', 'config_files', 'db_dir'],
@@ -51,7 +48,7 @@ async function surveyOf(member: Member, options: RunOptions): Promise<MemberSurv
   const { name, node, packages } = member;
   const attempts = new ProblemCollector<MemberTopic>();
   const wanted = isUpgrade(kind) ? target : undefined;
-  const viewed = attempts.attempt('http', listNodes(node.api, nodeColumns));
+  const viewed = attempts.attempt('http', readView(member, options));
   const [overview, view, probe, machine, installed, resolved] = await Promise.all([
     attempts.attempt('http', getOverview(node.api)),
     viewed,
@@ -89,6 +86,22 @@ async function planPackages(
   });
   const targets = [{ name: 'rabbitmq-server', version: candidate }, ...(erlang ?? incomingErlang(changes))];
   return { erlang, changes, pinned: await packages.pinnedDowngrades(targets) };
+}
+
+/** The node tool supplies what the statistics lack. If it fails, the checks report these fields as unknown. */
+async function readView(member: Member, { drainQueues }: RunOptions): Promise<readonly ClusterNode[]> {
+  const rows = await listNodes(member.node.api, nodeColumns);
+  const ifToolFails = (error: unknown) => {
+    if (!(error instanceof CliError)) throw error;
+    return undefined;
+  };
+  // --drain-queues restores disk_free_limit, and an old sample may still show the limit of an aborted run.
+  const asksTool = drainQueues === true || ownRow(member.name, rows)?.mem_used === undefined;
+  const [view = rows, figures] = await Promise.all([
+    withPartitions(member, rows).catch(ifToolFails),
+    asksTool ? figuresByTool(member.node).catch(ifToolFails) : undefined,
+  ]);
+  return view.map((row) => (row.name === member.name ? { ...row, ...figures } : row));
 }
 
 const ownRow = (name: string, view: readonly ClusterNode[] = []) => view.find((node) => node.name === name);

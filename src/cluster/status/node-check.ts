@@ -74,9 +74,9 @@ export function singleNodeExemption(reason: string, node: string): CheckExemptio
 /**
  * Returns all alarms of the cluster from the health check, which also covers file descriptors. Before 3.8.10, uses
  * /api/nodes instead. Throws CheckFailed if the check fails without naming an alarm, and NotOverHttp if a node reports
- * no alarm state, unless `allowUnknown` is set.
+ * no alarm state.
  */
-export async function getAlarms(api: ManagementApi, { allowUnknown = false } = {}): Promise<readonly Alarm[]> {
+export async function getAlarms(api: ManagementApi): Promise<readonly Alarm[]> {
   try {
     return (await checkAlarms(api)).map(({ node = '', resource }) => ({
       node: String(node),
@@ -89,8 +89,7 @@ export async function getAlarms(api: ManagementApi, { allowUnknown = false } = {
       ({ running, mem_alarm, disk_free_alarm }) => running && !(isReported(mem_alarm) && isReported(disk_free_alarm)),
     );
     // A node without statistics reports no alarms even if it has some.
-    if (silent !== undefined && !allowUnknown)
-      throw new NotOverHttp(`${silent.name} does not report its alarms over HTTP`);
+    if (silent !== undefined) throw new NotOverHttp(`${silent.name} does not report its alarms over HTTP`);
     return nodes.flatMap(({ name = '', mem_alarm, disk_free_alarm }) => [
       ...(mem_alarm === true ? [{ node: name, resource: 'memory' as const }] : []),
       ...(disk_free_alarm === true ? [{ node: name, resource: 'disk' as const }] : []),

@@ -7,11 +7,21 @@ import { CheckFailed } from '../../errors.js';
 import type { Node } from '../cluster.js';
 import { queryTool } from '../discovery.js';
 
-export type NodeFigures = Pick<ClusterNode, 'mem_used' | 'mem_limit' | 'disk_free' | 'disk_free_limit'>;
+export type NodeFigures = Pick<
+  ClusterNode,
+  | 'mem_used'
+  | 'mem_limit'
+  | 'disk_free'
+  | 'disk_free_limit'
+  | 'db_dir'
+  | 'config_files'
+  | 'log_files'
+  | 'enabled_plugins'
+>;
 
 /**
- * Returns the memory and disk figures of a running node, in bytes. It omits file descriptors: the tool counts only some
- * of them, and prints 0 on 4.0. Throws the node tool's errors.
+ * Returns the memory and disk figures of a running node, in bytes, its paths and its plugins. It omits file descriptors:
+ * the tool counts only some of them, and prints 0 on 4.0. Throws the node tool's errors.
  */
 export async function figuresByTool(node: Node): Promise<NodeFigures> {
   const status = asRecord(await queryTool(node, 'rabbitmqctl', 'status'));
@@ -22,7 +32,15 @@ export async function figuresByTool(node: Node): Promise<NodeFigures> {
     disk_free: status.disk_free,
     disk_free_limit: status.disk_free_limit,
   };
-  return Object.fromEntries(Object.entries(figures).filter(([, value]) => typeof value === 'number'));
+  const { data_directory: directory, config_files: configs, log_files: logs, active_plugins: plugins } = status;
+  return {
+    ...Object.fromEntries(Object.entries(figures).filter(([, value]) => typeof value === 'number')),
+    ...(typeof directory === 'string' && { db_dir: directory }),
+    ...(Array.isArray(configs) && { config_files: configs.map(String) }),
+    ...(Array.isArray(logs) && { log_files: logs.map(String) }),
+    // The tool also lists the libraries that plugins need.
+    ...(Array.isArray(plugins) && { enabled_plugins: plugins.map(String).filter((name) => name.startsWith('rabbit')) }),
+  };
 }
 
 /** Returns the listeners of all running nodes. Throws the node tool's errors. */

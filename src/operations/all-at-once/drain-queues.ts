@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
-import type { Queue } from '../../api/queues.js';
 import { askNodeToolOrThrow } from '../../checks/node-queries.js';
 import { filledQueues, queuesWithLengths } from '../../checks/preflight/all-at-once.js';
 import { raisedAlarms } from '../../checks/resources.js';
+import type { CountedQueue } from '../../cluster/message-counts.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { type Engine, runClusterState } from '../engine/engine.js';
@@ -25,7 +25,7 @@ export async function drainQueues(engine: Engine): Promise<void> {
     const message = `publishers are blocked by a disk alarm that this run raised on ${member.name}`;
     engine.emit({ event: 'note', message });
   });
-  await runClusterState(engine, 'await-empty', (timeout) => awaitEmpty(engine, timeout));
+  await runClusterState(engine, 'await-empty', (timeout) => awaitEmpty(engine, member, timeout));
 }
 
 /** Ends the alarm of `drainQueues`, unless a restart has ended it. Throws the errors of the node tool. */
@@ -48,22 +48,18 @@ async function setDiskFreeLimit(member: Member, bytes: number): Promise<void> {
   await askNodeToolOrThrow(member, 'rabbitmqctl', 'set_disk_free_limit', String(bytes));
 }
 
-/** In ms. A queue reports its length every five seconds, and the HTTP API collects the reports as often. */
-const statisticsLagMs = 11_000;
-
-async function awaitEmpty(engine: Engine, timeout: number): Promise<void> {
-  const { clock, cluster, plan } = engine;
+async function awaitEmpty(engine: Engine, { node }: Member, timeout: number): Promise<void> {
+  const { clock, cluster, plan, signal } = engine;
   const mayRemain = plan.options.overrides.includes('queued-messages');
-  const currentFrom = clock.now() + statisticsLagMs;
-  let filled: readonly Queue[] = [];
+  let filled: readonly CountedQueue[] = [];
   const isEmpty = async () => {
-    filled = await filledQueues(cluster.api);
+    filled = await filledQueues(cluster.api, { node, sleep: (ms) => clock.sleep(ms, signal) });
     const awaited = filled.filter(({ consumers }) => !mayRemain || consumers !== 0);
-    if (awaited.length > 0) return `messages remain in ${queuesWithLengths(awaited)}`;
-    return clock.now() >= currentFrom || 'the statistics may not show the last messages yet';
+    return awaited.length === 0 || `messages remain in ${queuesWithLengths(awaited)}`;
   };
   try {
-    await wait(engine, 'await-empty', Math.max(timeout, statisticsLagMs / 1000), isEmpty);
+    // One round can miss a message that is on its way to a queue, such as a dead letter.
+    await wait(engine, 'await-empty', timeout, isEmpty, 2);
   } catch (error) {
     if (!(error instanceof TimedOut) || filled.length === 0) throw error;
     if (!mayRemain) {
@@ -82,7 +78,8 @@ function wait(
   state: 'block-publish' | 'await-empty',
   timeout: number,
   ask: () => Promise<true | string>,
+  times = 1,
 ): Promise<void> {
   const report = (reason: string) => emit({ event: 'waiting', state, reason });
-  return stopwatch.waiting(() => waitUntil(ask, { clock, signal, timeout, report }));
+  return stopwatch.waiting(() => waitUntil(ask, { clock, signal, timeout, report, times }));
 }

@@ -5,6 +5,7 @@ import { commandToType } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
+import { figuresByTool } from '../../cluster/status/node-figures.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
@@ -87,7 +88,10 @@ const rethrowWithNode =
 /** Lists the files that a backup and its plan include. Throws API errors and those of `listConfigurationFiles`. */
 export async function listFilesToBackUp(member: QueryableMember, withSecrets: boolean): Promise<NodeFiles> {
   const nodes = await listNodes(member.node.api, ['name', 'config_files']).catch(rethrowWithNode(member.name));
-  const read = nodes.find(({ name }) => name === member.name)?.config_files ?? [];
+  const read =
+    nodes.find(({ name }) => name === member.name)?.config_files ?? (await figuresByTool(member.node)).config_files;
+  if (read === undefined)
+    throw new CheckFailed(`${member.name} does not report its configuration files`, { node: member.name });
   return listConfigurationFiles(member, { withSecrets, read });
 }
 

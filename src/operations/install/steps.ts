@@ -3,6 +3,7 @@ import { readLogTail } from '../../checks/machine-inspection.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
+import { countQuestion } from '../../cluster/message-counts.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';
 import { CheckFailed } from '../../errors.js';
@@ -212,8 +213,11 @@ async function checkBeforeReset(context: NodeContext): Promise<void> {
 }
 
 // If the application is stopped, an earlier attempt has passed this check.
-const countMessages =
-  'lists:sum([N || rabbit:is_running(), Q <- rabbit_amqqueue:list(), {messages, N} <- rabbit_amqqueue:info(Q, [messages]), is_integer(N)]).';
+const countMessages = `Count = ${countQuestion},
+  lists:sum([list_to_integer(hd(Count(Queue))) || rabbit:is_running(), Queue <- rabbit_amqqueue:list()]).`.replace(
+  /\n\s*/g,
+  ' ',
+);
 
 const needsRamType = async (context: NodeContext): Promise<boolean> =>
   context.engine.plan.options.ram === true && !(await isRamNode(context));

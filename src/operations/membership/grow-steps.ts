@@ -7,7 +7,7 @@ import { initialSyncPending } from '../../checks/quorum.js';
 import {
   isReplicated,
   listAllCopies,
-  listCopiesOn,
+  listLiveCopiesOn,
   type QueueCopies,
   queueKey,
   queueTitle,
@@ -68,7 +68,7 @@ export async function awaitSync(context: NodeContext): Promise<void> {
   const { member, engine } = context;
   const lag = new ReplicaLag(member);
   const poll = async (): Promise<true | string> => {
-    const copies = (await engine.fromPeers(member, (peer) => listCopiesOn(member.name, peer))).filter(isReplicated);
+    const copies = (await engine.fromPeers(member, (peer) => listLiveCopiesOn(member.name, peer))).filter(isReplicated);
     const offline = copies.filter(({ online }) => !online.includes(member.name));
     if (offline.length > 0) return `the replica of ${offline[0]?.name} is not online yet`;
     const behind = await engine.fromPeers(member, (peer) => lag.describe(copies, peer));
@@ -210,10 +210,12 @@ async function deleteStaleReplicas(
   const { options, nodes } = engine.plan;
   const old = nodes.find(({ name }) => name === replacedNode(options));
   if (old === undefined) return {};
-  const blocked = failures
-    .filter(({ message }) => message.includes('out_of_sync_replica'))
-    .map(({ queue }) => queue)
-    .filter((queue) => queue.members.includes(old.name) && !needsNodeForMajority(queue, old.name));
+  const refused = new Set(
+    failures.filter(({ message }) => message.includes('out_of_sync_replica')).map(({ queue }) => queueKey(queue)),
+  );
+  if (refused.size === 0) return {};
+  const copies = await engine.fromPeers(member, (peer) => listLiveCopiesOn(old.name, peer));
+  const blocked = copies.filter((queue) => refused.has(queueKey(queue)) && !needsNodeForMajority(queue, old.name));
   if (blocked.length === 0) return {};
   const views = await engine.fromPeers(member, viewFrom);
   if (views.some(({ name, running }) => name === old.name && running === true)) return {};

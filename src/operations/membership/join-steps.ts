@@ -1,8 +1,10 @@
 import { createHash } from 'node:crypto';
 import { commandToType } from '../../advice.js';
-import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
+import { joinNames, queueNames } from '../../checks/finding.js';
+import { inspectMachine, readNodeData } from '../../checks/survey/joining-and-leaving.js';
 import { isApplicationRunning, viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
+import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { runAsRabbitmq } from '../../ssh/sudo.js';
 import { Paused } from '../engine/engine.js';
@@ -53,6 +55,7 @@ const reset: Step<JoinFacts> = {
   isDone: ({ isMember: listed }) => listed,
   perform: async (context) => {
     const { member, engine } = context;
+    await assertNoQueues(context);
     await runStepTool(context, member, 'rabbitmqctl', 'stop_app');
     await engine.lock.check();
     if ((await readJoinFacts(context)).isMember) {
@@ -61,6 +64,21 @@ const reset: Step<JoinFacts> = {
     await runStepTool(context, member, 'rabbitmqctl', 'reset');
   },
 };
+
+/**
+ * Throws Paused if a client has declared a queue since planning. A node that this run installed has only the queues
+ * that the cluster's configuration imports, and a stopped application means that an earlier attempt got past this check.
+ */
+async function assertNoQueues({ member, engine }: NodeContext): Promise<void> {
+  const { overrides, install, kind } = engine.plan.options;
+  if (install === true || overrides.includes('data-loss') || !(await isApplicationRunning(member))) return;
+  const { queues } = await readNodeData(member);
+  if (queues.length === 0) return;
+  throw new Paused('reset', `joining would delete the queues of ${member.name}: ${joinNames(queueNames(queues))}`, {
+    node: member.name,
+    hint: `To lose them and their messages: ${commandToType(commandOf[kind], ['resume'], { 'allow-data-loss': true })}`,
+  });
+}
 
 const join: Step<JoinFacts> = {
   state: 'join',

@@ -1,11 +1,17 @@
+import { commandToType } from '../../advice.js';
+import { joinNames } from '../../checks/finding.js';
 import {
+  isOnlyOn,
   isReplicated,
   listCopiesOn,
+  listLiveCopiesOn,
+  losesMajorityWithout,
   majorityOf,
   type QueueCopies,
   queueTitle,
 } from '../../checks/survey/queue-copies.js';
 import { isDrained, viewFrom } from '../../checks/views.js';
+import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CheckFailed } from '../../errors.js';
 import { maySkipNode, Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
@@ -83,11 +89,14 @@ async function removeReplicas(
   const deferred = new Set<string>();
   await engine.lock.check();
   const poll = async (): Promise<true | string> => {
-    const copies = await engine.fromPeers(member, (peer) => listCopiesOn(member.name, peer));
+    const copies = await engine.fromPeers(member, (peer) => listLiveCopiesOn(member.name, peer));
     const remaining = copies.filter(
       (queue) => isReplicated(queue) && shouldRemove(queue, member.name) && !deferred.has(queueTitle(queue)),
     );
     if (remaining.length === 0) return true;
+    const needed = remaining.filter((queue) => losesMajorityWithout(queue, member.name));
+    if (needed.length > 0)
+      return `queues would lose their majority, because their other replicas are down: ${joinNames(needed.map(queueTitle))}`;
     const failures = await changeReplicas(context, 'delete', remaining);
     for (const { queue: of } of failures.filter(isDeferredUntilForget)) deferred.add(queueTitle(of));
     toolError = failures.find((failure) => !isDeferredUntilForget(failure))?.message ?? toolError;
@@ -113,6 +122,8 @@ const drain: Step<LeaveFacts> = {
   applies: canDrain,
   isDone: ({ isMember: listed, runs, drained }) => !listed || !runs || drained,
   perform: async (context) => {
+    // The drain stops the node's replicas, and the statistics may have hidden that a queue needs one of them.
+    await removeReplicas(context, needsNodeForMajority);
     await context.engine.lock.check();
     const peerHealth = await checkPeersHealthy(context);
     if (peerHealth !== true)
@@ -124,7 +135,19 @@ const drain: Step<LeaveFacts> = {
   },
 };
 
-/** Stops the node only if it holds no sole copy of a queue: one may have been declared since planning. */
+/** Throws Paused if a queue would go with the node: one may have been declared since planning. */
+async function assertNoSoleCopies({ engine, member, state }: NodeContext, isSole: typeof isOnlyOn): Promise<void> {
+  const { overrides, kind } = engine.plan.options;
+  if (overrides.includes('queue-loss')) return;
+  const copies = await engine.fromPeers(member, (peer) => listLiveCopiesOn(member.name, peer));
+  const names = copies.filter((queue) => isSole(queue, member.name)).map(queueTitle);
+  if (names.length === 0) return;
+  throw new Paused(state, `these queues are only on ${member.name}: ${names.join(', ')}`, {
+    node: member.name,
+    hint: `To lose them and their messages: ${commandToType(commandOf[kind], ['resume'], { 'allow-queue-loss': true })}`,
+  });
+}
+
 const stopApp: Step<LeaveFacts> = {
   state: 'stop-app',
   isDone: ({ isMember: listed, runs }) => !listed || !runs,
@@ -132,14 +155,7 @@ const stopApp: Step<LeaveFacts> = {
     const { engine, member } = context;
     await engine.lock.check();
     await context.wait(() => checkPeersHealthy(context));
-    if (!engine.plan.options.overrides.includes('queue-loss')) {
-      const copies = await engine.fromPeers(member, (peer) => listCopiesOn(member.name, peer));
-      const soleCopies = copies.filter(({ online }) => online.every((name) => name === member.name));
-      if (soleCopies.length > 0) {
-        const names = soleCopies.map(queueTitle).join(', ');
-        throw new Paused('stop-app', `these queues are only on ${member.name}: ${names}`, { node: member.name });
-      }
-    }
+    await assertNoSoleCopies(context, ({ online }, node) => online.every((name) => name === node));
     await runStepTool(context, member, 'rabbitmqctl', 'stop_app');
     await context.wait(async () => !(await readLeaveFacts(context)).runs || 'the other nodes still see it running');
   },
@@ -156,6 +172,7 @@ const leave: Step<LeaveFacts> = {
     if ((await readLeaveFacts(context)).runs) {
       throw new Paused('leave', `${member.name} is running again`, { node: member.name });
     }
+    await assertNoSoleCopies(context, isOnlyOn);
     try {
       await runStepTool(context, member, 'rabbitmqctl', 'reset');
     } catch (error) {
@@ -172,6 +189,7 @@ const forget: Step<LeaveFacts> = {
   perform: async (context) => {
     const { engine, member, peers } = context;
     if ((await readLeaveFacts(context)).isMember) {
+      await assertNoSoleCopies(context, isOnlyOn);
       await engine.lock.check();
       await engine.fromPeers(member, (peer) =>
         runStepTool(context, peer, 'rabbitmqctl', 'forget_cluster_node', member.name),

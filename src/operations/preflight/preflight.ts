@@ -1,5 +1,4 @@
 import { commandToType } from '../../advice.js';
-import { errorWithHint } from '../../checks/finding.js';
 import { canDrainQueues, diskOfMachines, promotion, reachAndInstall } from '../../checks/preflight/all-at-once.js';
 import { capacity, disk, shape } from '../../checks/preflight/capacity.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';
@@ -12,6 +11,7 @@ import {
   mirrorSync,
   mirrors,
   quorum,
+  unreplicated,
   vhosts,
 } from '../../checks/preflight/cluster-health.js';
 import { erlang } from '../../checks/preflight/erlang.js';
@@ -20,7 +20,7 @@ import { khepri } from '../../checks/preflight/khepri.js';
 import { reach } from '../../checks/preflight/reach.js';
 import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
 import { lasting } from '../../checks/preflight/stop-and-start.js';
-import type { Check, Verdict } from '../../checks/preflight/verdict.js';
+import { type Check, uncheckedBlocker, type Verdict } from '../../checks/preflight/verdict.js';
 import { packages, path, sharedPackages, versions } from '../../checks/preflight/versions.js';
 import { takeBaseline } from '../../checks/survey/baseline.js';
 import {
@@ -73,7 +73,13 @@ export async function makePlan(
   ]);
   const leaders = leadersByNode(survey);
   const nodes = turns
-    .map((surveyed, index) => nodePlan(surveyed, standings[index] ?? 'to-do', leaders.get(surveyed.name) ?? 0))
+    .map((surveyed, index) =>
+      nodePlan(
+        surveyed,
+        standings[index] ?? 'to-do',
+        survey.queues === undefined ? null : (leaders.get(surveyed.name) ?? 0),
+      ),
+    )
     .toSorted(compareTurnOrder);
   const plan = {
     ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name) },
@@ -86,7 +92,7 @@ export async function makePlan(
 /** Finished nodes need no turn. The node with the most leaders comes last, so that they move only once. */
 function compareTurnOrder(one: NodePlan, other: NodePlan): number {
   const rank = ({ standing }: NodePlan) => (standing === 'done' ? 0 : standing === 'half-way' ? 1 : 2);
-  return rank(one) - rank(other) || one.leaders - other.leaders || (one.name < other.name ? -1 : 1);
+  return rank(one) - rank(other) || (one.leaders ?? 0) - (other.leaders ?? 0) || (one.name < other.name ? -1 : 1);
 }
 
 /** Expands `mq2` to `rabbit@mq2`: later steps and the journal use full names. */
@@ -104,7 +110,7 @@ function withFullNames(members: readonly Member[], options: RunOptions): RunOpti
   return { ...options, nodes };
 }
 
-function nodePlan(surveyed: MemberSurvey, standing: NodeProgress, leaders: number): NodePlan {
+function nodePlan(surveyed: MemberSurvey, standing: NodeProgress, leaders: number | null): NodePlan {
   const { installed, candidate, changes, probe, overview } = surveyed;
   const dataBase = customDataBase(surveyed);
   return {
@@ -149,7 +155,7 @@ export const rollingChecks: Readonly<Record<string, Check>> = {
     'shared-packages': sharedPackages,
     config,
   },
-  ...{ alarms, vhosts, leaders, quorum, mirrors, 'mirror-sync': mirrorSync },
+  ...{ alarms, vhosts, leaders, quorum, unreplicated, mirrors, 'mirror-sync': mirrorSync },
   ...{ 'initial-sync': initialSync, 'metadata-store': metadataStore },
   ...{ 'deprecated-features': deprecatedFeatures, 'ram-nodes': ramNodes, capacity, disk, 'node-cleanup': nodeCleanup },
   'partition-handling': partitionHandling,
@@ -187,12 +193,20 @@ export function applyOverrides(verdicts: readonly Verdict[], { overrides }: RunO
 
 function uncheckedVerdict(check: string, error: CliError): Verdict {
   const { node } = error;
-  const message = `could not be checked: ${errorWithHint(error)}`;
-  return { check, level: 'blocker', message, ...(node !== undefined && { node }) };
+  return { check, ...uncheckedBlocker(error), ...(node !== undefined && { node }) };
 }
 
 /** These checks concern a cluster that serves with mixed versions, or with one node down. */
-const rollingOnly = ['shape', 'versions', 'quorum', 'mirror-sync', 'initial-sync', 'capacity', 'partition-handling'];
+const rollingOnly = [
+  'shape',
+  'versions',
+  'quorum',
+  'unreplicated',
+  'mirror-sync',
+  'initial-sync',
+  'capacity',
+  'partition-handling',
+];
 
 export const allAtOnceChecks: Readonly<Record<string, Check>> = {
   ...Object.fromEntries(Object.entries(rollingChecks).filter(([name]) => !rollingOnly.includes(name))),
@@ -217,7 +231,7 @@ function withAdvice(check: Check, counterpart: Check | undefined): Check {
     const isSolvable = (verdict: Verdict) =>
       verdict.level === 'blocker' &&
       verdict.lasting !== 'transient' &&
-      !verdict.message.startsWith('could not be checked') &&
+      verdict.unchecked !== true &&
       !options.overrides.some((override) => override === verdict.override);
     if (!verdicts.some(isSolvable)) return verdicts;
     const remaining = await counterpart?.(survey, { ...options, kind: 'upgrade-all-at-once' });

@@ -85,10 +85,10 @@ function progressText({ name, standing, leaders, held }: NodePlan, { options, af
   const leaves = kind === 'remove-node' || name === replacedNode(options);
   if (kind === 'replace-node' && !leaves)
     return afterwards?.membersBefore.includes(name) ? 'already a member' : 'replacement';
-  if (leaves) return `${counted(leaders, 'queue')} with a replica on it`;
+  if (leaves) return leaders === null ? 'replicas unknown' : `${counted(leaders, 'queue')} with a replica on it`;
   const facts = [
     ...(standing === 'half-way' && isUpgrade(kind) ? ['installed, not yet restarted'] : []),
-    counted(leaders, 'leader'),
+    leaders === null ? 'leaders unknown' : counted(leaders, 'leader'),
     ...(held ? ['package held'] : []),
   ];
   return facts.join(', ');
@@ -105,11 +105,15 @@ function changesOf({ nodes }: Plan): string {
   return lines.join('\n');
 }
 
-/** Lists the blockers, each with its override if it has one, then the warnings, then the count of passed checks. */
+/** Lists the blockers, each with its override if it has one, then the warnings, the checks without data and the passed ones. */
 export function verdictsText(verdicts: readonly Verdict[]): string {
   const withLevel = (level: Verdict['level']) => verdicts.filter((verdict) => verdict.level === level);
   const blockers = blockersIn(verdicts);
-  const warnings = groupByMessage(withLevel('warning'), verdictKey);
+  const warnings = groupByMessage(
+    withLevel('warning').filter(({ unchecked }) => !unchecked),
+    verdictKey,
+  );
+  const unchecked = withLevel('warning').filter(({ unchecked }) => unchecked);
   const passed = [...new Set(withLevel('ok').map(({ check }) => check))];
   const sections = [
     ...(blockers.length > 0
@@ -121,9 +125,20 @@ export function verdictsText(verdicts: readonly Verdict[]): string {
         ]
       : []),
     ...(warnings.length > 0 ? [[counted(warnings.length, 'warning'), ...warnings.flatMap(verdictLines)]] : []),
+    ...(unchecked.length > 0 ? [uncheckedLines(unchecked)] : []),
     ...(passed.length > 0 ? [[paragraph(`${counted(passed.length, 'check')} passed: ${passed.join(', ')}`)]] : []),
   ];
   return sections.map((section) => section.join('\n')).join('\n\n');
+}
+
+/** Checks with the same reason share a line. */
+function uncheckedLines(verdicts: readonly Verdict[]): readonly string[] {
+  const checksOf = (some: readonly Verdict[]) => [...new Set(some.map(({ check }) => check))];
+  const lines = groupByMessage(verdicts, ({ message }) => message).flatMap(({ said, nodes }) => {
+    const check = checksOf(verdicts.filter(({ message }) => message === said.message)).join(', ');
+    return verdictLines({ said: { ...said, check }, nodes });
+  });
+  return [`${counted(checksOf(verdicts).length, 'check')} without data`, ...lines];
 }
 
 /** Merges identical blockers across nodes. The plan and the final summary both count them this way. */
@@ -137,7 +152,7 @@ const verdictKey = ({ check, message }: Verdict) => [check, message];
 
 function verdictLines({ said, nodes }: Grouped<Verdict>): readonly string[] {
   const { check, message, lasting, override, level } = said;
-  const mark = level === 'blocker' ? '✗' : '!';
+  const mark = level === 'blocker' ? '✗' : said.unchecked ? '?' : '!';
   const [first = '', ...more] = message.split('\n');
   return [
     `  ${mark} ${[check, nodes.join(', ')].filter(Boolean).join(' ')}: ${first}`,

@@ -10,7 +10,7 @@ export interface QueueWithLeader {
   readonly leader: string | undefined;
   /** All nodes that have a replica, the leader's too. */
   readonly replicas: readonly string[];
-  readonly messages: number;
+  readonly messages: number | undefined;
 }
 
 /** Selects the queues to rebalance. */
@@ -55,7 +55,7 @@ function toQueueWithLeader({
   const leaderNode = leader || node;
   const mirrorNodes = Array.isArray(mirrors) ? mirrors.map(String) : [];
   const replicas = type === 'classic' ? [...(leaderNode ? [leaderNode] : []), ...mirrorNodes] : (members ?? []);
-  return { vhost, name, type, leader: leaderNode || undefined, replicas, messages: messages ?? 0 };
+  return { vhost, name, type, leader: leaderNode || undefined, replicas, messages };
 }
 
 /** Counts the leaders on each node. */
@@ -92,7 +92,8 @@ export function predictMoves(queues: readonly QueueWithLeader[], nodes: readonly
   const most = Math.ceil(queues.length / Math.max(1, nodes.length));
   const queuesByLeader = new Map<string, QueueWithLeader[]>();
   const count = new Map<string, number>();
-  for (const queue of queues.toSorted((one, other) => one.messages - other.messages)) {
+  const length = ({ messages }: QueueWithLeader) => messages ?? Number.MAX_SAFE_INTEGER;
+  for (const queue of queues.toSorted((one, other) => length(one) - length(other))) {
     if (queue.leader === undefined) continue;
     queuesByLeader.set(queue.leader, [...(queuesByLeader.get(queue.leader) ?? []), queue]);
     count.set(queue.leader, (count.get(queue.leader) ?? 0) + 1);

@@ -1,6 +1,7 @@
 import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { rebalanceLeaders } from '../../api/queues.js';
+import { hiddenVhosts, hiddenVhostsReason } from '../../checks/missing-data.js';
 import { askNodeToolOrThrow } from '../../checks/node-queries.js';
 import { drainedNodes, viewFrom } from '../../checks/views.js';
 import { type Clock, systemClock } from '../../clock.js';
@@ -53,6 +54,8 @@ export function runRebalance(input: RebalanceCommandInput): Result {
       const print = (text: string) => sink('stdout', Buffer.from(visibleLines(text)));
       const writeJson = (value: object) => sink('stdout', Buffer.from(`${visibleJson(printJson(value))}\n`));
       const preview = await previewRebalance(cluster, flags);
+      const hidden = await hiddenVhosts(cluster.api);
+      if (hidden.length > 0) input.note(`Some queues are not checked: ${hiddenVhostsReason(hidden)}.`);
       const planOnly = args.action === 'plan';
       if (outputFormat !== 'json') await print(previewText(preview));
       else if (planOnly || preview.moves.length === 0) await writeJson(previewJson(preview));

@@ -23,8 +23,8 @@ export interface NodePlan {
   /** The Erlang packages that an upgrade installs with the candidate. Absent if it leaves Erlang to the package manager. */
   readonly erlang?: readonly Package[];
   readonly changes: readonly PackageChange[];
-  /** Number of queue and stream leaders. */
-  readonly leaders: number;
+  /** Number of queue and stream leaders; null if the queues could not be listed. */
+  readonly leaders: number | null;
   /** Identifies the broker process at planning time. A restart is done when it changes. */
   readonly instance?: string;
   /** The packages that a rollback restores, or that --install installs. */

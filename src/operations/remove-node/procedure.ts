@@ -73,9 +73,9 @@ function checksOf(leavingNode: LeavingNode, change: MembershipChange): Readonly<
 }
 
 /** Returns the plan for a leaving node. */
-export const leavingNodePlan = ({ member, listed, copies = [] }: LeavingNode): NodePlan => ({
+export const leavingNodePlan = ({ member, listed, copies }: LeavingNode): NodePlan => ({
   ...{ name: member.name, standing: listed ? 'to-do' : 'done', from: '', installed: '', changes: [] },
-  ...{ leaders: copies.length, packages: [], held: false },
+  ...{ leaders: copies?.length ?? null, packages: [], held: false },
 });
 
 /** Drops the queues whose loss the operator accepts, so that verification does not report them as missing. */

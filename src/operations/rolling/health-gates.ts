@@ -5,9 +5,10 @@ import { type CriticalQueue, findUnderReplicated, initialSyncPending, quorumCrit
 import { raisedAlarms } from '../../checks/resources.js';
 import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import type { Member } from '../../cluster/runs/member.js';
+import { type Member, memberNamed } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
+import { isSameInstance } from '../../ssh/broker-service.js';
 import { erlangRuntime } from '../../ssh/packages/erlang-packages.js';
 import { comparePackageVersions, rabbitVersion } from '../../ssh/packages/package-manager.js';
 import type { Engine } from '../engine/engine.js';
@@ -62,14 +63,14 @@ export const soak: Step = {
   isDone: () => false,
   perform: async (context) => {
     const { engine } = context;
-    const uptimes = new Map<string, number>();
+    const seen = new Map<string, Lifetime>();
     const end = engine.clock.now() + engine.plan.options.soak * 1000;
     await engine.stopwatch.waiting(async () => {
       for (let left = engine.plan.options.soak; left > 0; left = Math.ceil((end - engine.clock.now()) / 1000)) {
         engine.emit({ event: 'waiting', node: context.member.name, state: 'soak', reason: `${left} s to go` });
         await engine.clock.sleep(Math.min(5, left) * 1000, engine.signal);
         await assertHealthy(context);
-        await assertNoRestart(context, uptimes);
+        await assertNoRestart(context, seen);
       }
     });
   },
@@ -105,19 +106,29 @@ async function assertHealthy(context: NodeContext): Promise<void> {
   if (problem !== '') context.warn(`temporary problem: ${problem}`);
 }
 
-/** Detects a crash loop, in which a broker may be back within a minute. `uptimes` holds each node's last reported uptime. */
-async function assertNoRestart({ member }: NodeContext, uptimes: Map<string, number>): Promise<void> {
+/** A node's uptime or, if it has no statistics, the identity of its process. */
+interface Lifetime {
+  readonly uptime?: number;
+  readonly instance?: string;
+}
+
+/** Detects a crash loop, in which a broker may be back within a minute. `seen` holds the previous poll. */
+async function assertNoRestart({ member, engine }: NodeContext, seen: Map<string, Lifetime>): Promise<void> {
   const views = await viewFrom(member).catch((error: unknown) => {
     // The node answered a moment ago. The next poll shows whether the failure lasts.
     if (error instanceof CliError) return [];
     throw error;
   });
-  for (const { name, uptime } of views) {
-    if (uptime === undefined) continue;
-    if (uptime < (uptimes.get(name) ?? 0)) {
+  for (const { name, uptime } of views.filter(({ running }) => running)) {
+    const before = seen.get(name);
+    const instance = uptime === undefined ? (await memberNamed(engine, name)?.service.probe())?.instance : undefined;
+    const isYounger = uptime !== undefined && before?.uptime !== undefined && uptime < before.uptime;
+    const isOther =
+      instance !== undefined && before?.instance !== undefined && !isSameInstance(instance, before.instance);
+    if (isYounger || isOther) {
       throw new CheckFailed(`the cluster was healthy at first, but ${name} has restarted since`, { node: member.name });
     }
-    uptimes.set(name, uptime);
+    seen.set(name, { ...before, ...(uptime !== undefined && { uptime }), ...(instance !== undefined && { instance }) });
   }
 }
 

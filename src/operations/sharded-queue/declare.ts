@@ -7,7 +7,7 @@ import type { Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { asRecord } from '../../api/shapes.js';
 import { deleteExchange, sameArguments } from '../../api/topology.js';
-import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
+import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import type { ShardingOptions } from '../../cluster/runs/run-options.js';
 import { hashExchangeType, parseShardName, shardName } from '../../cluster/shards.js';
@@ -125,13 +125,20 @@ function missingParts(
 async function checkPlugin(api: ManagementApi, members: readonly QueryableMember[]): Promise<readonly RunFinding[]> {
   const plugin = 'rabbitmq_consistent_hash_exchange';
   const message = `the plugin ${plugin} is disabled\nTo enable it: ${commandToType('plugins enable', [plugin], { 'all-nodes': true })}`;
-  const nodes = await listNodes(api, ['name', 'enabled_plugins']);
+  const nodes = await listNodes(api, ['name', 'running', 'enabled_plugins']);
   const found: RunFinding[] = [];
   for (const { name, node } of members) {
-    if (nodes.find((listed) => listed.name === name)?.enabled_plugins?.includes(plugin) !== false) continue;
-    // The list of plugins is some seconds old. The node's own exchange types are current.
+    const row = nodes.find((listed) => listed.name === name);
+    if (row?.enabled_plugins?.includes(plugin)) continue;
+    if (row?.running === false) {
+      found.push(notChecked('the node is down', name));
+      continue;
+    }
+    // The list of plugins is a statistic, so it may be old or missing. The node's own exchange types are current.
     const overview = await getOverview(node.api, ['exchange_types']).catch(ifUnreachable(undefined));
-    if (!overview?.exchange_types?.some((type) => type.name === hashExchangeType))
+    if (overview === undefined && row?.enabled_plugins === undefined)
+      found.push(notChecked('the node does not answer over HTTP', name));
+    else if (!overview?.exchange_types?.some((type) => type.name === hashExchangeType))
       found.push({ level: 'blocker', node: name, message });
   }
   return found;

@@ -4,6 +4,8 @@ import type { Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { type Binding, deleteExchange } from '../../api/topology.js';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { countMessages } from '../../cluster/message-counts.js';
 import type { ShardingOptions } from '../../cluster/runs/run-options.js';
 import { hashExchangeType } from '../../cluster/shards.js';
 import { CheckFailed, Defect, TimedOut } from '../../errors.js';
@@ -36,7 +38,8 @@ const steps = [
 
 /** Deletes a sharded queue once its consumers have emptied it. */
 export const deleteShardedQueue: ClusterProcedure = {
-  async plan({ api, name: cluster }, { members }, options) {
+  async plan(target, { members }, options) {
+    const { api, name: cluster } = target;
     const wanted = options.sharding;
     if (wanted === undefined) throw new Defect('the options name no sharded queue');
     const unchanged = { cluster, options, members: members.map(({ name }) => name), nodes: [] };
@@ -51,7 +54,11 @@ export const deleteShardedQueue: ClusterProcedure = {
     const statistics = new Map(
       (await readShards(api, wanted, ['node', 'consumers'])).map((queue) => [queue.name, queue]),
     );
-    const shards = found.shards.map((shard) => ({ ...statistics.get(shard.name), ...shard }));
+    const listed = found.shards.map((shard) => ({ ...statistics.get(shard.name), ...shard }));
+    const mayLose = options.overrides.includes('message-loss');
+    // Otherwise the run itself proves that the shards are empty.
+    const decidesNow = mayLose || listed.some((shard) => !isEmpty(shard));
+    const shards = decidesNow ? await withFreshCounts(target, wanted.vhost, listed, mayLose) : listed;
     const details = [
       `In vhost "${wanted.vhost}":`,
       ...(found.exchange === undefined ? [] : [`  - exchange ${wanted.name}`]),
@@ -60,7 +67,6 @@ export const deleteShardedQueue: ClusterProcedure = {
     const bindings = found.otherBindings.map(
       (binding): RunFinding => ({ level: 'blocker', message: `${bindingProblem(binding)}\n${unbindHint(binding)}` }),
     );
-    const mayLose = options.overrides.includes('message-loss');
     const references = checkReferences(await readReferences(api, wanted), mayLose);
     return {
       plan: {
@@ -99,6 +105,31 @@ export const deleteShardedQueue: ClusterProcedure = {
   }),
 };
 
+/** Asks the shards themselves. If that fails and no later count follows (`isFinal`), a published 0 becomes unknown. */
+async function withFreshCounts(
+  cluster: Cluster,
+  vhost: string,
+  shards: Topology['shards'],
+  isFinal: boolean,
+): Promise<Topology['shards']> {
+  const only = ({ name }: Queue) => shards.some((shard) => shard.name === name);
+  const counted = await countMessages(cluster.api, {
+    vhost,
+    only,
+    node: await cluster.answering(),
+    withConsumers: true,
+  });
+  return shards.map(({ messages: published, ...shard }) => {
+    const fresh = counted.find(({ name }) => name === shard.name);
+    const messages = fresh?.messages ?? (isFinal && published === 0 ? undefined : published);
+    return {
+      ...shard,
+      ...(messages !== undefined && { messages }),
+      ...(fresh?.consumers !== undefined && { consumers: fresh.consumers }),
+    };
+  });
+}
+
 function recordLayout({ vhost, name }: ShardingOptions, { exchange, shards, bindings }: Topology): ShardLayout {
   const common = ({ durable, auto_delete, arguments: table }: Queue) => ({ durable, auto_delete, arguments: table });
   return {
@@ -118,7 +149,8 @@ function checkContent(shard: Queue, mayLose: boolean): readonly RunFinding[] {
   if (isEmpty(shard)) return shard.consumers ? warning(`the consumers of ${shard.name} will be cancelled`) : [];
   if (mayLose) return warning(`${contentOf(shard)}; its messages will be lost`);
   if (shard.consumers) return warning(`${contentOf(shard)}; the run waits for its consumers`);
-  return [{ level: 'blocker', override: 'message-loss', message: `${contentOf(shard)} and has no consumer` }];
+  const consumers = shard.consumers === 0 ? ' and has no consumer' : ', and its number of consumers is unknown';
+  return [{ level: 'blocker', override: 'message-loss', message: `${contentOf(shard)}${consumers}` }];
 }
 
 function checkReferences(references: readonly string[], mayLose: boolean): readonly RunFinding[] {

@@ -16,6 +16,7 @@ import {
   listBindings,
   type QueueDefinition,
 } from '../../api/topology.js';
+import { quorumCountLagMs } from '../../cluster/message-counts.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { isServing, parseShardName } from '../../cluster/shards.js';
 import { CheckFailed, Defect } from '../../errors.js';
@@ -169,9 +170,6 @@ export const contentOf = ({ name, messages, state }: Queue): string =>
     ? `${name} reports no message count (state: ${state ?? 'unknown'})`
     : `${name} holds ${counted(messages, 'message')}`;
 
-/** A quorum queue updates its counts every 5 s. This covers two updates. */
-const settleMs = 11_000;
-
 /** Waits until the shards of the plan hold no ready or unacknowledged message. `timeout` is in seconds. Throws TimedOut. */
 export async function awaitEmptyShards(engine: Engine, state: ClusterState, timeout: number): Promise<void> {
   const { clock, signal, stopwatch } = engine;
@@ -187,7 +185,7 @@ export async function awaitEmptyShards(engine: Engine, state: ClusterState, time
         .map(contentOf)
         .join(', ');
     emptySince = since;
-    const isCertain = shards.every(({ type }) => type === 'classic') || clock.now() - since >= settleMs;
+    const isCertain = shards.every(({ type }) => type === 'classic') || clock.now() - since >= quorumCountLagMs;
     return isCertain || 'the shards look empty; waiting for quorum queues to update their counts';
   };
   const report = (reason: string) => engine.emit({ event: 'waiting', state, reason });

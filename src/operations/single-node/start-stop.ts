@@ -6,7 +6,7 @@ import { brokerFindings } from '../../checks/preflight/reach.js';
 import { quorumCriticalByTool } from '../../checks/quorum.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { isApplicationRunning } from '../../checks/views.js';
-import { systemClock } from '../../clock.js';
+import { stopwatch, systemClock } from '../../clock.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { mayStartDuringRun } from '../../cluster/runs/lock-record.js';
 import type { Member } from '../../cluster/runs/member.js';
@@ -70,10 +70,14 @@ export async function stopNode(input: BrokerCommandInput): Promise<Result> {
   const { member, probe } = await findBroker(input, 'stop');
   if (isKnownDown(probe)) return brokerResult(input, member, probe, 'stopped', 'already stopped');
   if (probe.unverified) input.note(`${member.name}: ${unverifiedMessage}`);
-  else if (input.flags['allow-unavailable-queues'] !== true) await assertNotQuorumCritical(member);
+  const checksQuorum = !probe.unverified && input.flags['allow-unavailable-queues'] !== true;
+  if (checksQuorum) await assertNotQuorumCritical(member);
+  const sinceCheck = stopwatch();
   if (!(await input.confirm(`Stop ${member.name}, ${runnerOf(probe)} on ${member.node.host.name}?`))) {
     throw new Interrupted('not confirmed: nothing was stopped');
   }
+  // The question may have been open for a long time.
+  if (checksQuorum && sinceCheck() > 1000) await assertNotQuorumCritical(member);
   await runBrokerJob(input, member, 'stop', member.service.stopArgv);
   const now = await member.service.probe();
   if (now.processes > 0)

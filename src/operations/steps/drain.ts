@@ -5,6 +5,7 @@ import { expectList } from '../../api/shapes.js';
 import { askNodeTool, runningVersion, runsAtLeast } from '../../checks/node-queries.js';
 import { drainedNodes, isDrained } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
+import { listPlacements } from '../../cluster/queue-replicas.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { toolWords } from '../../cluster/tool-words.js';
 import { TimedOut, Unavailable } from '../../errors.js';
@@ -103,6 +104,7 @@ export const verifyDrain: Step = {
 };
 
 interface Connection {
+  readonly name?: string;
   readonly node?: string;
   readonly type?: string;
   readonly client_properties?: Readonly<Record<string, unknown>>;
@@ -110,15 +112,15 @@ interface Connection {
 
 /**
  * Drain keeps the internal connections of shovels and federation: direct or marked ones
- * (rabbit_networking:local_connections/0).
+ * (rabbit_networking:local_connections/0). Without statistics, only its name, a process id, marks a direct one.
  */
-const isClosedByDrain = ({ type, client_properties }: Connection): boolean =>
-  type !== 'direct' && client_properties?.['ignore-maintenance'] !== true;
+const isClosedByDrain = ({ name, type, client_properties }: Connection): boolean =>
+  type !== 'direct' && !name?.startsWith('<') && client_properties?.['ignore-maintenance'] !== true;
 
 async function checkDrainFromPeer(peer: Member, { member, engine }: NodeContext): Promise<true | string> {
   const [drained, connections, queues] = await Promise.all([
     drainedNodes(peer),
-    peer.node.api.request('GET', path`connections`, { query: { columns: 'node,type,client_properties' } }),
+    peer.node.api.request('GET', path`connections`, { query: { columns: 'name,node,type,client_properties' } }),
     listQueues(peer.node.api, undefined, ['type', 'node', 'members']),
   ]);
   if (!drained.has(member.name)) return `${peer.name} does not see it drained`;
@@ -145,10 +147,8 @@ export const moveLeaders: Step = {
   isDone: (facts) => hasReachedPhase(facts, 'drained'),
   perform: async (context) => {
     const { member, engine } = context;
-    const queues = await engine.fromPeers(member, (peer) =>
-      listQueues(peer.node.api, undefined, ['type', 'leader', 'members']),
-    );
-    const streams = queues.filter(({ type, leader }) => type === 'stream' && leader === member.name);
+    const queues = await engine.fromPeers(member, (peer) => listPlacements(peer.node));
+    const streams = queues.filter(({ type, leader, node }) => type === 'stream' && (leader ?? node) === member.name);
     // restart_stream came with 3.12.
     if (streams.length === 0 || !(await runsAtLeast(member, '3.12.0'))) return;
     const end = engine.clock.now() + context.timeout * 1000;

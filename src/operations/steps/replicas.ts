@@ -39,12 +39,14 @@ async function blockingQueues(context: NodeContext, member: Member): Promise<rea
 
 function describeCritical(queues: readonly CriticalQueue[]): true | string {
   if (queues.length === 0) return true;
-  const names = queues
-    .slice(0, 3)
-    .map(({ name, vhost }) => (vhost === '' || vhost === '/' ? name : `${vhost} ${name}`));
-  const more = queues.length > names.length ? ` and ${queues.length - names.length} more` : '';
-  return `${names.join(', ')}${more} would lose their majority`;
+  const names = queues.map(({ name, vhost, type }) =>
+    vhost === '' ? name : `${typeName(type)} ${queueName(vhost, name)}`,
+  );
+  return `${joinNames(names)} would lose ${names.length === 1 ? 'its' : 'their'} majority`;
 }
+
+/** The server names a type or its module. */
+const typeName = (type: string): string => (type.includes('stream') ? 'stream' : 'queue');
 
 /** Waits until every mirrored queue has a synchronised mirror on another node. */
 export const awaitMirrors: Step = {

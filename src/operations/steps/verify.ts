@@ -1,6 +1,6 @@
 import { commandToType } from '../../advice.js';
 import { joinNames, queueName } from '../../checks/finding.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
+import { notChecked, type Verdict } from '../../checks/preflight/verdict.js';
 import {
   type Baseline,
   missingFrom,
@@ -108,7 +108,7 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
   const blocker = (names: readonly string[], what: string): Verdict[] =>
     names.length === 0 ? [] : [{ check, level: 'blocker', message: `${what}: ${joinNames(names)}` }];
   const versions = [...new Set(Object.values(after.versions))];
-  const summary = `${after.queues.length} durable queues (${before.queues.length} before), ${after.connections} connections (${before.connections}), leaders ${leadersText(after)} (${leadersText(before)}), ${versions.join(' and ')}. Messages according to the statistics, which lag behind: ${after.messages} (${before.messages})`;
+  const summary = `${after.queues.length} durable queues (${before.queues.length} before), ${after.connections ?? 'an unknown number of'} connections (${before.connections ?? 'unknown'}), leaders ${leadersText(after)} (${leadersText(before)}), ${versions.join(' and ')}. Messages, a count that may lag behind: ${after.messages ?? 'unknown'} (${before.messages ?? 'unknown'})`;
   return [
     ...blocker(gone, 'queues that existed before are missing'),
     ...blocker(leaderless, 'queues have lost their leader'),
@@ -125,8 +125,10 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
 
 /** A steep drop is only a warning: consumers keep taking messages, and statistics lag after a restart. */
 function messageDropWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
+  if (after.messages === null || before.messages === null)
+    return [{ check: 'verify', ...notChecked('the number of messages before or after the run is unknown') }];
   if (after.messages >= before.messages / 2) return [];
-  const message = `the statistics count ${after.messages} messages, down from ${before.messages}. They lag behind after a restart, and consumers take messages. Check again in a minute: ${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })}`;
+  const message = `the cluster reports ${after.messages} messages, down from ${before.messages}. The count may lag behind after a restart, and consumers take messages. Check again in a minute: ${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })}`;
   return [{ check: 'verify', level: 'warning', message }];
 }
 

@@ -49,11 +49,22 @@ async function gate(context: NodeContext): Promise<void> {
 }
 
 async function checkNoPartition({ engine }: NodeContext): Promise<true | string> {
+  const seenAsDown = new Map<string, readonly string[]>();
   for (const member of engine.members) {
     const views = await viewWithPartitions(member).catch(ignoreCliError);
+    if (views !== undefined)
+      seenAsDown.set(
+        member.name,
+        views.flatMap(({ name, running }) => (running ? [] : [name])),
+      );
     const partitioned = views?.find(({ partitions }) => partitions?.length);
     if (partitioned?.partitions !== undefined)
       return `${member.name} sees a partition between ${partitioned.name} and ${partitioned.partitions.join(', ')}`;
+  }
+  // The list of partitions is a statistic, which may be old. `running` is current.
+  for (const [name, down] of seenAsDown) {
+    const apart = down.find((other) => seenAsDown.has(other));
+    if (apart !== undefined) return `${name} does not see ${apart}, although both answer: the cluster is partitioned`;
   }
   return true;
 }

@@ -25,7 +25,7 @@ import { lockOwner } from './reports.js';
 
 const packages = objects(each(text, 'name version'));
 const changes = objects(each(text, 'name from to'));
-const verdict = each(text, 'check level node message lasting override');
+const verdict = { ...each(text, 'check level node message lasting override'), unchecked: orElse(boolean, false) };
 const afterwards = object({
   ...each(texts, 'members_before members_after'),
   ...{ needs_majority: boolean, may_fail: integer, no_majority_to_spare: object({ count: integer, names: texts }) },

@@ -23,9 +23,9 @@ test.each([
   expect(verdictLines(await capacity(using(...used), restart()))[0]).toMatch(words);
 });
 
-test('skips a single node, and tolerates missing statistics', async () => {
+test('skips a single node, and does not pass without statistics', async () => {
   expect(await capacity(using(90), restart())).toEqual([]);
-  expect(verdictLines(await capacity(three(), restart()))[0]).toMatch(/^ok/);
+  expect(verdictLines(await capacity(three(), restart()))[0]).toMatch(/^warning: not checked: .* memory of rabbit@mq1/);
 });
 
 const room = { data: 500e6, free: 1e12, freeForPackages: 1e12, isHere: true, canBeKept: true };
@@ -64,5 +64,8 @@ test('checks local disk space for all backups', async () => {
 });
 
 test('does not pass an unchecked disk', async () => {
-  expect(await disk(three({ disk: undefined }), upgradeTo('4.0.9'))).toEqual([]);
+  expect(await disk(three({ disk: undefined }), upgradeTo('4.0.9'))).toMatchObject([
+    { level: 'warning', unchecked: true },
+  ]);
+  expect(String(await judge({ data: undefined }, '4.1.0'))).toMatch(/not checked: the size of its data/);
 });

@@ -33,7 +33,7 @@ test('an empty standalone node may join', async () => {
   for (const name of Object.keys(joiningNodeChecks([]))) expect(await levels(name, newcomer()), name).toEqual(['ok']);
 });
 
-test('reports only one finding for a node that cannot be checked', async () => {
+test('reports only one blocker for a node that cannot be checked', async () => {
   const problem = new Unavailable('mq4 is not reached');
   const unseen = {
     probe: undefined,
@@ -48,7 +48,7 @@ test('reports only one finding for a node that cannot be checked', async () => {
     { level: 'blocker', message: 'mq4 is not reached' },
   ]);
   for (const name of ['newcomer-data', 'newcomer-version', 'cookie', 'network', 'plugins']) {
-    expect(await levels(name, newcomer(unseen)), name).toEqual([]);
+    expect(await levels(name, newcomer(unseen)), name).toEqual(['warning']);
   }
 });
 
@@ -114,8 +114,8 @@ test('reports closed ports only while the broker runs', async () => {
   const stopped = { runs: false, probe: { ...probe, service: 'inactive', processes: 0 } } as const;
   expect(await nodes(stopped)).toEqual(['rabbit@mq2']);
   expect(await nodes({ runs: false })).toEqual(['rabbit@mq1', 'rabbit@mq2']);
-  // No ok verdict, because they were not tested.
-  expect(await nodes({ ...stopped, memberMachines: peers.slice(0, 1) })).toEqual([]);
+  // The only verdict says that they were not checked, and names no node.
+  expect(await nodes({ ...stopped, memberMachines: peers.slice(0, 1) })).toEqual([undefined]);
 });
 
 test('picks no cluster cookie if the members disagree', async () => {

@@ -88,7 +88,9 @@ test('detects a drained node over HTTP or, on older versions, with the node tool
 });
 
 test('does not pass unless all nodes were checked', async () => {
-  expect(await found({}, {}, { overview: undefined, view: undefined })).toEqual([]);
+  expect(await found({}, {}, { overview: undefined, view: undefined })).toEqual([
+    expect.stringMatching(/^warning: not checked/),
+  ]);
 });
 
 test.each([

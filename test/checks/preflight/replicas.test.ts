@@ -109,7 +109,9 @@ test('reports a node that cannot be asked, unless the reach check already does',
     'blocker rabbit@mq1: could not be checked: cut short\nagain',
   ]);
   const unreached = { ...cut, ...problem('ssh', new Unavailable('no way')) };
-  expect(await quorum(survey([member('rabbit@mq1', unreached), member('rabbit@mq2')]), restart())).toEqual([]);
+  expect(await quorum(survey([member('rabbit@mq1', unreached), member('rabbit@mq2')]), restart())).toMatchObject([
+    { level: 'warning', unchecked: true },
+  ]);
 });
 
 test('a node without a turn may be critical', async () => {

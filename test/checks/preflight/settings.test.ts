@@ -29,7 +29,9 @@ test('reports a plugin that the target does not ship', async () => {
 test('passes clean settings, skips a restart, and does not pass unread settings', async () => {
   expect(verdictLines(await config(three(), upgradeTo('4.0.9')))[0]).toMatch(/^ok/);
   expect(await config(three(files('frame_max = 1')), restart())).toEqual([]);
-  expect(await config(survey([member('rabbit@mq1'), member('rabbit@mq2', unread)]), upgradeTo('4.0.9'))).toEqual([]);
+  expect(await config(survey([member('rabbit@mq1'), member('rabbit@mq2', unread)]), upgradeTo('4.0.9'))).toMatchObject([
+    { level: 'warning', unchecked: true },
+  ]);
 });
 
 test.each([

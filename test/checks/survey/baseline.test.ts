@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest';
 import { type Baseline, takeBaseline } from '../../../src/checks/survey/baseline.js';
 import type { Cluster } from '../../../src/cluster/cluster.js';
-import type { Member } from '../../../src/cluster/runs/member.js';
 import { compareBaseline } from '../../../src/operations/steps/verify.js';
-import { api, verdictLines } from '../preflight/surveys.js';
+import { api, member, verdictLines } from '../preflight/surveys.js';
 
 const durable = { durable: true, auto_delete: false, exclusive: false, type: 'classic', state: 'running' };
 
@@ -17,10 +16,10 @@ test('records durable queues that outlive their clients, all leaders and node ve
     { ...durable, vhost: '/', name: 'session', arguments: { 'x-expires': 60_000 }, node: 'rabbit@mq1' },
     { ...durable, vhost: '/', name: 'by policy', effective_policy_definition: { expires: 9 }, node: 'rabbit@mq1' },
   ];
-  const members = ['rabbit@mq2', 'rabbit@mq1'].map((name) => ({ name, node: { api: api({}, '4.0.5') } }));
+  const members = ['rabbit@mq2', 'rabbit@mq1'].map((name) => member(name).member);
   const cluster = { api: api({ queues }, '4.0.5') } as unknown as Cluster;
-  expect(await takeBaseline(cluster, members as unknown as readonly Member[])).toEqual({
-    ...{ queues: ['/\0a', '/\0b'], leaderless: ['/\0a'], messages: 0, connections: 0 },
+  expect(await takeBaseline(cluster, members)).toEqual({
+    ...{ queues: ['/\0a', '/\0b'], leaderless: ['/\0a'], messages: null, connections: null },
     leaders: { 'rabbit@mq1': 6, 'rabbit@mq2': 1 },
     members: ['rabbit@mq1', 'rabbit@mq2'],
     versions: { 'rabbit@mq1': '4.0.5', 'rabbit@mq2': '4.0.5' },
@@ -37,8 +36,8 @@ const versions = { 'rabbit@mq1': '4.0.9', 'rabbit@mq2': '4.0.9' };
 test('reports the totals if nothing is missing', () => {
   const after = { ...before, versions, messages: 0, connections: 1, leaders: {}, queues: [...before.queues, '/\0new'] };
   expect(verdictLines(compareBaseline(before, after))).toEqual([
-    'warning: the statistics count 0 messages, down from 7. They lag behind after a restart, and consumers take messages. Check again in a minute: rabbitctl list_queues --all-vhosts name messages',
-    'ok: 3 durable queues (2 before), 1 connections (3), leaders none (rabbit@mq1: 2), 4.0.9. Messages according to the statistics, which lag behind: 0 (7)',
+    'warning: the cluster reports 0 messages, down from 7. The count may lag behind after a restart, and consumers take messages. Check again in a minute: rabbitctl list_queues --all-vhosts name messages',
+    'ok: 3 durable queues (2 before), 1 connections (3), leaders none (rabbit@mq1: 2), 4.0.9. Messages, a count that may lag behind: 0 (7)',
   ]);
 });
 
@@ -76,4 +75,11 @@ test('mirrors that the restarts have left empty are reported', () => {
   expect(verdictLines(compareBaseline({ ...before, unsynchronised: ['/\0a'] }, after))[0]).toMatch(
     /^warning: some mirrors of b in \/shop are no longer synchronised\. When the queue can be blocked for a while: rabbitctl sync_queue -p VHOST NAME/,
   );
+});
+
+test('does not take an unknown number of messages for a drop', () => {
+  expect(verdictLines(compareBaseline(before, { ...before, messages: null }))).toEqual([
+    expect.stringMatching(/^warning: not checked/),
+    expect.stringMatching(/unknown \(7\)$/),
+  ]);
 });

@@ -79,11 +79,14 @@ it.each([
 it.each([
   [{}, true],
   [{ messages: 3 }, true],
-  [{ messages: 3, consumers: 1 }, false],
+  [{ messages: 0, type: 'quorum' }, true],
+  [{ messages: 0, state: 'down' }, true],
   [{ messages: 0 }, false],
   [{ type: 'stream' }, false],
-])('--drain-queues lacks statistics for a queue with %j: %s', async (facts, lacks) => {
-  const surveyed = three({ answers: { queues: [{ name: 'orders', vhost: '/', ...facts }] } });
+])('--drain-queues without the node tool lacks the counts of a queue with %j: %s', async (facts, lacks) => {
+  const surveyed = three({
+    answers: { queues: [{ name: 'orders', vhost: '/', type: 'classic', state: 'running', ...facts }] },
+  });
   const verdicts = await allAtOnceChecks['drain-queues']?.(surveyed, upgradeTo('4.0.9', { drainQueues: true }));
-  expect(verdictLines(verdicts ?? []).some((line) => /^blocker.*lack statistics.*option$/.test(line))).toBe(lacks);
+  expect(verdictLines(verdicts ?? []).some((line) => /^blocker.*did not report.*option$/.test(line))).toBe(lacks);
 });

@@ -50,7 +50,13 @@ test('a check that fails to run is a blocker with a hint', async () => {
   const answers = { 'health/checks/alarms': new Unavailable('cut short', { hint: 'again', node: 'rabbit@mq1' }) };
   const verdicts = await preflight(three({ answers }), restart());
   expect(verdicts.filter(({ check }) => check === 'alarms')).toEqual([
-    { check: 'alarms', level: 'blocker', node: 'rabbit@mq1', message: 'could not be checked: cut short\nagain' },
+    {
+      check: 'alarms',
+      level: 'blocker',
+      unchecked: true,
+      node: 'rabbit@mq1',
+      message: 'could not be checked: cut short\nagain',
+    },
   ]);
 });
 

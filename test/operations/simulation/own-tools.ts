@@ -29,6 +29,7 @@ export function runOwnTool(
     case 'check_running':
       return json({ result: 'ok' });
     case 'eval':
+      if (words.some((word) => word.includes('[members, online]'))) return { stdout: replicaAnswers(world) };
       return { stdout: `${node.leaderless ?? 0}\n` };
     case 'export_definitions':
       return json({ queues: node.ownQueues.map((name) => ({ name, vhost: '/' })), users: [{ name: 'guest' }] });
@@ -54,14 +55,6 @@ export function runOwnTool(
       return {};
     case 'quorum_status':
       return { stdout: JSON.stringify(placesOf(world, words[words.indexOf(command) + 1])) };
-    case 'list_queues':
-      return json(
-        world.queues.map(({ name, members }) => ({
-          name,
-          members,
-          online: members.filter((member) => serves(world.node(member))),
-        })),
-      );
     case 'stream_status':
       return { stdout: JSON.stringify(placesOf(world, words[words.indexOf(command) + 1])) };
     case 'restart_stream':
@@ -69,6 +62,14 @@ export function runOwnTool(
     default:
       throw new Error(`the simulation has no ${tool} ${words.join(' ')}`);
   }
+}
+
+function replicaAnswers(world: World): string {
+  const lines = world.queues.map(({ name, members }) => {
+    const online = members.filter((member) => world.node(member).outSince === undefined);
+    return `queue ${btoa(`/\0${name}`)} [${members}] [${online}]\n`;
+  });
+  return `${lines.join('')}queues_asked\n`;
 }
 
 /** The status rows of a queue's replicas. A replica that has not caught up has half of the log. */
@@ -87,15 +88,7 @@ const commands = new Set([
   ...['check_if_node_is_quorum_critical', 'check_if_node_is_mirror_sync_critical'],
   'check_if_new_quorum_queue_replicas_have_finished_initial_sync',
   ...['list_users', 'authenticate_user', 'delete_user', 'change_password'],
-  ...[
-    'eval',
-    'check_running',
-    'export_definitions',
-    'list_queues',
-    'quorum_status',
-    'stream_status',
-    ...membershipCommands,
-  ],
+  ...['eval', 'check_running', 'export_definitions', 'quorum_status', 'stream_status', ...membershipCommands],
 ]);
 
 function clusterStatus(world: World, node: SimulatedNode) {

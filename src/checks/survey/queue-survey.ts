@@ -1,0 +1,54 @@
+import type { ManagementApi } from '../../api/management-api.js';
+import type { Queue } from '../../api/queues.js';
+import { countMessages } from '../../cluster/message-counts.js';
+import { listQueuesWithPolicies } from '../../cluster/queue-policies.js';
+import { lacksReplicas, withLiveReplicas } from '../../cluster/queue-replicas.js';
+import type { QueryableMember } from '../../cluster/runs/member.js';
+import { CliError, NotPermitted } from '../../errors.js';
+import { hiddenVhosts, hiddenVhostsReason } from '../missing-data.js';
+import { queueKey } from './queue-copies.js';
+
+/**
+ * Lists all queues for the checks, and takes from other sources what the statistics lack. Throws API errors, those of
+ * `withLiveReplicas`, and NotPermitted if the list would be incomplete.
+ */
+export async function surveyQueues(api: ManagementApi, members: readonly QueryableMember[]): Promise<readonly Queue[]> {
+  const [queues] = await Promise.all([listQueuesWithPolicies(api, columns), requireAllVhosts(api)]);
+  return withMirroredCounts(api, await withAllReplicas(queues, members));
+}
+
+const columns = [
+  ...['type', 'state', 'node', 'leader', 'members', 'durable', 'auto_delete', 'exclusive'],
+  ...['online', 'slave_nodes', 'synchronised_slave_nodes', 'messages'],
+];
+
+/** Throws NotPermitted if the server omits queues from this user's lists. */
+export async function requireAllVhosts(api: ManagementApi): Promise<void> {
+  const hidden = await hiddenVhosts(api);
+  if (hidden.length > 0)
+    throw new NotPermitted(hiddenVhostsReason(hidden), { hint: 'Use a user with the tag administrator.' });
+}
+
+async function withAllReplicas(
+  queues: readonly Queue[],
+  [via, ...others]: readonly QueryableMember[],
+): Promise<readonly Queue[]> {
+  if (via === undefined) return queues;
+  try {
+    return await withLiveReplicas(via.node, queues, lacksReplicas);
+  } catch (error) {
+    if (!(error instanceof CliError) || others.length === 0) throw error;
+    return withAllReplicas(queues, others);
+  }
+}
+
+/** The checks need the length of mirrored queues only. */
+async function withMirroredCounts(api: ManagementApi, queues: readonly Queue[]): Promise<readonly Queue[]> {
+  const lacksCount = ({ slave_nodes: mirrors, messages }: Queue) => Array.isArray(mirrors) && messages === undefined;
+  if (!queues.some(lacksCount)) return queues;
+  const counts = new Map((await countMessages(api, {})).map((queue) => [queueKey(queue), queue.messages]));
+  return queues.map((queue) => {
+    const messages = counts.get(queueKey(queue));
+    return messages === undefined ? queue : { ...queue, messages };
+  });
+}
