@@ -9,6 +9,7 @@ import { declareQueue } from '../../api/topology.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { reassignPolicies } from '../../cluster/definitions/quorum/policies.js';
 import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
+import { deliveryLimitOf } from '../../cluster/delivery-limit.js';
 import { CheckFailed } from '../../errors.js';
 import { setConnectionLimit } from './access.js';
 import { awaitQuorumCounts, noRoomError, readPolicies, withoutRoom } from './counts.js';
@@ -20,14 +21,6 @@ import type { Backlog } from './plan/speed.js';
 
 export const bufferOf = (queue: string): string => temporaryName(queue, 'holding');
 
-/** Since 4.0 there is a default limit, and a negative one means none. */
-function hasDeliveryLimit(queue: Queue, policy: Settings, version: string): boolean {
-  if (typeOfQueue(queue) !== 'quorum') return false;
-  const limits = [queue.arguments?.['x-delivery-limit'], policy['delivery-limit']].filter((one) => one !== undefined);
-  if (!isAtLeast(version, '4.0.0')) return limits.length > 0;
-  return limits.length === 0 || limits.some((limit) => Number(limit) >= 0);
-}
-
 /** Moves the messages of the sources and of all buffers to the queues of the same names in another virtual host. */
 export async function moveAcross(
   run: MigrationRun,
@@ -37,7 +30,7 @@ export async function moveAcross(
 ): Promise<void> {
   const { from } = route;
   const policyOf = await readPolicies(run, from);
-  const isLimited = (queue: Queue) => hasDeliveryLimit(queue, policyOf(queue), run.version);
+  const isLimited = (queue: Queue) => deliveryLimitOf(queue, policyOf(queue), run.version) !== undefined;
   const limited = sources.filter(isLimited);
   const out = (name: string, role: 'out' | 'relay', queue: string): Move => ({
     name: temporaryName(name, role),

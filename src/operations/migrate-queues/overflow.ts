@@ -87,11 +87,14 @@ export async function restoreOverflow(run: MigrationRun, vhost: string): Promise
     if (queues.length > 0 && !allowsLoss(run)) await awaitWithinLimits(run, vhost, queues);
   } catch (cause) {
     if (!(cause instanceof TimedOut)) throw cause;
-    const command = `migrate-queues ${run.record.aborting ? 'abort' : 'resume'}`;
+    const again = (acceptsLoss: boolean) =>
+      run.record.aborting
+        ? commandToType('migrate-queues abort', [], { 'allow-missing-messages': acceptsLoss })
+        : commandToType('migrate-queues resume', [], { 'allow-missing-messages': acceptsLoss });
     const hint = [
       `Clients may use ${vhost}. Until the run ends, a full queue there refuses new messages instead of dropping old ones.`,
-      `Let consumers empty the queue, or raise its limit. Then: ${commandToType(command)}`,
-      `To let it drop any excess: ${commandToType(command, [], { 'allow-missing-messages': true })}`,
+      `Let consumers empty the queue, or raise its limit. Then: ${again(false)}`,
+      `To let it drop any excess: ${again(true)}`,
     ].join('\n');
     throw new CheckFailed(`a length limit could still drop moved messages: ${cause.message}`, { hint, cause });
   }
