@@ -86,7 +86,7 @@ it('encodes spaces and "->" in connection names, and / in a virtual host as %2F'
   const args = { connection_pid: '10.0.0.1:1 -> [::1]:5672', explanation: 'x' };
   await runCommand(closeConnection, { args, api: real });
   await runCommand(purgeQueue, { args: { queue: 'a/b %' }, flags: { vhost: '/' }, api: real });
-  expect(seen.filter((target) => !target.includes('whoami'))).toEqual([
+  expect(seen.filter((target) => !target?.includes('whoami'))).toEqual([
     '/api/connections/10.0.0.1%3A1%20-%3E%20%5B%3A%3A1%5D%3A5672',
     '/api/queues/%2F/a%2Fb%20%25/contents',
   ]);

@@ -66,26 +66,22 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     expect((await run('backup', backup())).code).toBe(65);
   });
 
-  test.each(runsTier('all') ? ['configuration', 'data'] : ['configuration'])(
-    'backup: the %s holds the cookie only with --with-secrets, under any name',
-    async (part) => {
-      const folder = `${part === 'data' ? '/var/lib' : '/etc'}/rabbitmq/copies`;
-      const script = `mkdir $1 && cd $1 && cookie=$(cat /var/lib/rabbitmq/.erlang.cookie) && printf %s "$cookie"
+  test('backup: holds the cookie only with --with-secrets, under any name', async () => {
+    const folder = '/etc/rabbitmq/copies';
+    const script = `mkdir $1 && cd $1 && cookie=$(cat /var/lib/rabbitmq/.erlang.cookie) && printf %s "$cookie"
         echo "$cookie" > 'shared [1]'; echo former > erlang.cookie; echo "ERL_ARGS='-setcookie $cookie'" > env
         echo '# -setcookie is not set' > kept`;
-      const cookie = (await two.run(['sh', '-c', script, 'sh', folder])).stdout;
-      onTestFinished(async () => void (await two.run(['rm', '-r', folder])));
-      const saved = async (name: string, ...options: string[]) => {
-        const { code, stdout, stderr } = await run('backup', join(place, name), ...options);
-        expect(code, stdout + stderr).toBe(0);
-        const archive = gunzipSync(readFileSync(join(place, name, 'nodes', two.node, `${part}.tar.gz`)));
-        return [cookie, 'copies/erlang.cookie', 'copies/kept'].map((text) => archive.includes(text));
-      };
-      const cold = part === 'data' ? ['--cold', '--yes', '--allow-unavailable-queues', '--skip-trial'] : [];
-      expect(await saved(part, ...cold)).toEqual([false, false, true]);
-      if (part !== 'data') expect(await saved('secrets', '--with-secrets')).toEqual([true, true, true]);
-    },
-  );
+    const cookie = (await two.run(['sh', '-c', script, 'sh', folder])).stdout;
+    onTestFinished(async () => void (await two.run(['rm', '-r', folder])));
+    const saved = async (name: string, ...options: string[]) => {
+      const { code, stdout, stderr } = await run('backup', join(place, name), ...options);
+      expect(code, stdout + stderr).toBe(0);
+      const archive = gunzipSync(readFileSync(join(place, name, 'nodes', two.node, 'configuration.tar.gz')));
+      return [cookie, 'copies/erlang.cookie', 'copies/kept'].map((text) => archive.includes(text));
+    };
+    expect(await saved('plain')).toEqual([false, false, true]);
+    expect(await saved('secrets', '--with-secrets')).toEqual([true, true, true]);
+  });
 
   test.runIf(runsTier('all'))('backup: names the node that is down, and leaves no directory', async () => {
     await two.stopBroker();

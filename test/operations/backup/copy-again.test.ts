@@ -69,3 +69,11 @@ it('a second damaged copy is refused and does not get the name of a backup', asy
   await expect(copy(2)).rejects.toThrow(`the copy of ${node} was read back and is damaged`);
   expect([copies, existsSync(dataFile(place, node))]).toEqual([2, false]);
 });
+
+it('the copy holds the cookie under no name', async () => {
+  const files = { '.erlang.cookie': 'VALUE', 'shared [1]': 'VALUE\n', 'erlang.cookie': 'former', kept: 'a VALUE' };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(place, 'var/lib/rabbitmq', name), text);
+  await copy(0);
+  const listed = execFileSync('tar', ['-tzf', dataFile(place, node)], { encoding: 'utf8' });
+  expect(Object.keys(files).filter((name) => listed.includes(name))).toEqual(['kept']);
+});
