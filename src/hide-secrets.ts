@@ -11,7 +11,9 @@ export function hideSecrets(text: string): string {
     .replace(shortenedUri, `$1${hidden}`)
     .replace(uriInText, (uri) => (uri.includes('://USER:PASSWORD@') ? uri : hideInUri(uri)))
     .replace(keyWithString, (pair, start: string) => (isSecretKey(start) ? `${start}"${hidden}"` : pair))
-    .replace(variable, (pair, start: string) => (isSecretSetting(start.slice(0, -1)) ? start + hidden : pair));
+    .replace(variable, hideVariable)
+    .replace(confLine, (line, start: string, name: string) => (isSecretSetting(name) ? start + hidden : line))
+    .replace(/(-setcookie +["']?)[^\s"'$`]+/g, `$1${hidden}`);
 }
 
 /** The broker follows a refused URI with a stack trace, which has pieces of the password. Its log escapes that text. */
@@ -26,7 +28,7 @@ const scheme = String.raw`[a-z][a-z\d+.-]{0,30}:(?:\\?/){2}`;
 const uriInText = new RegExp(
   [
     // The address of an API, which the name of a node may follow.
-    String.raw`\bhttps?://[\w.-]+:\d+(?=[,:;)]?\s)`,
+    String.raw`\bhttps?://[\w.-]+:\d+(?=[,:;)]?\s|(?:/[\w-]+)*/api/[^\s?]*(?!\S))`,
     // A whole quoted string. A quote before the `@` of a login belongs to the password.
     String.raw`(?<=(["']))${scheme}(?:[^\s:/?"'[]*:(?!\d+[/?"'\\]|PORT)[^@\n]*@)?.*?(?=\1(?:[\s,:;.)\]}>]|$))`,
     // A login, which may have spaces.
@@ -39,7 +41,13 @@ const uriInText = new RegExp(
 /** `"key": "…"` in JSON; `{key, "…"` and `key => "…"` in Erlang, also with binaries. */
 const keyWithString =
   /("[\w.-]+"\s*:\s*|(?:\{(?:<<)?"?[\w.-]+"?(?:>>)?,|(?<![\w.-])[\w.-]+"?(?:>>)?\s*=>)\s*(?:<<)?)"[^"\\]*(?:\\.[^"\\]*)*"/g;
-const variable = /\b([A-Z][A-Z_]*=)(?:"[^"]*"|'[^']*'|\S+)/g;
+const variable = /\b([A-Z][A-Z\d_]*)=("[^"]*"|'[^']*'|\S+)/g;
+/** A line of rabbitmq.conf. */
+const confLine = /^([ \t]*([a-z]\w*[._][\w.]+) *= *)\S.*/gm;
+
+/** A value with `$` or a backtick is shell code, which the operator must see before allowing a hook. */
+const hideVariable = (assignment: string, name: string, value: string): string =>
+  isSecretSetting(name) && !/[$`]/.test(value) ? `${name}=${hidden}` : assignment;
 
 /** True if a key, option or variable may hold a secret. */
 export const isSecretKey = (name: string): boolean => /passw|passphrase|secret|token|cookie|_pass\b/i.test(name);
@@ -71,7 +79,7 @@ export const hideLogin = (url: string): string => url.replace(/^([a-z][a-z0-9+.-
 
 /** Hides secrets in one word of a command line. */
 export function hideInArgument(word: string): string {
-  const name = /^[A-Z_]+(?==.)/s.exec(word)?.[0];
+  const name = /^[A-Z\d_]+(?==.)/s.exec(word)?.[0];
   if (name !== undefined && isSecretKey(name)) return `${name}=${hidden}`;
   if (/^[a-z]+:\/\//i.test(word)) return hideInUri(word);
   return isJson(word) ? hideInJson(word) : hideSecrets(word);

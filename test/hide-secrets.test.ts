@@ -6,6 +6,7 @@ import { fieldsText } from '../src/cluster/definitions/differences.js';
 import { DataError } from '../src/errors.js';
 import { errorText } from '../src/format/error-text.js';
 import { hideInArgument, hideInJson, hideInReport, hideInUri, hideSecrets } from '../src/hide-secrets.js';
+import { planJson } from '../src/operations/progress/plan-text.js';
 import { errorLine } from '../src/output/print-output.js';
 import { run } from './cli/world.js';
 
@@ -72,6 +73,9 @@ it('keeps the problem and the object of a refusal', () => {
 
 it.each([
   '{"client_secret": "SEC\\"RET"}',
+  'K8S_TOKEN=SECRET',
+  'erl -setcookie SECRET',
+  'ssl_options.password = SEC RET',
   '{default_pass,<<"SECRET">>}',
   '#{<<"password">> => <<"SECRET">>}',
   "env RABBITMQ_ERLANG_COOKIE='SEC RET' rabbitmq-server",
@@ -85,6 +89,8 @@ it.each([
   'amqp://ops@mq1:5672/shop on rabbit@mq1',
   'http://USER:PASSWORD@PROXY:PORT or http://HOST:PORT for rabbit@mq1',
   'queues "tokens", "orders" have the priorities [1,2]',
+  'A_TOKEN="$(a program)" notify',
+  'GET http://mq1:15672/api/nodes/rabbit@mq1 failed',
   'RABBITCTL_PASSWORD_FILE=/run/password',
 ])('leaves %s unchanged', (text) => expect(hideSecrets(text)).toBe(text));
 
@@ -105,6 +111,13 @@ describe('a caller that forgets a secret shows none', () => {
 
   it('in a banner', async () => {
     expect((await run(['set_cluster_name', uri, '--dry-run'])).stdout).toContain('amqp://ops:***@mq1');
+  });
+
+  it('in the programs of a plan', () => {
+    const options = { hookBefore: { argv: ['curl', uri] }, commands: { stop: ['stop', '--token', 'SECRET'] } };
+    expect(planJson({ options } as never, [])).toMatchObject({
+      options: { hookBefore: { argv: ['curl', 'amqp://ops:***@mq1'] }, commands: { stop: ['stop', '--token', '***'] } },
+    });
   });
 
   it('in a report, whose names stay', () => {

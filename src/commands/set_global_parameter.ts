@@ -2,7 +2,7 @@ import { putGlobalParameter } from '../api/parameters.js';
 import { withRefusalExitCode } from '../api/refusals.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { json, text } from '../cli/flags/input.js';
-import { hasPassword, hideInToolOutput, parseParameterValue } from '../cluster/links.js';
+import { hideInToolOutput, parseParameterValue } from '../cluster/links.js';
 import { nothing, type Result } from '../format/result.js';
 import { hideInJson } from '../hide-secrets.js';
 
@@ -14,7 +14,7 @@ export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalPara
   static override examples = ['rabbitctl set_global_parameter cluster_tags \'{"region":"eu-west"}\''];
 
   override banner(): string {
-    return `Setting global runtime parameter "${this.args.name}" to "${hideInJson(this.args.value.text)}" ...`;
+    return `Setting global runtime parameter "${this.args.name}" to "${hideInJson(this.args.value.text, this.args.name)}" ...`;
   }
 
   async run(): Promise<Result> {
@@ -24,6 +24,9 @@ export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalPara
   }
 
   override fallback(): Result {
-    return hasPassword(this.args.value.text) ? hideInToolOutput(this.nodeTool(), this.banner()) : this.nodeTool();
+    const { name, value } = this.args;
+    return hideInJson(value.text, name) !== value.text
+      ? hideInToolOutput(this.nodeTool(), this.banner())
+      : this.nodeTool();
   }
 }

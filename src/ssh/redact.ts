@@ -46,7 +46,8 @@ export function commandName(argv: readonly string[]): string {
   return name !== undefined && /^[a-z][a-z_]+$/.test(name) ? `${program} ${name}` : program;
 }
 
-function redactArguments(argv: readonly string[]): string[] {
+/** Returns an argv with its secrets masked. Never execute the result. */
+export function redactArguments(argv: readonly string[]): string[] {
   let hideNext = false;
   let inTool = false;
   /** True once arguments that start with `-` are no longer options. */

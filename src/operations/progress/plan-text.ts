@@ -4,6 +4,7 @@ import { changesMembers, isUpgrade, mayBeStopped, targetsOneNode } from '../../c
 import { isErlangOnly, overrides, type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
 import { counted, folded, paragraph } from '../../format/prose.js';
 import { erlangIn } from '../../ssh/packages/erlang-packages.js';
+import { redactArguments } from '../../ssh/redact.js';
 import { type NodePlan, nothingToDo, type Plan } from '../records/plan.js';
 import { afterwardsText } from './membership-text.js';
 import { type Json, plainJson } from './plain-json.js';
@@ -42,8 +43,20 @@ export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
 export function planJson(plan: Plan, verdicts: readonly Verdict[]): Json {
   const { baseline: _, ...fields } = plan;
   const blocked = verdicts.some(({ level }) => level === 'blocker');
-  return plainJson({ version: 1, blocked, ...fields, verdicts });
+  const { hookBefore, hookAfter, commands } = plan.options;
+  const programs = Object.entries({ hookBefore, hookAfter, commands }).map(([name, one]) => [
+    name,
+    one && redactPrograms(one),
+  ]);
+  const options = { ...plan.options, ...Object.fromEntries(programs) };
+  return plainJson({ version: 1, blocked, ...fields, options, verdicts });
 }
+
+/** Every list in a hook or in the custom commands is an argv. */
+const redactPrograms = (programs: object): object =>
+  Object.fromEntries(
+    Object.entries(programs).map(([key, value]) => [key, Array.isArray(value) ? redactArguments(value) : value]),
+  );
 
 function nodesText(plan: Plan): string {
   const { nodes, options } = plan;

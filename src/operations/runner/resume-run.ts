@@ -12,6 +12,7 @@ import { commandOf, mayBeStopped, type RunKind } from '../../cluster/runs/run-ki
 import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, Interrupted, Locked } from '../../errors.js';
 import { visible } from '../../format/visible.js';
+import { hideSecrets } from '../../hide-secrets.js';
 import { quoteWords } from '../../ssh/quote.js';
 import type { Engine, RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
@@ -138,6 +139,12 @@ function describePrograms({ hookBefore, hookAfter, commands }: RunOptions): read
 export async function confirmPrograms(console: RunConsole, { run, programs = [] }: ResumableRun): Promise<boolean> {
   if (programs.length === 0) return true;
   const lines = [`The stored plan of run ${visible(run)} has these programs:`, ...programs.map((line) => `  ${line}`)];
+  // Without a terminal the question becomes an error, which hides whatever looks like a secret.
+  const text = lines.join('\n');
+  if (!console.person && hideSecrets(text) !== text)
+    lines.push(
+      'Parts of these programs are hidden. Run this command on a terminal to read them before you allow them.',
+    );
   if (await console.confirm([...lines, 'Allow them to run?'].join('\n'))) return true;
   console.print('Nothing was changed: the run is still open.\n');
   return false;
