@@ -51,7 +51,9 @@ const rowsOf = ({ rows }: Recorded): readonly RecordedRow[] =>
 
 const toolsAlone = new Set(
   commands
-    .filter(({ definition }) => /^async run\(\)\s*\{\s*return this\.nodeTool\(/.test(String(definition.prototype.run)))
+    .filter(({ definition }) =>
+      /^async run\(\)\s*\{\s*return [^;]*this\.nodeTool\([^;]*;?\s*\}$/.test(String(definition.prototype.run)),
+    )
     .map(({ name }) => name),
 );
 
