@@ -42,6 +42,8 @@ export async function countMessages(api: ManagementApi, request: CountRequest): 
   }
   return queues.map((queue) => {
     const listed = fromTotals(queue, ['classic']);
+    // The majority may have elected another leader.
+    if (queue.state === 'minority') return listed;
     const [messages = listed.messages, consumers] = answers?.(queue)?.map(Number) ?? [];
     return { ...listed, messages, consumers };
   });

@@ -38,7 +38,11 @@ export async function listPlacements(node: Node): Promise<readonly Queue[]> {
 
 const hasReplicas = ({ type }: Queue): boolean => type === 'quorum' || type === 'stream';
 
+/** Without a stream coordinator, no replica is known to run. The coordinator may also list those of a lost node. */
 const replicaQuestion = `fun(Q) ->
-  Info = (amqqueue:get_type(Q)):info(Q, [members, online]),
-  lists:join(" ", [["[", lists:join(",", [atom_to_list(N) || N <- proplists:get_value(K, Info)]), "]"] || K <- [members, online]])
+  Type = amqqueue:get_type(Q),
+  [{members, Members}] = Type:info(Q, [members]),
+  [{online, Reported}] = try Type:info(Q, [online]) catch _:_ -> [{online, []}] end,
+  Online = [N || N <- Reported, lists:member(N, [node() | nodes()])],
+  lists:join(" ", [["[", lists:join(",", [atom_to_list(N) || N <- Nodes]), "]"] || Nodes <- [Members, Online]])
 end`;

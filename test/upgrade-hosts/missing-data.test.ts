@@ -134,7 +134,8 @@ withLab('trixie', 'operations with missing or old data', (lab) => {
         'all-at-once': hidden,
         'stop-cluster': hidden,
         'start-cluster': unblocked,
-        backup: 'administrator',
+        // This plan only lists files. The run needs an administrator to export the definitions.
+        backup: '/etc/rabbitmq/rabbitmq.conf',
         restore: 'administrator',
         'rebalance-leaders': hidden,
         'declare-sharded-queue': 'virtual host',

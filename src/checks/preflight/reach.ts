@@ -21,6 +21,7 @@ export const reach: Check = (survey, options) =>
       ...rightsFindings(survey),
     ],
     'every node answers over HTTP and SSH, with root access',
+    survey.members.every(({ overview }) => overview !== undefined),
   );
 
 const accessProblems: ReadonlySet<MemberTopic> = new Set(['http', 'ssh', 'sudo', 'files']);

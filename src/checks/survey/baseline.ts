@@ -44,7 +44,10 @@ export async function takeBaseline(cluster: Cluster, members: readonly Member[])
     queues: durable.map(identityOf).toSorted(),
     leaderless: durable.filter(isLeaderless).map(identityOf).toSorted(),
     ...(mirrored.length > 0 && { unsynchronised: mirrored.map(identityOf).toSorted() }),
-    messages: overview.queue_totals?.messages ?? (await countAllMessages(cluster, members)),
+    // The server's total omits the queues that are down.
+    messages: queues.some(isLeaderless)
+      ? null
+      : (overview.queue_totals?.messages ?? (await countAllMessages(cluster, members))),
     leaders: leadersOf(queues),
     connections: overview.object_totals?.connections ?? null,
     members: members.map(({ name }) => name).toSorted(),

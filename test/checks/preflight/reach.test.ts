@@ -32,7 +32,7 @@ test.each([{ running: false }, { running: true, being_drained: true }])(
     const view = [{ name: 'rabbit@mq2', ...seen }];
     const silent = problem('http', new Unavailable('nothing listens on mq2:15672'));
     const facts = survey([member('rabbit@mq1', { view }), member('rabbit@mq2', { ...silent, overview: undefined })]);
-    expect(await found(facts)).toEqual([expect.stringMatching(/^ok/)]);
+    expect(await found(facts)).toEqual([expect.stringMatching(/^warning: not checked/)]);
   },
 );
 

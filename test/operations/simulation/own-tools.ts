@@ -29,7 +29,7 @@ export function runOwnTool(
     case 'check_running':
       return json({ result: 'ok' });
     case 'eval':
-      if (words.some((word) => word.includes('[members, online]'))) return { stdout: replicaAnswers(world) };
+      if (words.some((word) => word.includes('[Members, Online]'))) return { stdout: replicaAnswers(world) };
       return { stdout: `${node.leaderless ?? 0}\n` };
     case 'export_definitions':
       return json({ queues: node.ownQueues.map((name) => ({ name, vhost: '/' })), users: [{ name: 'guest' }] });
