@@ -50,18 +50,19 @@ export const flags: Check = (survey, options) => {
   const stable = notOn(optional.filter(({ name }) => name !== 'khepri_db'));
   // A target that does not require khepri_db supports Mnesia.
   const onMnesia = isUpgrading && options.khepri ? [] : notOn(optional.filter(({ name }) => name === 'khepri_db'));
+  const khepriRemedy =
+    compareVersions(from, '4.0.0') < 0
+      ? 'Upgrade to 4.2 first, and enable it there: 3.13 with Khepri can never be upgraded to 4.x'
+      : enableFlagsText(khepri);
   const found: RunFinding[] = [
     ...missingDataBlockers(survey, 'flags'),
-    ...(khepri.length === 0 ? [] : [khepriOff(to ?? '', enableFlagsText(khepri))]),
+    ...(khepri.length === 0 ? [] : [khepriOff(to ?? '', khepriRemedy)]),
     ...(needed.length === 0 ? [] : [blocker(`${to} requires feature flags that are off: ${turnOn(needed)}`)]),
     ...stable.map(({ message }) => (isUpgrading && !isErlangOnly(options) ? blocker(message) : warning(message))),
     ...onMnesia.map(({ message }) => warning(message)),
   ];
-  return toVerdicts(
-    'flags',
-    found,
-    `every stable feature flag is on${optional.some(({ name, stability }) => name === 'khepri_db' && stability === 'stable') ? ', except khepri_db' : ''}`,
-  );
+  const exception = notOn(optional).length > 0 ? ', except khepri_db' : '';
+  return toVerdicts('flags', found, `every stable feature flag is on${exception}`);
 };
 
 /**

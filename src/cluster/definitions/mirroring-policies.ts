@@ -23,6 +23,8 @@ export interface MirroringPolicy {
   readonly staying: readonly string[];
   /** The quorum queues and streams that would get its other keys if only the ha-* keys were removed. */
   readonly gaining: readonly string[];
+  /** The lower policies with keys for exchanges, which it may hide from them. */
+  readonly hidden: readonly string[];
   /** The policies that keep its other keys in force for the same objects. */
   readonly replacements: readonly Policy[];
 }
@@ -47,6 +49,14 @@ export async function findMirroringPolicies(
 
 const mirrors = ({ definition = {} }: Policy): boolean => 'ha-mode' in definition;
 
+const reachesExchanges = (policy: FullPolicy): boolean => ['all', 'exchanges'].includes(policy['apply-to']);
+
+const exchangePart = (policy: Policy): Policy => ({
+  ...policy,
+  'apply-to': 'exchanges',
+  definition: withoutKeys(policy.definition, /^(?!alternate-exchange$|federation-|shards-per-node$|routing-key$)/),
+});
+
 function analyse(policies: readonly FullPolicy[], queues: readonly Queue[], version: string) {
   const stripped = policies
     .map((policy) => ({ ...policy, definition: withoutKeys(policy.definition, /^ha-/) }))
@@ -64,7 +74,12 @@ function analyse(policies: readonly FullPolicy[], queues: readonly Queue[], vers
     const users = judged.filter(({ winners }) => winners.includes(policy.name));
     const named = (wanted: string) => users.filter(({ role }) => role === wanted).map(({ name }) => name);
     const hidesOthers = users.some(({ role, hasRival }) => role === 'staying' && hasRival);
+    const hidesFromExchanges = reachesExchanges(policy) && !hasKeys(exchangePart(policy));
+    const lower = policies.filter(
+      (other) => other.priority <= policy.priority && reachesExchanges(other) && hasKeys(exchangePart(other)),
+    );
     return {
+      hidden: hidesFromExchanges ? lower.map(({ name }) => name) : [],
       ...{ policy, convertible: named('convertible'), staying: named('staying'), gaining: named('gaining') },
       replacements: withoutMirroring(policy, policies, hidesOthers),
     };
@@ -89,12 +104,7 @@ export function withoutMirroring(
     'apply-to': 'classic_queues',
     ...(!hasKeys(stripped) && hidesOthers && { definition: noLimit }),
   };
-  const forExchanges = {
-    ...policy,
-    name: freeName(`${name}-exchanges`, neighbours),
-    'apply-to': 'exchanges',
-    definition: withoutKeys(policy.definition, /^(?!alternate-exchange$|federation-|shards-per-node$|routing-key$)/),
-  };
+  const forExchanges = { ...exchangePart(policy), name: freeName(`${name}-exchanges`, neighbours) };
   return [forQueues, ...(applyTo === 'all' ? [forExchanges] : [])].filter(hasKeys);
 }
 
@@ -113,6 +123,9 @@ export function leftoverPolicyAdvice(found: readonly MirroringPolicy[], version:
       const effects = [
         ...(one.staying.length > 0
           ? [`These queues stay classic and will have no mirror: ${someOf(one.staying)}.`]
+          : []),
+        ...(one.hidden.length > 0
+          ? [`Its exchanges may then get a lower policy that changes their routing: ${someOf(one.hidden)}.`]
           : []),
         one.replacements.length > 0 ? 'To end mirroring and keep its other effects:' : 'To remove it:',
       ];

@@ -73,3 +73,9 @@ test.each([
   ]);
   expect(await khepri(three({ version }), upgradeTo(target))).toEqual([]);
 });
+
+test('never advises enabling Khepri on 3.13', async () => {
+  const [verdict] = await judge('3.13.7', '4.3.6', flag('khepri_db', 'disabled', 'experimental'));
+  expect(verdict).toContain('Upgrade to 4.2 first');
+  expect(verdict).not.toContain('enable_feature_flag');
+});
