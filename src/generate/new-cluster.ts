@@ -7,6 +7,7 @@ import { findObstacles, obstacleText } from '../cluster/definitions/import-obsta
 import { placeDefinitions } from '../cluster/definitions/placement.js';
 import { fileSource, loadDefinitions, requireDefinitions } from '../cluster/definitions/read-definitions.js';
 import { lockParameter, planParameter } from '../cluster/runs/lock-record.js';
+import { hasMigration, withoutMigration } from '../cluster/runs/migration-objects.js';
 import { DataError } from '../errors.js';
 
 /** The options that `generate compose` and `generate kubernetes` share. */
@@ -51,10 +52,13 @@ export async function bootDefinitions(cluster: NewCluster, note: Note): Promise<
 
 async function readObjects(path: string): Promise<DefinedObjects> {
   const without = new Set(['cluster_name', 'cluster_tags', lockParameter, planParameter]);
-  const file = requireDefinitions(await loadDefinitions(await fileSource(path), { without }));
+  const source = await fileSource(path);
+  const file = requireDefinitions(await loadDefinitions(source, { without }));
   if (file.malformedList !== undefined)
     throw new DataError(`${path} has no valid definitions: "${file.malformedList}" must be a list of objects`);
-  const { objects, vhost } = placeDefinitions(file);
+  const { objects, vhost } = placeDefinitions(
+    hasMigration(file.objects) ? await loadDefinitions(withoutMigration(source), { without }) : file,
+  );
   if (vhost !== undefined) {
     const type = objects.queueTypes.get(vhost);
     const hasType = type === 'quorum' || type === 'stream';

@@ -1,4 +1,5 @@
-import { type Fields, rewriteList } from '../../api/definitions.js';
+import { type Fields, type ObjectKind, rewriteList } from '../../api/definitions.js';
+import { utf8Chunks } from '../../text-input.js';
 import { migrationParameterPrefix } from './lock-record.js';
 
 /** Every temporary queue, exchange, policy, shovel and upstream of a migration has a name that starts like this. */
@@ -20,9 +21,18 @@ export const belongsToMigration = (kind: string, { name, source, destination }: 
     ? String(name).startsWith(migrationParameterPrefix)
     : [name, source, destination].some((one) => String(one).startsWith(temporaryPrefix));
 
-/** Streams definitions in UTF-8 without these objects. */
-export const withoutMigration = (chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> =>
-  migrationKinds.reduce(
-    (rest, kind) => rewriteList(rest, kind, (all) => all.filter((one) => !belongsToMigration(kind, one))),
-    chunks,
-  );
+/** Returns a source of definitions that omits these objects. */
+export const withoutMigration = (source: { readonly name: string; chunks(): Parameters<typeof utf8Chunks>[0] }) => ({
+  name: source.name,
+  chunks: () =>
+    migrationKinds.reduce<AsyncIterable<Uint8Array>>(
+      (rest, kind) => rewriteList(rest, kind, (all) => all.filter((one) => !belongsToMigration(kind, one))),
+      utf8Chunks(source.chunks(), source),
+    ),
+});
+
+export function hasMigration(objects: { ofKind(kind: ObjectKind): Iterable<{ readonly record: Fields }> }): boolean {
+  for (const kind of migrationKinds)
+    for (const { record } of objects.ofKind(kind)) if (belongsToMigration(kind, record)) return true;
+  return false;
+}

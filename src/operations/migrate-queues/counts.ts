@@ -106,7 +106,9 @@ export const allowsLoss = ({ engine }: MigrationRun): boolean =>
 function refuseUnlessAllowed(run: MigrationRun, message: string, explanation: string): void {
   if (allowsLoss(run)) return;
   const resume = commandToType('migrate-queues resume', [], { 'allow-missing-messages': true });
-  throw new CheckFailed(message, { hint: `${explanation}\nTo accept this: ${resume}` });
+  throw new CheckFailed(message, {
+    hint: `${explanation}\nTo accept this, and let full queues drop their excess: ${resume}`,
+  });
 }
 
 /** Returns a function that gives the keys of a queue's policy and operator policy, ignoring the temporary ones. */

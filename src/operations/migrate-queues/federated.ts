@@ -4,13 +4,13 @@
 import { connectionsIn, disconnect, setConnectionLimit } from './access.js';
 import type { MigrationRun } from './migration-run.js';
 import { deadLetterRoute } from './plan/record.js';
-import { hasFederationKey, reachedQueues, readRoutes } from './plan/routes.js';
+import { federatedExchanges, hasFederationKey, reachedQueues, readRoutes } from './plan/routes.js';
 
 /** Returns the names of the queues that federation links can fill, also with dead letters. */
 export async function fedByLinks({ api, record: { vhost, queues } }: MigrationRun): Promise<ReadonlySet<string>> {
   const routes = await readRoutes(api, vhost);
   const fed = new Set([
-    ...[...routes].flatMap(([exchange, { isFederated }]) => (isFederated ? reachedQueues(routes, { exchange }) : [])),
+    ...federatedExchanges(routes).flatMap((exchange) => reachedQueues(routes, { exchange })),
     ...queues.filter(({ before }) => hasFederationKey(before.definition)).map(({ name }) => name),
   ]);
   const deadLetters = new Map(

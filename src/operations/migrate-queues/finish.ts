@@ -136,7 +136,7 @@ async function moveRest(run: MigrationRun, from: string, to: string): Promise<tr
   }));
   const pending = all.filter(isFull);
   const targets = await prepareTargets(run, from, to, all);
-  const isSafe = await refuseOverflow(run, to, namesOf(targets));
+  const isSafe = await refuseOverflow(run, to, namesOf(pending));
   // A record with counts but without this field began its move unprotected.
   const mayDrop = !isSafe || (run.record.counted !== undefined && run.record.mayDrop !== false);
   if (mayDrop !== run.record.mayDrop) await run.save({ mayDrop });

@@ -33,7 +33,7 @@ import {
 } from './holding.js';
 import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { stopShovels } from './move.js';
-import { refuseOverflow, restoreOverflow } from './overflow.js';
+import { refuseOverflow, restoreOverflow, restoreOverflowEarly } from './overflow.js';
 import { deadLetterRoute, type ExpectedCount, limitOf, type Migration } from './plan/record.js';
 import { messagesText } from './plan/report.js';
 import { reachedQueues, readRoutes } from './plan/routes.js';
@@ -178,6 +178,7 @@ async function letIn(run: MigrationRun): Promise<void> {
   const { vhost, queues, defaultQueueType: type } = run.record;
   if (type !== undefined && ofType('quorum', queues, await run.queues()).length === queues.length)
     await changeVhost(run.engine.cluster, vhost, { default_queue_type: type, defaultqueuetype: type });
+  if (run.record.access !== undefined) await restoreOverflowEarly(run);
   await restoreAccess(run);
 }
 

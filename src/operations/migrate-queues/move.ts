@@ -111,11 +111,11 @@ export async function moveMessages(
     await run.wait(() => stopShovels(run, route).then(() => true), { timeout: stalledSeconds });
     if (refilled.size > 0 && fewest === 0) {
       const hint =
-        'A static shovel, a plugin or the dead letters of another queue fill them. Stop that source, then continue.';
+        'A federation link, a static shovel or the dead letters of another queue fill them. Stop that source, then continue.';
       throw new TimedOut(`messages still arrive in ${joinNames([...refilled])}`, { hint, cause });
     }
     const stuck = moves.filter(({ name }) => active.has(name)).map(({ source }) => source);
-    const hint = `An alarm or a full target queue stops a shovel; the broker's log has the reason. A static shovel can also keep the source filled. Check: ${commandToType('health')}`;
+    const hint = `An alarm or a full target queue stops a shovel; the broker's log has the reason. A federation link or static shovel can also keep the source filled. Check: ${commandToType('health')}`;
     throw new TimedOut(`messages do not leave ${joinNames(stuck) || route.from}: ${cause.message}`, { hint, cause });
   }
 }

@@ -78,13 +78,25 @@ export async function refuseOverflow(run: MigrationRun, vhost: string, names: re
   return dropping.length === 0;
 }
 
+/**
+ * Undoes `refuseOverflow` before clients return, because one more message would put a full queue above its limit. If a
+ * queue is not within its limits, only consumers can help, and `restoreOverflow` reports it later.
+ */
+export async function restoreOverflowEarly(run: MigrationRun): Promise<void> {
+  const { vhost, done } = run.record;
+  try {
+    // `move-in` ends with current counts. The time limit leaves room for two samples at the default interval.
+    await removeWithinLimits(run, vhost, { hasCurrentCounts: done.includes('move-in'), timeout: 12 });
+  } catch (error) {
+    if (!(error instanceof TimedOut)) throw error;
+    run.warn(`clients return while full queues of ${vhost} refuse new messages: ${error.message}`);
+  }
+}
+
 /** Undoes `refuseOverflow`. Throws CheckFailed, and changes nothing, unless every queue is within its limits. */
 export async function restoreOverflow(run: MigrationRun, vhost: string): Promise<void> {
-  const queues = [...(await run.queues(vhost)).values()].filter(
-    (queue) => isProtected(queue) && typeOfQueue(queue) === 'quorum',
-  );
   try {
-    if (queues.length > 0 && !allowsLoss(run)) await awaitWithinLimits(run, vhost, queues);
+    await removeWithinLimits(run, vhost);
   } catch (cause) {
     if (!(cause instanceof TimedOut)) throw cause;
     const again = (acceptsLoss: boolean) =>
@@ -93,15 +105,33 @@ export async function restoreOverflow(run: MigrationRun, vhost: string): Promise
         : commandToType('migrate-queues resume', [], { 'allow-missing-messages': acceptsLoss });
     const hint = [
       `Clients may use ${vhost}. Until the run ends, a full queue there refuses new messages instead of dropping old ones.`,
-      `Let consumers empty the queue, or raise its limit. Then: ${again(false)}`,
+      `Let consumers empty the queue, or raise a limit that it exceeds. Then: ${again(false)}`,
       `To let it drop any excess: ${again(true)}`,
     ].join('\n');
     throw new CheckFailed(`a length limit could still drop moved messages: ${cause.message}`, { hint, cause });
   }
+}
+
+interface Waiting {
+  readonly hasCurrentCounts?: boolean;
+  /** Seconds. Default: the time limit of the state. */
+  readonly timeout?: number;
+}
+
+async function removeWithinLimits(run: MigrationRun, vhost: string, waiting: Waiting = {}): Promise<void> {
+  const queues = [...(await run.queues(vhost)).values()].filter(
+    (queue) => isProtected(queue) && typeOfQueue(queue) === 'quorum',
+  );
+  if (queues.length > 0 && !allowsLoss(run)) await awaitWithinLimits(run, vhost, queues, waiting);
   await removeTemporaryPolicies(run, vhost, prefix);
 }
 
-async function awaitWithinLimits(run: MigrationRun, vhost: string, queues: readonly Queue[]): Promise<void> {
+async function awaitWithinLimits(
+  run: MigrationRun,
+  vhost: string,
+  queues: readonly Queue[],
+  { hasCurrentCounts, ...timeLimit }: Waiting,
+): Promise<void> {
   const { api, record } = run;
   const policyOf = await readPolicies(run, vhost);
   const limit = (key: string, queue: Queue) => limitOf(key, queue.arguments, policyOf(queue));
@@ -114,7 +144,7 @@ async function awaitWithinLimits(run: MigrationRun, vhost: string, queues: reado
   );
   if (doubtful.length === 0) return;
   const readsSizes = doubtful.some(hasByteLimit) && !(await hasStatisticsDisabled(api));
-  await awaitQuorumCounts(run);
+  if (!hasCurrentCounts) await awaitQuorumCounts(run);
   const ask = async () => {
     const found = await run.queues(vhost);
     const samples = readsSizes ? await listQueues(api, vhost, ['messages', 'message_bytes', 'open_files']) : [];
@@ -137,5 +167,5 @@ async function awaitWithinLimits(run: MigrationRun, vhost: string, queues: reado
     return true;
   };
   // The broker collects counts and sizes separately, so one answer can mix two samples.
-  await run.wait(ask, { every: 1000, times: 2 });
+  await run.wait(ask, { every: 1000, times: 2, ...timeLimit });
 }

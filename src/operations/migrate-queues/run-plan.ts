@@ -23,6 +23,7 @@ import { entersWithoutConnection } from './plan/link-uris.js';
 import { planMigration } from './plan/migration-plan.js';
 import { directionOf, type Migration, readMigrations } from './plan/record.js';
 import { messagesText, speedText, vhostLines } from './plan/report.js';
+import { federatedExchanges } from './plan/routes.js';
 import { referenceSpeed, totalOf } from './plan/speed.js';
 import { takeMigrationSurvey } from './plan/survey.js';
 import { convertedQueues, planVhost } from './plan/vhost-plan.js';
@@ -138,7 +139,12 @@ async function planStart(
         );
   return {
     migration: { way, vhost, into, skipsFederation, queues, copies, defaultQueueType, predictedSeconds, done: [] },
-    details: [...vhostLines(plan, survey.version), ...(queues.length === 0 ? [] : [speedText(speed)])],
+    details: [
+      ...vhostLines(plan, survey.version),
+      ...(queues.length === 0
+        ? []
+        : [...(into === undefined ? [overflowText(vhost, overrides)] : []), speedText(speed)]),
+    ],
     verdicts: [...verdicts, ...(queues.length === 0 ? [] : links)],
   };
 }
@@ -171,6 +177,12 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
       `shovels or federation upstreams still use ${from}; delete them or point them to ${to}`,
     ),
     ...about(
+      'links',
+      'warning',
+      survey.vhosts.flatMap(({ routes }) => federatedExchanges(routes)).map((name) => ({ name })),
+      `a busy federation link keeps ${from} from becoming empty; first move the upstreams and policies of these exchanges to ${to}`,
+    ),
+    ...about(
       'queues',
       'warning',
       queues.filter((queue) => !isMovable(queue)),
@@ -192,12 +204,15 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
     verdicts,
     details: [
       `Closes virtual host ${from}, and moves ${messagesText(messages)} to ${to}.`,
-      ...(overrides.includes('missing-messages')
-        ? []
-        : [`Meanwhile, a full queue in ${to} refuses new messages instead of dropping old ones.`]),
+      overflowText(to, overrides),
     ],
   };
 }
+
+const overflowText = (vhost: string, overrides: RunOptions['overrides']): string =>
+  overrides.includes('missing-messages')
+    ? `With --allow-missing-messages, a queue in ${vhost} drops what exceeds its length limit.`
+    : `During the move, a temporary policy makes a full queue in ${vhost} refuse new messages instead of dropping old ones.`;
 
 const about = (
   check: string,

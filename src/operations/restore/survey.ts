@@ -28,10 +28,9 @@ import {
 import { fitsLogin } from '../../cluster/password-hash.js';
 import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
-import { belongsToMigration, migrationKinds, withoutMigration } from '../../cluster/runs/migration-objects.js';
+import { hasMigration, withoutMigration } from '../../cluster/runs/migration-objects.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
-import { utf8Chunks } from '../../text-input.js';
 import type { BackedUpNode, Manifest } from '../backup-files/backup-directory.js';
 import { listConfigurationFiles } from '../backup-files/configuration.js';
 import { verifyBackupParts } from '../backup-files/verify.js';
@@ -115,16 +114,8 @@ export async function readBackupDefinitions(directory: string, { definitions }: 
   const whole = await read(await fileSource(join(directory, definitions.path)));
   const linkless = hasLinkExchanges(whole.objects) ? withoutLinkExchanges(whole.source) : whole.source;
   const omitsMigration = hasMigration(whole.objects);
-  const source = omitsMigration
-    ? { name: linkless.name, chunks: () => withoutMigration(utf8Chunks(linkless.chunks(), linkless)) }
-    : linkless;
+  const source = omitsMigration ? withoutMigration(linkless) : linkless;
   return { ...(source === whole.source ? whole : await read(source)), omitsMigration };
-}
-
-function hasMigration(objects: DefinedObjects): boolean {
-  for (const kind of migrationKinds)
-    for (const { record } of objects.ofKind(kind)) if (belongsToMigration(kind, record)) return true;
-  return false;
 }
 
 /** Predicts the effect of an import, without the objects of federation links. Throws if the export fails. */

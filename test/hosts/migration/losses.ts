@@ -128,6 +128,15 @@ export function describeLosses(lab: () => Lab): void {
       expect(JSON.stringify(await scene.in('GET', 'policies/V', undefined, vhost))).not.toContain('reject-publish');
     });
 
+    test('a full ring buffer accepts publishers as soon as they return', async () => {
+      await scene.fill('orders', 5, { args: { 'x-max-length': 5, 'x-max-length-bytes': 100_000 } });
+      await ends(137, on('run'), (write) => /^PUT .*\/permissions\//.test(write) && write.includes(scene.app));
+      for (const body of ['5', '6', '7'])
+        await scene.client(async (channel) => channel.sendToQueue('orders', Buffer.from(body)));
+      await ends(0, ['resume']);
+      expect(await contents()).toEqual(numbers(8).slice(3));
+    });
+
     test('properties that exceed a byte limit cost no message', async () => {
       const properties = { headers: { trace: 't'.repeat(2000) } };
       await scene.fill('orders', 100, { args: { 'x-max-length-bytes': 150_000 }, properties });

@@ -1,10 +1,9 @@
 import { commandToType } from '../../../advice.js';
 import type { ClusterNode } from '../../../api/nodes.js';
-import { type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
+import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import { hasFeature } from '../../../cluster/capabilities.js';
 import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
 import { counted } from '../../../format/prose.js';
-import { about } from './findings.js';
 import { knownPart, measuringBytes, measuringPrefix } from './speed.js';
 import type { MigrationSurvey } from './survey.js';
 import {
@@ -25,7 +24,7 @@ export function clusterVerdicts(
   const seen = survey.nodes.every(({ disk_free }) => typeof disk_free === 'number');
   const diskBytes = plans.reduce((sum, plan) => sum + leastDiskBytes(plan), 0);
   const unsized = plans.filter(({ bytes }) => bytes === null);
-  const unknown = about('warning', unsized, 'not checked in full, because the size of the backlog is unknown in');
+  const unknown = unsized.map(({ name }) => notChecked(`the size of the backlog in ${name} is unknown`));
   const isMemoryKnown = isAtLeast(survey.version, '3.10.0') && plans.every(({ messages }) => messages !== null);
   return [
     ...toVerdicts('nodes', [...unfitNodes(survey), ...nodeWarnings(survey)], 'all nodes run without alarms', seen),
@@ -142,11 +141,8 @@ const authorisation = ({ settings }: MigrationSurvey, into: string | undefined):
         ];
   });
 
-const notReported = (node: string, figure: string): RunFinding => ({
-  level: 'warning',
-  node,
-  message: `not checked, because the node does not report its ${figure}`,
-});
+const notReported = (node: string, figure: string): RunFinding =>
+  notChecked(`the node does not report its ${figure}`, node);
 
 const smallDisks = ({ nodes }: MigrationSurvey, bytes: number): readonly RunFinding[] =>
   nodes.flatMap(({ name = '', disk_free: free, disk_free_limit: limit }) => {

@@ -1,9 +1,9 @@
 import type { Queue } from '../../../api/queues.js';
 import type { RunFinding } from '../../../checks/preflight/verdict.js';
 import { typeOfQueue } from '../../../cluster/definitions/quorum/convert.js';
-import { about } from './findings.js';
+import { about, finding } from './findings.js';
 import { deadLetterRoute } from './record.js';
-import { bindingText, reachedQueues, voidAdvice, voidBindings, voidProblem } from './routes.js';
+import { bindingText, federatedExchanges, reachedQueues, voidAdvice, voidBindings, voidProblem } from './routes.js';
 import type { VhostSurvey } from './survey.js';
 import { convertedQueues, isCopied, type VhostPlan } from './vhost-plan.js';
 import { policyDefinitionOf } from './window-checks.js';
@@ -12,7 +12,7 @@ import { policyDefinitionOf } from './window-checks.js';
 export function routeFindings(vhost: VhostSurvey, plan: VhostPlan, version: string): readonly RunFinding[] {
   return [
     ...lostBindings(vhost, plan),
-    ...(plan.into === undefined ? [] : subscribers(vhost, plan.into)),
+    ...(plan.into === undefined ? manyFedQueues(vhost, plan) : subscribers(vhost, plan.into)),
     ...(plan.federates ? changedKeys(vhost, version) : []),
   ];
 }
@@ -32,6 +32,13 @@ function lostBindings({ routes, queues }: VhostSurvey, plan: VhostPlan): readonl
     voidProblem,
     advice,
   );
+}
+
+function manyFedQueues({ routes }: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
+  const fed = new Set(federatedExchanges(routes).flatMap((exchange) => reachedQueues(routes, { exchange })));
+  const count = convertedQueues(plan).filter(({ name }) => fed.has(name)).length;
+  const message = `federated exchanges lead to ${count} queues, and each gets a shovel with two connections at the same time\nTo lower that load, convert them in parts with --pattern.`;
+  return finding(count > 50, 'warning', message);
 }
 
 const isFederated = (queue: Queue): boolean => isCopied(queue) && typeOfQueue(queue) !== 'stream';

@@ -32,6 +32,9 @@ export async function readRoutes(api: ManagementApi, vhost: string): Promise<Rou
   return routes;
 }
 
+export const federatedExchanges = (routes: Routes): readonly string[] =>
+  [...routes].filter(([, { isFederated }]) => isFederated).map(([name]) => name);
+
 export const hasFederationKey = (definition: object = {}): boolean =>
   Object.keys(definition).some((key) => key.startsWith('federation-upstream'));
 

@@ -133,7 +133,9 @@ function limits(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
       'queues hold more than the length limit of their quorum queue',
       'Let consumers shorten them, or raise the limit.',
     ),
-    ...about('warning', unchecked, 'length limits were not checked, because the backlog is unknown for'),
+    ...about('warning', unchecked, 'length limits were not checked, because the backlog is unknown for').map(
+      (found): RunFinding => ({ ...found, unchecked: true }),
+    ),
     ...about('warning', withTtl, 'the message TTL starts again when messages move'),
     ...finding(
       connections >= 0 && connections < 2,
@@ -145,7 +147,11 @@ function limits(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
 
 const exceeds = (amount: number | null, limit: number): boolean => amount !== null && amount > limit;
 
-function overflow({ version }: MigrationSurvey, vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
+function overflow(
+  { version, hasStatistics }: MigrationSurvey,
+  vhost: VhostSurvey,
+  plan: VhostPlan,
+): readonly RunFinding[] {
   const filled = convertedQueues(plan).filter(({ messages }) => messages !== 0);
   const tight = filled.filter(({ messages, bytes, arguments: args, after }) => {
     if (messages === null || bytes === null || !countsProperties(version)) return false;
@@ -163,7 +169,16 @@ function overflow({ version }: MigrationSurvey, vhost: VhostSurvey, plan: VhostP
       tight,
       `quorum queues count properties and headers towards max-length-bytes, and ${bytesPerEntry} bytes of them in each message would overfill`,
       'Let consumers shorten these queues, or raise the limit.',
-    ).map((found): RunFinding => ({ ...found, override: 'missing-messages' })),
+    ),
+    ...about(
+      'warning',
+      hasStatistics
+        ? []
+        : filled.filter((queue) =>
+            Number.isFinite(limitOf('max-length-bytes', queue.arguments, queue.after.definition)),
+          ),
+      'without statistics their size is unknown, so the clean-up pauses until consumers have emptied these queues with max-length-bytes',
+    ),
     ...about(
       'warning',
       dropping,
