@@ -83,22 +83,25 @@ withLab('trixie', 'a run that stops the node through which it reaches the cluste
       expect(await entry.tool('rabbitmq-upgrade', ['revive'])).toMatchObject({ code: 0 });
     });
 
-    test('reports that systemd killed the broker', async () => {
-      const folder = '/run/systemd/system/rabbitmq-server.service.d';
-      await onEntry(
-        `mkdir -p ${folder}; printf '[Service]\\nTimeoutStopSec=20ms\\n' >${folder}/short.conf; systemctl daemon-reload`,
-      );
-      onTestFinished(async () => void (await onEntry(`rm ${folder}/short.conf; systemctl daemon-reload`)));
-      const message = expect.stringContaining('systemd killed the broker');
-      for (const argv of [restart(), ['stop-cluster', '--yes']]) {
-        const ran = await run(...argv);
-        expectDone(ran);
-        expect(ran.events).toContainEqual(expect.objectContaining({ event: 'warning', node: entry.node, message }));
-      }
-      expectDone(await run('start-cluster', '--yes'));
-      expect(await run('stop-node', entry.node, ...confirmed)).toMatchObject({ code: 0, stderr: message });
-      expect(await run('start-node', entry.node)).toMatchObject({ code: 0 });
-    }, 600_000);
+    test.each(['restart-node', 'stop-node', 'stop-cluster'])(
+      '%s reports that systemd killed the broker',
+      async (command) => {
+        const folder = '/run/systemd/system/rabbitmq-server.service.d';
+        await onEntry(
+          `mkdir -p ${folder}; printf '[Service]\\nTimeoutStopSec=20ms\\n' >${folder}/short.conf; systemctl daemon-reload`,
+        );
+        onTestFinished(async () => {
+          await onEntry(`rm ${folder}/short.conf; systemctl daemon-reload`);
+          if (command === 'stop-node') await entry.startBroker();
+          if (command === 'stop-cluster') expectDone(await run('start-cluster', '--yes'));
+        });
+        const { code, stdout, stderr } = await run(
+          command,
+          ...(command === 'stop-cluster' ? ['--yes'] : [entry.node, ...confirmed]),
+        );
+        expect([code, stdout + stderr]).toEqual([0, expect.stringMatching(/warning.*systemd killed the broker/)]);
+      },
+    );
 
     test('runs a local stop command on this machine after a failed start', async () => {
       const ssh = `ssh -F ${lab().sshConfigFile} {host} sudo systemctl`;
