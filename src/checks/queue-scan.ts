@@ -5,7 +5,7 @@ import type { AnsweringNode } from './snapshot.js';
 
 export interface ScannedQueue {
   readonly queue: Queue;
-  /** If false, the queue lacks its mirrors, and any counts come from the queue itself. */
+  /** If false, the queue may lack its mirrors, and any counts come from the queue itself. */
   readonly hasStatistics: boolean;
 }
 

@@ -87,7 +87,7 @@ async function judgeQueues(
     if (isLeaderless(queue)) leaderless.push(name);
     else if (queue.state === undefined || isStreamWithoutPlacement(queue)) unknown.leaders.push(name);
     if (hasStaleMirror(queue)) mirrors.push({ name: queue.name ?? '', vhost: queue.vhost ?? '/' });
-    else if (!hasStatistics && mayBeMirrored(queue)) unknown.mirrors.push(name);
+    else if (!hasStatistics && mayHaveUnlistedMirrors(queue)) unknown.mirrors.push(name);
     measure('queue-length', queue.messages);
     if (!isStream) measure('unacknowledged', queue.messages_unacknowledged);
   });
@@ -107,8 +107,8 @@ async function judgeQueues(
 }
 
 /** Only a policy adds mirrors. A queue that reports no count has not reported its policy either. */
-const mayBeMirrored = ({ type, policy, messages }: Queue): boolean =>
-  type === 'classic' && (Boolean(policy) || messages === undefined);
+const mayHaveUnlistedMirrors = ({ type, policy, messages, slave_nodes: mirrors }: Queue): boolean =>
+  type === 'classic' && !Array.isArray(mirrors) && (Boolean(policy) || messages === undefined);
 
 /** With `management.enable_queue_totals`, the list never names the node of a stream. */
 const isStreamWithoutPlacement = ({ type, state, leader, node }: Queue): boolean =>

@@ -128,3 +128,8 @@ test('does not call a stream leaderless because the totals omit its node', async
   const report = await healthWith(queue('audit', { type: 'stream', node: undefined }));
   expect(report).toMatchObject({ findings: [], notChecked: [{ check: 'leaders' }, { check: 'queue-length' }] });
 });
+
+test('checks the mirrors that a queue lists without statistics', async () => {
+  const mirrored = queue('ha', { policy: 'ha', slave_nodes: ['b'], synchronised_slave_nodes: ['b'] });
+  expect((await healthOf([{ version: '3.13.7', answers: { 'GET queues': [mirrored] } }])).passed).toContain('mirrors');
+});

@@ -40,7 +40,7 @@ withLab('trixie', 'the advice of health while a dead run keeps clients out', (la
 
   test('a migration that was killed on another machine', async () => {
     await killMigration('desk', ['unshare', '--uts', 'sh', '-c', 'hostname desk && exec "$@"', 'sh']);
-    await follow('migrate-queues abort --take-over', report, typing);
+    await follow('migrate-queues abort --take-over', report, { ...typing, code: 76 });
     await expectGone('keeps all clients out', report);
   });
 
