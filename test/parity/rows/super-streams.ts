@@ -19,6 +19,11 @@ const json = ['--formatter', 'json'];
 const add = (...words: string[]): Row => toolRow('add_super_stream', 'orders', ...words);
 /** Creates a super stream, over HTTP on versions that support it. */
 const makes = (...words: string[]): Row => ({ ...add(...words), setup: blank, probes, asksTool: '4.1.1' });
+/** HTTP checks permissions since 4.2.6, and rabbitctl then uses the node tool. */
+const withoutPermission = (row: Row): readonly Row[] => [
+  { ...row, until: '4.2.6', asksTool: '4.1.1' },
+  { ...row, since: '4.2.6', asksTool: true },
+];
 const limits = ['--max-length-bytes', '20gb', '--stream-max-segment-size-bytes', '500mb', '--max-age', 'P1DT2H30M5S'];
 /** The user who creates a virtual host over HTTP gets full permissions in it. */
 const elsewhere = [remove(`vhosts/${segment('su/per é')}`), put(`vhosts/${segment('su/per é')}`)];
@@ -49,13 +54,13 @@ export const superStreamRows: readonly Row[] = [
     probes: [get(`queues/${segment('su/per é')}?columns=name,arguments`)],
   },
   // No user may write there, but the node tool checks no permissions.
-  {
+  ...withoutPermission({
     ...add('-p', 'su/per é'),
-    ...{ name: 'add_super_stream where the user has no permissions', asksTool: true },
+    name: 'add_super_stream where the user has no permissions',
     setup: [...elsewhere, remove(`permissions/${segment('su/per é')}/ops`)],
-  },
+  }),
   // Before 4.0 the tool's stack trace lists its options, and rabbitctl adds --plugins-dir.
-  { ...add('-p', 'nowhere'), asksTool: true, since: '4.0.0' },
+  ...withoutPermission({ ...add('-p', 'nowhere'), since: '4.0.0' }),
   { ...add('--partitions', '3'), name: 'add_super_stream that is there', setup: [made], asksTool: '4.1.1' },
   { ...add(...json), name: 'add_super_stream that is there, as JSON', setup: [made], asksTool: '4.1.1' },
   {
