@@ -6,8 +6,11 @@ import { type Properties, type Term, Tuple } from '../format/erlang/term.js';
 import type { Rows } from '../format/result.js';
 import { type Feature, hasFeature } from './capabilities.js';
 
-/** Converts policies to rows for the list commands, with definitions as JSON text. */
-export const policyRows = (policies: readonly Policy[]): Rows => ({
+/** Converts policies to rows for the list commands, by default with definitions as JSON text. */
+export const policyRows = (
+  policies: readonly Policy[],
+  definitionCell: (definition: object) => Term = printJson,
+): Rows => ({
   kind: 'rows',
   columns: ['vhost', 'name', 'pattern', 'apply-to', 'definition', 'priority'],
   rows: policies.map((policy) => [
@@ -15,11 +18,15 @@ export const policyRows = (policies: readonly Policy[]): Rows => ({
     policy.name ?? '',
     policy.pattern ?? '',
     policy['apply-to'] ?? 'all',
-    printJson(policy.definition ?? {}),
+    definitionCell(policy.definition ?? {}),
     policy.priority ?? 0,
   ]),
   streamed: false,
 });
+
+/** The lists of mirroring policies have each definition as a list of pairs. */
+export const mirroringPolicyRows = (policies: readonly Policy[]): Rows =>
+  policyRows(policies, (definition) => Object.entries(definition).map(([key, value]) => new Tuple(key, value)));
 
 /**
  * Converts policies to rows for list_policies_that_match. Definitions are terms, which its table joins without
@@ -47,7 +54,7 @@ function concatTerms(terms: readonly Term[], { otp }: { readonly otp: number }):
   return text;
 }
 
-/** Returns a policy's JSON form. Before 4.3, the definition is a list of pairs. */
+/** Returns a policy's JSON form. Before 4.2.6, the definition is a list of pairs. */
 export function policyJson(policy: Policy, rabbitmq: string): Properties {
   const { definition = {} } = policy as { readonly definition?: Properties };
   return {

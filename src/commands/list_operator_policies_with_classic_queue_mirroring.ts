@@ -1,6 +1,6 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { listMirroringPolicies } from '../cluster/mirroring.js';
-import { policyRows } from '../cluster/policies.js';
+import { mirroringPolicyRows } from '../cluster/policies.js';
 import type { Result } from '../format/result.js';
 
 export default class ListOperatorPoliciesWithClassicQueueMirroring extends ListCommand<
@@ -18,6 +18,6 @@ export default class ListOperatorPoliciesWithClassicQueueMirroring extends ListC
 
   async run(): Promise<Result> {
     const policies = await listMirroringPolicies(this.context, 'operator-policies');
-    return policies === undefined ? this.nodeTool() : policyRows(policies);
+    return policies === undefined ? this.nodeTool() : mirroringPolicyRows(policies);
   }
 }

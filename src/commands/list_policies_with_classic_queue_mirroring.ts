@@ -1,6 +1,6 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { listMirroringPolicies } from '../cluster/mirroring.js';
-import { policyRows } from '../cluster/policies.js';
+import { mirroringPolicyRows } from '../cluster/policies.js';
 import type { Result } from '../format/result.js';
 
 export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
@@ -18,6 +18,6 @@ export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
 
   async run(): Promise<Result> {
     const policies = await listMirroringPolicies(this.context, 'policies');
-    return policies === undefined ? this.nodeTool() : policyRows(policies);
+    return policies === undefined ? this.nodeTool() : mirroringPolicyRows(policies);
   }
 }

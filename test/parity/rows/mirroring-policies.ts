@@ -19,6 +19,7 @@ const withPolicies = (tool: NonNullable<Row['tool']>, ...argv: string[]): Row =>
 /** The commands that work only on 3.13, where they have something to report. */
 export const mirroringPolicyRows: readonly Row[] = [
   ...[
+    'check_if_any_deprecated_features_are_used',
     'check_if_cluster_has_classic_queue_mirroring_policy',
     'list_policies_with_classic_queue_mirroring',
     'list_operator_policies_with_classic_queue_mirroring',

@@ -144,7 +144,7 @@ export const nodeFactChangeRows: readonly Row[] = [
   ...[[], ['--formatter', 'json'], ['-s']].map(
     (words): Row => ({
       ...diagnostics('check_if_any_deprecated_features_are_used', ...words),
-      ...{ name: `deprecated features in use ${words.join(' ')}`, setup: [transient], since: '3.13.0', code: 69 },
+      ...{ name: `deprecated features in use ${words.join(' ')}`, setup: [transient], since: '4.0.4', code: 69 },
     }),
   ),
   ...[[], ['-s'], ['--formatter', 'json']].map(
