@@ -24,7 +24,7 @@ describe.each([
     const { result, seen } = await runCommand(command, { rabbitmq: '3.13.7', answers });
     expect(requests(seen).toSorted()).toEqual([`GET ${kind}`, 'GET whoami']);
     expect(result).toMatchObject({
-      rows: [['a b', 'mirrors', '.', 'all', '{"ha-mode":"exactly","ha-params":2}', 1]],
+      rows: [['a b', 'mirrors', '.', 'all', [new Tuple('ha-mode', 'exactly'), new Tuple('ha-params', 2)], 1]],
     });
   });
 
