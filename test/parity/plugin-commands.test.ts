@@ -23,6 +23,7 @@ const pluginsOf = ({ version }: Lab): readonly string[] => [
     ...(isSince(version, '4.2.6') ? ['rabbitmq_auth_backend_cache', 'rabbitmq_trust_store'] : []),
   ],
 ];
+const enabledPlugins = '/etc/rabbitmq/enabled_plugins';
 const isSince = (version: string, first: string): boolean => compareVersions(version, first) >= 0;
 
 // Commands that plugins add. The plugins are enabled while these rows run.
@@ -44,7 +45,10 @@ describeRows(
     prepare: async (lab) => {
       await fillTrustStore(lab);
       await changePlugins(lab, 'set', ['rabbitmq_management', ...pluginsOf(lab)]);
+      // The rows run each tool as rabbitmq, but RabbitMQ's own packages give this file to root.
+      await onFirstHost(lab, 'chown', 'rabbitmq', enabledPlugins);
       return async () => {
+        await onFirstHost(lab, 'chown', '--reference=/etc/rabbitmq', enabledPlugins);
         await lab.hosts[0]?.reset();
       };
     },

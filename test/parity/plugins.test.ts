@@ -25,7 +25,12 @@ describeRows(
     batched: true,
     prepare: async (lab) => {
       await blankFirstHost(lab);
-      await onFirstHost(lab, 'sh', '-c', `cp ${settings} ${settings}.before; echo "${places}" >> ${settings}`);
+      await onFirstHost(
+        lab,
+        'sh',
+        '-c',
+        `touch ${settings}; cp ${settings} ${settings}.before; echo "${places}" >> ${settings}`,
+      );
       await changePlugins(lab, 'enable', pluginsOf(lab));
       const clients = await startPluginClients(lab);
       await until('HTTP to know of all clients', () => areKnown(lab), { every: 500 });

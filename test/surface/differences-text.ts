@@ -32,7 +32,7 @@ const tail = `
 - \`add_vhost --tags a,b\` on 3.10 stores a list, as later versions do. The tool of 3.10 stores one string.
 - \`add_user NAME -q\` and \`-s\` read the password from stdin on every version; since 3.12.12 the tool waits for ever.
 - From 3.11.17 to 3.13, changing a virtual host over HTTP adds \`default_queue_type: undefined\` to its metadata if it has no default
-  queue type. The tool adds no key.
+  queue type. The tool adds no key. \`import_definitions\` omits this value, which the broker would take for the name of a type.
 - \`encode\` reads only the passphrase from stdin. Without a value it exits with 64.
 - rabbitctl supports RabbitMQ 3.8 and later. On older versions many commands work over HTTP, and the others name this limit.
 - From 3.11.0 to 4.0.3, HTTP can close only a connection that the statistics list, so rabbitctl waits a few seconds for a new one.

@@ -6,6 +6,7 @@ import { getOverview, identityColumns } from '../../api/overview.js';
 import { deletePermission } from '../../api/permissions.js';
 import { type PolicyDefinition, putPolicy } from '../../api/policies.js';
 import { isFound } from '../../api/refusals.js';
+import { asRecord } from '../../api/shapes.js';
 import { whoAmI } from '../../api/users.js';
 import { listVhosts } from '../../api/vhosts.js';
 import { CliError, DataError, NotPermitted } from '../../errors.js';
@@ -62,7 +63,9 @@ async function sendDefinitions(
   api: ManagementApi,
   { source, objects, vhost, ...options }: Omit<ImportOptions, 'warn'>,
 ): Promise<void> {
-  const chunks = () => utf8Chunks(source.chunks(), source);
+  const text = () => utf8Chunks(source.chunks(), source);
+  const needsRepair = [...(objects?.ofKind('vhosts') ?? [])].some(({ record }) => hasUndefinedType(record));
+  const chunks = needsRepair ? () => rewriteList(text(), 'vhosts', (all) => all.map(withoutUndefinedType)) : text;
   const policies = [...(objects?.ofKind('parameters') ?? [])].map(({ record }) => record).filter(isOperatorPolicy);
   const version = policies.length === 0 ? undefined : (await getOverview(api, identityColumns)).rabbitmq_version;
   if (version === undefined || hasFeature(version, 'import_of_operator_policies'))
@@ -81,6 +84,19 @@ async function sendDefinitions(
       },
     );
   }
+}
+
+const hasUndefinedType = (vhost: unknown): boolean =>
+  asRecord(asRecord(vhost).metadata).default_queue_type === 'undefined';
+
+/**
+ * 3.11.17 to 3.13 export the word "undefined" for a virtual host that was updated without a default queue type. An
+ * import takes it for the name of a type, and on 3.13.7 stops halfway if the virtual host exists.
+ */
+function withoutUndefinedType<Vhost>(vhost: Vhost): Vhost {
+  if (!hasUndefinedType(vhost)) return vhost;
+  const { default_queue_type: _, ...metadata } = asRecord(asRecord(vhost).metadata);
+  return { ...vhost, metadata };
 }
 
 interface RevokeOptions {

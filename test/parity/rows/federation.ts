@@ -45,7 +45,7 @@ export const federationRows: readonly Row[] = [
   { argv: ['federation_status', ...json], setup: linked, mask, unordered: true },
   { argv: ['federation_status', '--only-down', ...json], setup: linked, mask, unordered: true },
   // Since Erlang 26 the tool prints keys in the order of its atom table.
-  ...[{ until: '4.0.0' }, { since: '4.0.0', asksTool: true as const }].flatMap((versions): readonly Row[] => [
+  ...[{ until: '3.12.0' }, { since: '3.12.0', asksTool: true as const }].flatMap((versions): readonly Row[] => [
     { argv: ['federation_status', '--only-down'], setup: linked, mask, ...versions },
     { argv: ['federation_status'], name: 'federation_status of one that runs', setup: alone, mask, ...versions },
   ]),

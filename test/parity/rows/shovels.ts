@@ -48,7 +48,7 @@ const waiting: readonly Step[] = [
   shovel('waits', 'amqp://127.0.0.1:5999'),
   isListed('waits', 'starting'),
 ];
-const waits: Partial<Row> = { setup: waiting, probes: [remove(`parameters/shovel/${root}/waits`)], since: '4.0.0' };
+const waits: Partial<Row> = { setup: waiting, probes: [remove(`parameters/shovel/${root}/waits`)], since: '3.12.0' };
 /** Each retry changes the timestamp. */
 const changed = { columns: ['last_changed'], text: /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d/g };
 const probes: readonly Step[] = [{ method: 'GET', path: 'parameters/shovel' }];
@@ -59,20 +59,24 @@ export const shovelRows: readonly Row[] = [
   { argv: ['shovel_status'], name: 'shovel_status of none' },
   { argv: ['shovel_status', ...json], setup: running, mask: changed },
   // Since Erlang 26 the tool prints columns in the order of its atom table.
-  ...[{ until: '4.0.0' }, { since: '4.0.0', asksTool: true as const }].map(
+  ...[{ until: '3.12.0' }, { since: '3.12.0', asksTool: true as const }].map(
     (versions): Row => ({ argv: ['shovel_status'], setup: running, mask: changed, ...versions }),
   ),
   // Later versions do not list the shovel between retries.
   {
-    ...{ argv: ['shovel_status', ...json], name: 'shovel_status of one that starts', until: '4.0.0' },
+    ...{ argv: ['shovel_status', ...json], name: 'shovel_status of one that starts', until: '3.12.0' },
     ...{ setup: starting, mask: changed },
   },
   {
-    ...{ argv: ['shovel_status'], name: 'shovel_status of one that starts, as text', until: '4.0.0' },
+    ...{ argv: ['shovel_status'], name: 'shovel_status of one that starts, as text', until: '3.12.0' },
     ...{ setup: starting, mask: changed },
   },
   {
-    ...{ argv: ['shovel_status', ...json], name: 'shovel_status of one that runs and one that starts', until: '4.0.0' },
+    ...{
+      argv: ['shovel_status', ...json],
+      name: 'shovel_status of one that runs and one that starts',
+      until: '3.12.0',
+    },
     ...{ setup: [...starting, ...running], mask: changed, probes: [remove(`parameters/shovel/${root}/broken`)] },
   },
   { ...waits, argv: ['shovel_status', ...json], name: 'shovel_status of one that waits for an answer', mask: changed },
