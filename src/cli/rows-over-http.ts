@@ -75,7 +75,8 @@ export function refuseColumns(unknown: readonly string[], hint = 'This version o
 /**
  * Converts maps to rows with sorted keys, as the node tools print them before Erlang 26. Since 26, key order varies per
  * VM and HTTP does not expose it. The node tools also misalign maps whose keys differ from the first map's. Throws
- * NotOverHttp if the node tool's text or stream would differ; with --api-only, returns a table of all keys instead.
+ * NotOverHttp if the node tool's text or stream would differ; with --api-only or without `toolWorks`, returns a
+ * table of all keys instead.
  */
 export async function mapsAsRows(
   maps: readonly Properties[],
@@ -85,10 +86,11 @@ export async function mapsAsRows(
     settings,
     version,
   }: Pick<Context<unknown, unknown>, 'outputFormat' | 'flags' | 'settings' | 'version'>,
+  { toolWorks = true } = {},
 ): Promise<Result> {
   const columns = [...new Set(maps.flatMap((map) => Object.keys(map)))].toSorted();
   const sameKeys = maps.every((map) => Object.keys(map).length === columns.length);
-  if (!settings.apiOnly.value) {
+  if (toolWorks && !settings.apiOnly.value) {
     if (outputFormat === 'json' && !sameKeys && flags.formatter === 'json_stream')
       throw new NotOverHttp(mixedKeysReason);
     if (outputFormat !== 'json' && !sameKeys) throw new NotOverHttp(mixedKeysReason);

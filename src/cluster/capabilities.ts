@@ -134,6 +134,8 @@ export const features = {
   restart_shovel_of_any_node: { since: '3.10.0' },
   shovel_status_of_cluster: { since: '3.13.2' },
   protocols_of_starting_shovel: { since: '3.13.3' },
+  // ShovelStatusCommand skips every shovel, because it does not expect the metrics that rabbit_shovel_status added.
+  shovel_status_of_tool_is_empty: { since: '4.1.0', until: '4.1.4' },
   // rabbit_amqp1_0:list also returns AMQP 0-9-1 connections, which crash on the request that follows. With Ranch 2 it
   // at first found no connection at all; later it has a registry.
   amqp10_list_closes_connections: { until: '3.12.5', except: { since: '3.8.16', until: ['3.10.9', '3.11.1'] } },

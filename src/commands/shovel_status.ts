@@ -31,6 +31,7 @@ export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {
     return mapsAsRows(
       shovels.map((shovel) => shovelFields(shovel, rabbitmq)),
       this.context,
+      { toolWorks: !hasFeature(rabbitmq, 'shovel_status_of_tool_is_empty') },
     );
   }
 }

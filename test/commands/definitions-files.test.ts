@@ -186,3 +186,15 @@ it.each(['--json', '--output=json'])(
     expect(JSON.parse(stdout).differences).toHaveLength(120_000);
   },
 );
+
+it('does not import the word "undefined" as a default queue type', async () => {
+  const posted: unknown[] = [];
+  const { port } = await serve(async (request, response) => {
+    if (request.method === 'POST') posted.push(JSON.parse(await bodyOf(request)));
+    json(response, request.url?.includes('/vhosts') ? [{ name: 'a' }, { name: 'b' }] : { name: 'ops' });
+  });
+  const typed = { name: 'b', metadata: { default_queue_type: 'quorum' } };
+  const vhosts = [{ name: 'a', metadata: { description: 'kept', default_queue_type: 'undefined' } }, typed];
+  await importing(saved('undefined.json', { vhosts }), {}, { api: api({ url: `http://127.0.0.1:${port}` }) });
+  expect(posted).toEqual([{ vhosts: [{ name: 'a', metadata: { description: 'kept' } }, typed] }]);
+});

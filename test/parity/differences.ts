@@ -180,4 +180,21 @@ export const differences: readonly Difference[] = [
     oursCode: 0,
     reason: 'the operator needs this list before an upgrade to 4.x',
   },
+  {
+    rows: [['shovel_status', '-q']],
+    explains: (tool, ours) => tool === 'exit 0\n[]' && ours.includes('"termination_reason"'),
+    versions: ['4.1.3'],
+    tool: '4.1.0 to 4.1.3 print an empty list with every formatter',
+    ours: 'the shovels, if the plugin rabbitmq_shovel_management is enabled',
+    oursCode: 0,
+    reason: 'an empty list hides shovels that have failed',
+  },
+  {
+    rows: [['export_definitions', '-']],
+    versions: ['4.2.5'],
+    tool: 'includes the exchange amq.rabbitmq.log',
+    ours: 'omits it, like the HTTP API of that version',
+    oursCode: 0,
+    reason: 'the broker declares this exchange itself',
+  },
 ];

@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { importDefinitions, rewriteList } from '../../api/definitions.js';
+import { type Fields, importDefinitions, rewriteList } from '../../api/definitions.js';
 import type { ManagementApi, RequestOptions } from '../../api/management-api.js';
 import { getEffectiveConfiguration } from '../../api/nodes.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
@@ -86,16 +86,15 @@ async function sendDefinitions(
   }
 }
 
-const hasUndefinedType = (vhost: unknown): boolean =>
-  asRecord(asRecord(vhost).metadata).default_queue_type === 'undefined';
+const hasUndefinedType = (vhost: Fields): boolean => asRecord(vhost.metadata).default_queue_type === 'undefined';
 
 /**
  * 3.11.17 to 3.13 export the word "undefined" for a virtual host that was updated without a default queue type. An
  * import takes it for the name of a type, and on 3.13.7 stops halfway if the virtual host exists.
  */
-function withoutUndefinedType<Vhost>(vhost: Vhost): Vhost {
+function withoutUndefinedType(vhost: Fields): Fields {
   if (!hasUndefinedType(vhost)) return vhost;
-  const { default_queue_type: _, ...metadata } = asRecord(asRecord(vhost).metadata);
+  const { default_queue_type: _, ...metadata } = asRecord(vhost.metadata);
   return { ...vhost, metadata };
 }
 

@@ -54,12 +54,18 @@ const changed = { columns: ['last_changed'], text: /\d{4}-\d\d-\d\d \d\d:\d\d:\d
 const probes: readonly Step[] = [{ method: 'GET', path: 'parameters/shovel' }];
 const json = ['--formatter', 'json'];
 
+/** The versions whose text comes from the tool. That of 4.1.0 to 4.1.3 lists no shovels. */
+const byTool = [
+  { since: '3.12.0', until: '4.1.0', asksTool: true },
+  { since: '4.1.4', asksTool: true },
+] as const;
+
 export const shovelRows: readonly Row[] = [
   { argv: ['shovel_status', ...json], name: 'shovel_status of none, as JSON' },
   { argv: ['shovel_status'], name: 'shovel_status of none' },
   { argv: ['shovel_status', ...json], setup: running, mask: changed },
   // Since Erlang 26 the tool prints columns in the order of its atom table.
-  ...[{ until: '3.12.0' }, { since: '3.12.0', asksTool: true as const }].map(
+  ...[{ until: '3.12.0' }, ...byTool].map(
     (versions): Row => ({ argv: ['shovel_status'], setup: running, mask: changed, ...versions }),
   ),
   // Later versions do not list the shovel between retries.
@@ -80,10 +86,11 @@ export const shovelRows: readonly Row[] = [
     ...{ setup: [...starting, ...running], mask: changed, probes: [remove(`parameters/shovel/${root}/broken`)] },
   },
   { ...waits, argv: ['shovel_status', ...json], name: 'shovel_status of one that waits for an answer', mask: changed },
-  {
+  ...byTool.map((versions) => ({
     ...{ ...waits, argv: ['shovel_status'], name: 'shovel_status of one that waits for an answer, as text' },
-    ...{ mask: changed, asksTool: true },
-  },
+    ...{ mask: changed, ...versions },
+  })),
+  { argv: ['shovel_status', '-q'], setup: running, since: '4.1.0', until: '4.1.4' },
   {
     ...{ ...waits, argv: ['shovel_status', ...json], name: 'shovel_status of one that runs and one that waits' },
     ...{ setup: [...waiting, ...running], mask: changed },
