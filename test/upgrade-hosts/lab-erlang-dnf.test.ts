@@ -29,7 +29,8 @@ withOwnLab({ suite: '4.1', hosts: 1, prefix: 'erd' }, 'Erlang with dnf', (lab) =
 
   test('abort restores RabbitMQ, Erlang and its version lock', async () => {
     await startingOnlyOn([host], '26.0.2', async () => {
-      pausedIn(await upgrade('--to', '4.1.3-2.el9', '--erlang', '27', '--skip-trial'), 'start');
+      // With its only node down, a cluster has a readable lock only in this kind of run.
+      pausedIn(await upgrade('--to', '4.1.3-2.el9', '--erlang', '27', '--all-at-once', '--skip-trial'), 'start');
       expect(await installed()).toBe('4.1.3-2.el9 27.3.4-1.el9');
       await abortUpgrade(operator);
     });
