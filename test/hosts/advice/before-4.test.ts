@@ -63,7 +63,7 @@ withOwnLab({ suite: '3.13', hosts: 1, prefix: 'adv' }, 'the advice before an upg
     await awaitText(['rolling-upgrade', 'plan', '--to', '3.13.7', '--khepri'], '✗ khepri: 3.13.7 with Khepri');
     outputOf('the exchange type', await (lab().hosts[0] as LabHost).run(['sh', '-ec', delayedExchange]));
     await awaitText([...plan, '--khepri'], '✗ khepri: rabbit@adv1 runs rabbitmq_delayed_message_exchange');
-    await run('eval', 'rabbit_registry:unregister(exchange, <<"x-delayed-message">>).');
+    await run('-n', 'rabbit@adv1', 'eval', 'rabbit_registry:unregister(exchange, <<"x-delayed-message">>).');
     const upgrade = start('rolling-upgrade', '--to', '4.2.5', '--all-at-once', '--khepri', '--skip-trial', '--yes');
     const { code, stdout, stderr } = await new Watched(upgrade).ended;
     expect(code, stdout + stderr).toBe(0);
