@@ -2,11 +2,16 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import type { Cluster } from '../../src/cluster/cluster.js';
+import type { QueryableMember } from '../../src/cluster/runs/member.js';
 import { readManifest } from '../../src/operations/backup-files/backup-directory.js';
 import { verifyBackupParts } from '../../src/operations/backup-files/verify.js';
+import { claimFile, readMachine } from '../../src/operations/install/machine.js';
 import { readMigrations } from '../../src/operations/migrate-queues/plan/record.js';
 import { planText } from '../../src/operations/progress/plan-text.js';
 import { unfinishedRun } from '../../src/operations/records/journal.js';
+import { getsPackages } from '../../src/operations/records/plan.js';
+import { localHost } from '../../src/ssh/local.js';
+import { hasTarget } from '../../src/ssh/packages/package-manager.js';
 import { run } from '../cli/world.js';
 import { fakeApi } from '../commands/fakes.js';
 
@@ -74,4 +79,31 @@ it.each([
   const found = await readMigrations({ api, members: async () => [{ name: 'rabbit@m1' }] } as unknown as Cluster);
   expect(found).toMatchObject([{ way, vhost: 'shop/stored (ü)', queues: [{ name: 'orders', messages: 20 }] }]);
   expect(found[0]?.done.at(-1)).toBe(lastDone);
+});
+
+/** Commit 85ac811c was killed during these runs. */
+function killedRun(kind: 'create-cluster' | 'upgrade') {
+  const found = unfinishedRun(stored('packages/state/rabbitctl'), kind, { cluster: 'lab', members: ['rabbit@ex1'] });
+  if (found === undefined) throw new Error(`the run of ${kind} was not found`);
+  expect(found.events).toEqual(linesOf(`packages/state/rabbitctl/runs/${found.run}/journal.jsonl`));
+  return found;
+}
+
+it('matches the claim of --install with its run', async () => {
+  const { run: id, plan } = killedRun('create-cluster');
+  // Runs the inspection without sudo, on the stored claim.
+  const inspect = (argv: readonly string[]) => {
+    const script = argv.find((word) => word.includes(claimFile)) ?? '';
+    const env = { CLAIM: stored('packages/install-claim') };
+    return localHost().run(['sh', '-c', script.replaceAll(claimFile, '"$CLAIM"')], { env });
+  };
+  const member = { name: 'rabbit@ex1', node: { host: { name: 'ex1', run: inspect } } } as unknown as QueryableMember;
+  expect((await readMachine(member)).claim).toEqual({ run: id, node: 'rabbit@ex1', stage: 'installed' });
+  expect(planText(plan, [])).toMatch(/create-cluster of lab: 2 nodes.*Erlang 1:27.*14 packages/s);
+});
+
+it('judges an upgrade whose plan names no Erlang by the package of RabbitMQ alone', () => {
+  const { nodes } = killedRun('upgrade').plan;
+  const upgraded = { version: '4.0.5-6+deb13u2+patch1', packages: [] };
+  expect(nodes.map((node) => [getsPackages(node), hasTarget(upgraded, node)])).toEqual([[true, true]]);
 });
