@@ -69,7 +69,8 @@ export const nodeFactRows: readonly Row[] = [
     ...{ name: 'remove_classic_queue_mirroring_from_policies before 3.13' },
     ...{ until: '3.13.0', code: 64 },
   },
-  { argv: ['environment', '--formatter', 'json'], asksTool: '3.10.13' },
+  // Before 4.2.6, the tool's JSON has \uB100 for the escape character of the log colours.
+  { argv: ['environment', '--formatter', 'json'], asksTool: '3.10.13', mask: { text: /\\u(?:001b|b100)/gi } },
   { argv: ['environment', '--dry-run'] },
   ...from('4.0.6', allWays('check_if_metadata_store_is_initialized')),
   ...from('4.0.6', allWays('check_if_metadata_store_is_initialized_with_data')),
