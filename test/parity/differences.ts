@@ -148,7 +148,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['import_definitions', `${importPlace}/whole.bin`, '--format', 'erlang']],
-    versions: ['4.3.6'],
+    versions: since('4.2.5'),
     tool: 'says that the import has begun, and imports nothing: the keys of its own export are atoms, and it expects strings',
     ours: 'imports it, as earlier versions do',
     oursCode: 0,

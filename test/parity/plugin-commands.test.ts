@@ -1,5 +1,6 @@
 import { compareVersions } from '../../src/cluster/capabilities.js';
 import type { Lab } from '../lab/lab.js';
+import { isRepacked } from '../lab/repacked.js';
 import { describeRows } from './describe-rows.js';
 import { changePlugins, onFirstHost } from './plugins-of-host.js';
 import { federationRows } from './rows/federation.js';
@@ -23,7 +24,6 @@ const pluginsOf = ({ version }: Lab): readonly string[] => [
     ...(isSince(version, '4.2.6') ? ['rabbitmq_auth_backend_cache', 'rabbitmq_trust_store'] : []),
   ],
 ];
-const enabledPlugins = '/etc/rabbitmq/enabled_plugins';
 const isSince = (version: string, first: string): boolean => compareVersions(version, first) >= 0;
 
 // Commands that plugins add. The plugins are enabled while these rows run.
@@ -45,10 +45,10 @@ describeRows(
     prepare: async (lab) => {
       await fillTrustStore(lab);
       await changePlugins(lab, 'set', ['rabbitmq_management', ...pluginsOf(lab)]);
-      // The rows run each tool as rabbitmq, but RabbitMQ's own packages give this file to root.
-      await onFirstHost(lab, 'chown', 'rabbitmq', enabledPlugins);
+      // The rows run each tool as rabbitmq, but RabbitMQ's own packages let only root write here.
+      if (isRepacked(lab.suite)) await onFirstHost(lab, 'chmod', 'g+w', '/etc/rabbitmq');
       return async () => {
-        await onFirstHost(lab, 'chown', '--reference=/etc/rabbitmq', enabledPlugins);
+        if (isRepacked(lab.suite)) await onFirstHost(lab, 'chmod', 'g-w', '/etc/rabbitmq');
         await lab.hosts[0]?.reset();
       };
     },
