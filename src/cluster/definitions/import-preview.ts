@@ -74,6 +74,8 @@ export function findImportMismatches(current: DefinedObjects, file: DefinedObjec
 /** Describes how the cluster differs from one object of an imported file. Empty if it does not. */
 export function mismatchAt(current: DefinedObjects, file: DefinedObjects, index: number): string {
   const [object, match] = [file.at(index), file.indexIn(current, index)];
+  // The tool of 4.2.4 and later exports this built-in exchange, which HTTP omits before 4.2.9.
+  if (match === -1 && object.kind === 'exchanges' && object.record.name === 'amq.rabbitmq.log') return '';
   if (match === -1) return `${objectText(object)} is missing after the import`;
   const fields = importedFields(current.at(match), object).filter(
     ({ field }) => !isPassword(field) || hasHashedPassword(object),

@@ -50,6 +50,8 @@ it('reports only the conflict after an import, because a password cannot be comp
   expect([...findImportMismatches(after, file)]).toEqual([
     'queue there in / already existed and was not changed (cluster → file): arguments.x-max-length 1 → 2',
   ]);
+  const logExchange = { vhost: '/', name: 'amq.rabbitmq.log', type: 'topic' };
+  expect([...findImportMismatches(read({}), read({ exchanges: [logExchange] }))]).toEqual([]);
   expect([...findImportMismatches(read({}), read({ policies: [policy(1)] }))]).toEqual([
     'policy p in / is missing after the import',
   ]);
