@@ -197,4 +197,13 @@ export const differences: readonly Difference[] = [
     oursCode: 0,
     reason: 'the broker declares this exchange itself',
   },
+  {
+    rows: [['delete_shovel', 'ended']],
+    versions: ['3.13.7'],
+    tool: 'exit 70 and {:badmatch, false} for a shovel that has terminated; the shovel stays',
+    ours: 'deletes it',
+    oursCode: 0,
+    reason: 'the operator must be able to remove a failed shovel',
+    effectToo: true,
+  },
 ];

@@ -123,6 +123,5 @@ export const shovelRows: readonly Row[] = [
     setup: [ended, isListed('ended', 'terminated')],
     probes,
     until: '4.0.0',
-    code: 0,
   },
 ];
