@@ -170,10 +170,8 @@ function withScheme(text: string): string {
 /** In `ops:123/abc@mq1`, URL would take the user for the host, and the password for a port and a path. */
 function hasUnencodedPassword(text: string): boolean {
   const address = text.replace(schemePattern, '');
-  // A page of the UI and the path of a proxy may name a node. A usual port is not the start of a password.
-  const withoutNodes = address
-    .replace(/:(1567[12]|80|443|8080|8443)\/.*/s, '')
-    .replace(/\/#\/.*|\/rabbit[\w-]*@/gs, '/');
+  // A page of the UI and the path of a proxy may name a node. A management port is not the start of a password.
+  const withoutNodes = address.replace(/:1567[12]\/.*/s, '').replace(/\/#\/.*|\/rabbit[\w-]*@/gs, '/');
   return /^[^/?#:]*:.*[/?#\\].*@/s.test(withoutNodes) || /^[^/]*%(?![\da-f]{2})[^/]*@/i.test(address);
 }
 

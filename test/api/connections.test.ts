@@ -23,7 +23,7 @@ describe('over HTTP', () => {
       json(response, { error: 'service_unavailable', reason: 'node_not_running' }, 503);
     });
     const management = api({ url: `http://127.0.0.1:${port}` });
-    const error = await failure(addMember(management, { vhost: '/', queue: 'q' }, 'rabbit@mq2'));
+    const error = await failure(addMember(management, { vhost: 'shop', queue: 'q' }, 'rabbit@mq2'));
     expect(error).toBeInstanceOf(ApiRefused);
     expect(error.message).toBe('node_not_running');
   });

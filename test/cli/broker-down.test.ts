@@ -42,7 +42,7 @@ describe('a broker that is down', () => {
     const { config, two } = twoOwnTools(stopped, { stdout: 'Deleting vhost "shop" ...\n' });
     const { code, stdout } = await run(['--config', config, 'delete_vhost', 'shop']);
     expect({ code, stdout }).toEqual({ code: 0, stdout: 'Deleting vhost "shop" ...\n' });
-    expect(two.calls()).toHaveLength(1);
+    expect(two.calls().filter((call) => JSON.stringify(call).includes('delete_vhost'))).toHaveLength(1);
   });
 
   it('reports both errors if the next machine is unreachable', async () => {

@@ -5,6 +5,7 @@ import checkAlarms from '../../src/commands/check_alarms.js';
 import clusterStatus from '../../src/commands/cluster_status.js';
 import forceReset from '../../src/commands/force_reset.js';
 import forgetClusterNode from '../../src/commands/forget_cluster_node.js';
+import logTail from '../../src/commands/log_tail.js';
 import logTailStream from '../../src/commands/log_tail_stream.js';
 import onNode from '../../src/commands/on-node.js';
 import ping from '../../src/commands/ping.js';
@@ -21,6 +22,7 @@ it.each([
   ['start_app', startApp],
   ['stop_app', stopApp],
   ['reset', reset],
+  ['log_tail', logTail],
   ['force_reset', forceReset],
   ['forget_cluster_node', forgetClusterNode],
 ])('%s runs the node tool and sends no HTTP request', async (_, command) => {

@@ -58,7 +58,7 @@ function operations(lab: () => Lab, release: string): void {
   /** Replicas by queue name. The node tool of 3.8.9 does not list them. */
   const replicas = async (host: LabHost): Promise<Readonly<Record<string, readonly string[]>>> => {
     // The statistics can be minutes old, but only they list the replicas of a stream in 3.10.8.
-    const path = `queues?columns=name,members&disable_stats=${!release.startsWith('3.')}`;
+    const path = `queues?columns=name,members&disable_stats=${!['3.8.9', '3.10.8'].includes(release)}`;
     const rows = (await asAdministrator(lab(), host)('GET', path)) as {
       readonly name: string;
       readonly members?: readonly string[];

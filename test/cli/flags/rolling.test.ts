@@ -34,8 +34,8 @@ it('names are separated by commas', async () => {
 
 it('parses timeouts per state', async () => {
   const times = (word: string) => parsed(word, 'state-timeout');
-  expect(await times('install=900, await-boot=1800')).toEqual({ install: 900, 'await-boot': 1800 });
-  for (const word of ['install', 'install=', 'install=1m', 'install=-1']) {
+  expect(await times('install=900, await-boot=30m')).toEqual({ install: 900, 'await-boot': 1800 });
+  for (const word of ['install', 'install=', 'install=1x', 'install=-1']) {
     await expect(times(word)).rejects.toThrow(UsageError);
   }
 });

@@ -1,12 +1,12 @@
-import { type ManagementApi, path } from '../api/management-api.js';
-import { listPolicies } from '../api/policies.js';
-import type { Queue } from '../api/queues.js';
-import { expectObject } from '../api/shapes.js';
-import { CliError, Interrupted } from '../errors.js';
-import type { Cluster } from './cluster.js';
-import { typeOfQueue } from './definitions/quorum/convert.js';
-import { currentPolicy, withDefaults } from './definitions/quorum/policies.js';
-import { isAtLeast, mergeDefinitions, type Settings } from './definitions/quorum/settings.js';
+import { type ManagementApi, path } from '../../../api/management-api.js';
+import { listPolicies } from '../../../api/policies.js';
+import type { Queue } from '../../../api/queues.js';
+import { expectObject } from '../../../api/shapes.js';
+import { CliError, Interrupted } from '../../../errors.js';
+import type { Cluster } from '../../cluster.js';
+import { typeOfQueue } from './convert.js';
+import { currentPolicy, withDefaults } from './policies.js';
+import { isAtLeast, mergeDefinitions, type Settings } from './settings.js';
 
 export interface DeliveryLimit {
   readonly limit: number;
