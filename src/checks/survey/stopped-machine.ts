@@ -6,7 +6,7 @@ import type { Baseline } from './baseline.js';
 
 /** Cluster facts read from a node's machine, whether or not the cluster runs. */
 export interface StoppedMachine {
-  /** The members in RabbitMQ's cluster_nodes.config; empty without that file, as with Khepri only. */
+  /** The members in RabbitMQ's cluster_nodes.config; empty if that file is missing or outdated, as with Khepri. */
   readonly members: readonly string[];
   /** The nodes that ran when this one stopped, including itself; for a running node, those that run now. Mnesia only. */
   readonly ranWith: readonly string[];
@@ -53,11 +53,16 @@ export async function readStoppedMachine({ name, node }: QueryableMember): Promi
   const writtenAt = Number.parseFloat(line('written') ?? '');
   const copy = { directory: line('directory') ?? '', writtenAt, isUnchanged: line('changed') === undefined, isRamNode };
   const restoreTimes = [...stdout.matchAll(/^restored (\d+)$/gm)].map(([, seconds]) => Number(seconds) * 1000);
+  const khepri = /\bkhepri_db\b/.test(flags) || hasNoMnesia ? true : flags === '' ? undefined : false;
+  const currentRecord = record?.done === true && line('started') !== undefined ? undefined : record;
+  const listed = namesIn(line('members'));
+  // Khepri does not update the file. On 4.2, the reset before a join leaves one that lists only the node itself.
+  const isOutdated = khepri === true && (listed.length === 1 || currentRecord !== undefined);
   return {
-    members: namesIn(line('members')),
+    members: isOutdated ? [] : listed,
     ranWith: namesIn(line('ran')),
-    khepri: /\bkhepri_db\b/.test(flags) || hasNoMnesia ? true : flags === '' ? undefined : false,
-    record: record?.done === true && line('started') !== undefined ? undefined : record,
+    khepri,
+    record: currentRecord,
     restored: line('restored') !== undefined,
     ...(restoreTimes.length > 0 && { restoredAt: Math.max(...restoreTimes) }),
     ...(Number.isFinite(writtenAt) && { copy }),

@@ -16,7 +16,7 @@ export function dataOf(world: World, node: SimulatedNode): string {
       ? node.ranWith
       : world.members.filter(({ broker }) => broker !== undefined).map(({ name }) => name);
   const lines = world.shape.khepri
-    ? ['flags [khepri_db].']
+    ? [`members {[${node.name}],[${node.name}]}.`, 'ran [].', 'flags [khepri_db].']
     : [`members {[${all}],[${all}]}.`, `ran [${ran.join()}].`, 'flags [quorum_queue].'];
   return [
     ...lines,
