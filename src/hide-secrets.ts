@@ -17,7 +17,8 @@ export function hideSecrets(text: string): string {
 }
 
 /** The broker follows a refused URI with a stack trace, which has pieces of the password. Its log escapes that text. */
-const refusedUri = /(?:(?<=^|\s|\\n)\\*"[^\n]{0,8000}?"|") not a valid URI: \W*(\w+).*?(?=\n(?:\S| \()|\n?(?!.))/gs;
+const refusedUri =
+  /(?:(?<=^|\n)".{0,8000}?"|(?<=^|\s|\\n)\\*"[^\n]{0,8000}?"|") not a valid URI: \W*(\w+).*?(?=\n(?:\S| \()|\n?(?!.))/gs;
 /** Erlang prints text outside Latin-1 as numbers; 58, 47, 47 is `://`. */
 const byteList = /(<<|\[)\d+(?:,\s*\d+)+/g;
 /** Erlang cuts long values short, so a URI may end inside its password. */
