@@ -180,7 +180,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     expect(await operator.shell(`"$@" publish_message -p '${vhost}' --routing-key m/ü < ${file}`)).toMatchObject({
       code: 0,
     });
-    const got = await json('get_messages', 'm/ü', '--count', '5', '--ack-mode', 'ack_requeue_false');
+    const got = await json('get_messages', 'm/ü', '--count', '5', '--ack-mode', 'ack_requeue_false', '--quiet');
     expect(got.map(({ payload_bytes, payload_encoding }) => [payload_bytes, payload_encoding])).toEqual([
       [3, 'string'],
       [100_000, 'base64'],

@@ -30,6 +30,8 @@ withLab('trixie', 'a run that stops the node through which it reaches the cluste
 
   beforeAll(async () => {
     [entry, peer] = lab().hosts as [LabHost, LabHost];
+    // Other files leave states that block a restart.
+    await lab().reset();
     await ensureCluster(entry, peer);
     operator = new UpgradeOperator(lab());
     await operator.awaitUnblocked('restart-node', 'plan', entry.node, '--allow-unavailable-queues');

@@ -4,6 +4,7 @@ import { connect } from 'amqplib';
 import { expect, test } from 'vitest';
 import { withLab } from '../lab/with-lab.js';
 import { Grid } from '../watch/screen.js';
+import { asAdministrator } from './as-administrator.js';
 import { Operator } from './operator.js';
 import { Watched } from './processes.js';
 
@@ -27,6 +28,13 @@ withLab('trixie', 'watch in detail', (lab) => {
     await channel.assertQueue('café (idle)', { durable: true, arguments: { 'x-max-length': 9 } });
     await channel.prefetch(7);
     await channel.consume('café (idle)', () => {}, { consumerTag: 'worker' });
+
+    // A recording lists a queue whose count is still unknown.
+    const counts = () => asAdministrator(lab(), lab().host(hosts[0]?.name ?? ''))('GET', 'queues?page=1&page_size=500');
+    const idle = expect.objectContaining({ name: 'café (idle)', messages: 0 });
+    await expect
+      .poll(counts, { timeout: 60_000, interval: 500 })
+      .toMatchObject({ items: expect.arrayContaining([idle]) });
 
     const file = join(operator.home, 'seen.ndjson');
     const watch = new Watched(operator.onTerminal('watch', '--interval', '500ms', '--record', file));
