@@ -16,9 +16,10 @@ describeRows(
   },
   {
     batched: true,
-    prepare: async (lab) => {
+    prepare: async (lab, { isOwn }) => {
       await awaitNodeStatistics(lab);
-      return async () => {};
+      // After other files have used plugins, the broker's own revive can fail and leave the node in maintenance.
+      return isOwn ? async () => {} : () => lab.reset();
     },
   },
 );
