@@ -10,7 +10,7 @@ import { withLab } from '../lab/with-lab.js';
 import { buildReleases, committedSources, type Releases } from './built-releases.js';
 import { testInContainer } from './in-container.js';
 
-// The release files, built as docs/releases.md describes, must work without this tree and be reproducible.
+// The release files, built as docs/installation.md describes, must work without this tree and be reproducible.
 
 const client = /^\d+\.\d+\.\d+\ncommit: [0-9a-f]{40}\nbuild: /;
 

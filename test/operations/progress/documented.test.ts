@@ -17,7 +17,7 @@ const doc = [
   'cluster-operations.md',
   'backup.md',
   'full-stop-upgrade.md',
-  'install.md',
+  'new-machines.md',
   'sharded-queues.md',
   'migrate-queues.md',
 ]
