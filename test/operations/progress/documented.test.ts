@@ -13,6 +13,8 @@ import { exitCodeOf, type RunEvent } from '../../../src/operations/records/event
 import { root } from '../../surface/source-imports.js';
 
 const doc = [
+  'runs.md',
+  'checks-and-states.md',
   'rolling-upgrade.md',
   'cluster-operations.md',
   'backup.md',
