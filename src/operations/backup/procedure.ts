@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
+import { type Check, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import { customDataBase } from '../../checks/survey/survey.js';
+import type { Cluster } from '../../cluster/cluster.js';
 import { CheckFailed, DataError, FileError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
@@ -29,12 +30,18 @@ import { halfWayFirst, rollingStatus, rollingTurn } from '../rolling/procedure.j
 import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
 import { writeDefinitions } from '../steps/before-nodes.js';
+import { findLockOut } from './lock-out.js';
 
 /** A cold backup: each node is stopped in its turn as for a restart, and its data is copied while it is down. */
 export const backup: Procedure = {
   plan: (cluster, { members }, options) =>
     makePlan(cluster, members, options, {
-      checks: { ...rollingChecks, directory: checkDirectory, place: checkDataLocation },
+      checks: {
+        ...rollingChecks,
+        directory: checkDirectory,
+        place: checkDataLocation,
+        migration: () => checkMigration(cluster),
+      },
     }),
   inOrder: halfWayFirst,
   before: (engine) => runClusterState(engine, 'export', (timeout) => backUpSettings(engine, timeout)),
@@ -58,6 +65,12 @@ const checkDirectory: Check = async (_, { backupDir = '' }) => {
     return [{ check: 'directory', level: 'blocker', message: hint === undefined ? message : `${message}: ${hint}` }];
   }
 };
+
+async function checkMigration(cluster: Cluster): Promise<readonly Verdict[]> {
+  const lockOut = await findLockOut(cluster);
+  if (lockOut === undefined) return [];
+  return [{ check: 'migration', level: 'blocker', message: `${lockOut.message}. ${lockOut.hint}` }];
+}
 
 /** Without this check, data that cannot be copied would be noticed only after the node is stopped. */
 const checkDataLocation: Check = async ({ members }) => {

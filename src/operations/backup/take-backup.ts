@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { commandToType } from '../../advice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
@@ -15,9 +14,9 @@ import { backUpConfiguration, listFilesToBackUp } from '../backup-files/configur
 import type { RunConsole } from '../engine/engine.js';
 import { readClusterLock } from '../lock/read-lock.js';
 import { lockedBy } from '../lock/run-lock.js';
-import { readMigrations } from '../migrate-queues/plan/record.js';
 import { openMembers } from '../nodes/open-members.js';
 import { writeDefinitions } from '../steps/before-nodes.js';
+import { findLockOut } from './lock-out.js';
 
 /**
  * Backs up definitions and configuration without prompting or changing any node. Resolves to 0. Throws Locked if a run
@@ -30,12 +29,8 @@ export async function takeBackup(console: RunConsole, options: RunOptions, json:
   // A backup during an upgrade would mix two versions.
   const { held } = await readClusterLock(cluster, 'backup');
   if (held !== undefined) throw lockedBy(held);
-  // A migration can outlive its lock.
-  const [closed] = (await readMigrations(cluster)).flatMap(({ access }) => access?.vhost ?? []);
-  if (closed !== undefined)
-    throw new CheckFailed(`a migration keeps clients out of ${closed}, so a backup would lack their permissions`, {
-      hint: `End the migration first. To see how: ${commandToType('migrate-queues status')}`,
-    });
+  const lockOut = await findLockOut(cluster);
+  if (lockOut !== undefined) throw new CheckFailed(lockOut.message, { hint: lockOut.hint });
   const isNew = await makeBackupDirectory(directory);
   const take = async () => {
     await writeDefinitions({ cluster, signal }, join(directory, definitionsFile), 600);
