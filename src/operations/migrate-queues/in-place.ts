@@ -33,7 +33,7 @@ import {
 } from './holding.js';
 import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { stopShovels } from './move.js';
-import { refuseOverflow, restoreOverflow, restoreOverflowEarly } from './overflow.js';
+import { refreshOverflow, refuseOverflow, restoreOverflow, restoreOverflowEarly } from './overflow.js';
 import { deadLetterRoute, type ExpectedCount, limitOf, type Migration } from './plan/record.js';
 import { messagesText } from './plan/report.js';
 import { reachedQueues, readRoutes } from './plan/routes.js';
@@ -61,6 +61,8 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
   });
   await run.once('move-in', () => moveIn(run));
   await run.once('let-in', async () => {
+    // A dead letter queue can be full, and then refuses the expired messages.
+    await refreshOverflow(run, vhost);
     await forwardExpired(run);
     await letIn(run);
   });

@@ -78,6 +78,12 @@ export async function refuseOverflow(run: MigrationRun, vhost: string, names: re
   return dropping.length === 0;
 }
 
+/** Repeats `refuseOverflow` where it is in force, so that a resumed run follows a raised limit or an accepted loss. */
+export async function refreshOverflow(run: MigrationRun, vhost: string): Promise<void> {
+  const names = [...(await run.queues(vhost))].flatMap(([name, queue]) => (isProtected(queue) ? [name] : []));
+  if (names.length > 0) await refuseOverflow(run, vhost, names);
+}
+
 /**
  * Undoes `refuseOverflow` before clients return, because one more message would put a full queue above its limit. If a
  * queue is not within its limits, only consumers can help, and `restoreOverflow` reports it later.

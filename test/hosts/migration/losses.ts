@@ -128,6 +128,26 @@ export function describeLosses(lab: () => Lab): void {
       expect(JSON.stringify(await scene.in('GET', 'policies/V', undefined, vhost))).not.toContain('reject-publish');
     });
 
+    test('a full dead letter queue pauses let-in until its limit is raised', async () => {
+      await scene.fill('orders', 5);
+      await scene.fill('jobs', 0, { args: { 'x-dead-letter-exchange': 'amq.fanout' } });
+      await scene.client((channel) => channel.bindQueue('orders', 'amq.fanout', ''));
+      await limit({ 'max-length': 5 });
+      await ends(137, on('run'), (write) => write.includes('"state":"let-in"'));
+      // A quorum queue refuses only once it is above its limit.
+      for (const [queue, payload] of [
+        ['orders', '5'],
+        [temporaryName('jobs', 'expired'), '6'],
+      ]) {
+        const message = { routing_key: queue, properties: {}, payload, payload_encoding: 'string' };
+        await scene.in('POST', 'exchanges/V/amq.default/publish', message);
+      }
+      expect(await ends(75, ['resume', '--state-timeout', 'let-in=15'])).toContain('messages do not leave');
+      await limit({ 'max-length': 100 });
+      await ends(0, ['resume', '--state-timeout', 'let-in=120']);
+      expect(new Set(await contents())).toEqual(new Set(numbers(7)));
+    });
+
     test('a full ring buffer accepts publishers as soon as they return', async () => {
       await scene.fill('orders', 5, { args: { 'x-max-length': 5, 'x-max-length-bytes': 100_000 } });
       await ends(137, on('run'), (write) => /^PUT .*\/permissions\//.test(write) && write.includes(scene.app));
