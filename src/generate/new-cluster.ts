@@ -3,6 +3,7 @@ import { objectKinds } from '../api/definitions.js';
 import { printJson } from '../api/json.js';
 import { compareVersions } from '../cluster/capabilities.js';
 import { DefinedObjects } from '../cluster/definitions/defined-objects.js';
+import { withoutUndefinedType } from '../cluster/definitions/import.js';
 import { findObstacles, obstacleText } from '../cluster/definitions/import-obstacles.js';
 import { placeDefinitions } from '../cluster/definitions/placement.js';
 import { fileSource, loadDefinitions, requireDefinitions } from '../cluster/definitions/read-definitions.js';
@@ -70,7 +71,9 @@ async function readObjects(path: string): Promise<DefinedObjects> {
 /** Formats a definitions file with one object on each line. */
 export function definitionsText(objects: DefinedObjects): string {
   const lists = objectKinds.map((kind) => {
-    const lines = [...objects.ofKind(kind)].map(({ record }) => `\n    ${printJson(record)}`);
+    const records = [...objects.ofKind(kind)].map(({ record }) => record);
+    const usable = kind === 'vhosts' ? records.map(withoutUndefinedType) : records;
+    const lines = usable.map((record) => `\n    ${printJson(record)}`);
     return `  "${kind}": [${lines.join(',')}${lines.length === 0 ? '' : '\n  '}]`;
   });
   return `{\n${lists.join(',\n')}\n}\n`;

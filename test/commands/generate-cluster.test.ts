@@ -129,3 +129,12 @@ test.each([
   const ran = await run(['generate', 'kubernetes', ...definitions(content)]);
   expect(ran).toEqual({ code: 65, stdout: '', stderr: expect.stringContaining(says) });
 });
+
+test('compose: omits the default queue type "undefined", at which the import of 3.13.7 stops', async () => {
+  const vhosts = [{ name: 'shop', metadata: { description: 'kept', default_queue_type: 'undefined' } }];
+  const { read } = await compose('--version', '3.13', ...definitions({ vhosts }));
+  expect(JSON.parse(read('definitions.json')).vhosts).toContainEqual({
+    name: 'shop',
+    metadata: { description: 'kept' },
+  });
+});

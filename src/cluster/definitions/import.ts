@@ -92,7 +92,7 @@ const hasUndefinedType = (vhost: Fields): boolean => asRecord(vhost.metadata).de
  * 3.11.17 to 3.13 export the word "undefined" for a virtual host that was updated without a default queue type. An
  * import takes it for the name of a type, and on 3.13.7 stops halfway if the virtual host exists.
  */
-function withoutUndefinedType(vhost: Fields): Fields {
+export function withoutUndefinedType(vhost: Fields): Fields {
   if (!hasUndefinedType(vhost)) return vhost;
   const { default_queue_type: _, ...metadata } = asRecord(vhost.metadata);
   return { ...vhost, metadata };
