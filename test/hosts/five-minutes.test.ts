@@ -35,7 +35,7 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the README', () => {
       const lines = readmeLines().map((line) => line.replace(/\bmq1\b/g, first.name).replace(/\bops\b/g, username));
       const outputs = await runAsNewUser(lines, place, [first, second]);
 
-      expect(existsSync(join(place, 'prefix/bin/rabbitctl'))).toBe(true);
+      expect(existsSync(join(place, 'home/.local/bin/rabbitctl'))).toBe(true);
       const [list, health, names] = outputs.filter((_, index) => lines[index]?.startsWith('rabbitctl '));
       expect(list).toContain('name\tmessages\n');
       expect(list).toContain('\nidle\t0\n');
@@ -71,15 +71,14 @@ async function addUserAndQueues(operator: Operator): Promise<void> {
 
 /** Runs the lines in one shell, with the password on stdin. Returns the stdout of each; throws if one fails. */
 async function runAsNewUser(lines: readonly string[], place: string, hosts: readonly LabHost[]): Promise<string[]> {
-  const [checkout, home, prefix] = [join(place, 'checkout'), join(place, 'home'), join(place, 'prefix')];
+  const [checkout, home] = [join(place, 'checkout'), join(place, 'home')];
   await copyTrackedFiles(checkout);
-  for (const folder of [home, prefix]) mkdirSync(folder);
+  mkdirSync(home);
   const env = {
     ...localEnvironment(home),
     ...(await registryAccess()),
-    PATH: `${prefix}/bin:${dirname(process.execPath)}:/usr/bin:/bin`,
+    PATH: `${dirname(process.execPath)}:/usr/bin:/bin`,
     TMPDIR: place,
-    npm_config_prefix: prefix,
   };
 
   // A lab has no DNS, so the shell gets its own /etc/hosts in a mount namespace.

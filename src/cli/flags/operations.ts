@@ -164,7 +164,7 @@ const { 'backup-dir': _directory, 'cold-backup': _cold, ...coldBackupFlags } = r
 /** Options of `backup`. With --cold, the options for restarting a node also apply. */
 export const backupFlags = {
   cold: rabbitctlOnly(flag('include the data directories: stop, copy and start one node at a time')),
-  'with-secrets': rabbitctlOnly(flag('include private keys and, with --cold, the Erlang cookie')),
+  'with-secrets': rabbitctlOnly(flag('include private keys and the Erlang cookie')),
   ...coldBackupFlags,
 } as const;
 

@@ -1,4 +1,4 @@
-/** The states of each node, in order (docs/rolling-upgrade.md). A restart has no `install` and needs no `backup`. */
+/** The states of each node, in order (docs/checks-and-states.md). A restart has no `install` and needs no `backup`. */
 export const nodeStates = [
   'gate',
   'hook-before',
@@ -19,7 +19,7 @@ export const nodeStates = [
   'soak',
 ] as const;
 
-/** Additional states of a joining or leaving node (docs/cluster-operations.md). */
+/** Additional states of a joining or leaving node (docs/checks-and-states.md). */
 export const membershipStates = [
   'host-names',
   'configure',

@@ -39,7 +39,7 @@ export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
   return folded(`${paragraphs.filter((text) => text !== '').join('\n\n')}\n`);
 }
 
-/** Returns the plan as JSON (docs/rolling-upgrade.md), versioned by `version`. Omits the baseline, which may be large. */
+/** Returns the plan as JSON (docs/runs.md), versioned by `version`. Omits the baseline, which may be large. */
 export function planJson(plan: Plan, verdicts: readonly Verdict[]): Json {
   const { baseline: _, ...fields } = plan;
   const blocked = verdicts.some(({ level }) => level === 'blocker');

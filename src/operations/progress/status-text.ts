@@ -72,7 +72,7 @@ export interface NodeStatus {
   readonly wayBack?: readonly (readonly string[])[];
 }
 
-/** Returns the status as JSON (docs/rolling-upgrade.md), versioned by `version`. */
+/** Returns the status as JSON (docs/runs.md), versioned by `version`. */
 export const statusJson = ({ hasLocalCommands: _, ...status }: RunStatus): Json => plainJson({ version: 1, ...status });
 
 /** Returns the status as text, with the possible next steps. */

@@ -100,7 +100,7 @@ const codes: Readonly<Record<RunOutcome, number>> = {
   aborted: 76,
 };
 
-/** Returns the exit code of a run (docs/rolling-upgrade.md). `detailed` distinguishes `nothing-to-do` from `done`. */
+/** Returns the exit code of a run (docs/runs.md). `detailed` distinguishes `nothing-to-do` from `done`. */
 export function exitCodeOf({ outcome, reason }: Pick<RunResult, 'outcome' | 'reason'>, detailed: boolean): number {
   if (outcome === 'nothing-to-do' && detailed) return 2;
   return reason === 'interrupted' ? 130 : codes[outcome];
