@@ -184,7 +184,7 @@ function explainStartError(host: string, tool: string, startError: string): CliE
       });
     case `${startFailurePrefix} rabbitmq-missing`:
       return new Unavailable(`${host} has no ${tool}: not found in /usr/lib/rabbitmq/bin or in PATH`, {
-        hint: 'Is RabbitMQ installed on that machine, or does it run in a container (exec = ["docker", "exec", "-i", NAME])?',
+        hint: 'Is RabbitMQ installed on that machine, or does it run in a container (exec = ["docker", "exec", "-i", NAME])?\nFor an unpacked archive, set RABBITMQ_HOME there to the directory that contains sbin.',
       });
     case `${startFailurePrefix} sudo-missing`:
       return new Unavailable(`${host} has no sudo, and ${tool} must run as the user rabbitmq`, {

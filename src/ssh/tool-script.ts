@@ -13,6 +13,7 @@ export const startFailureCode = 69;
  * or does not list its permissions, only a short run of the tool is conclusive.
  * - With `terminal sudo` or `terminal plain`, it adds nothing to stdout, because no filter reads a terminal.
  * - It calls the tool directly, because Debian's wrappers in /usr/sbin expand arguments a second time.
+ * - RABBITMQ_HOME names the login user's own installation, unless it points into the package. Its tools need no sudo.
  * - The working directory must be readable by rabbitmq.
  * - LANG is set before sudo, which keeps it. rabbitctl parses sudo's messages, so they must be in English.
  * - Since 4.0, Debian's tools look for plugins in the wrong directory. Its wrapper fixes only rabbitmq-plugins, so the
@@ -40,7 +41,10 @@ RABBITCTL_ASKS=1; export RABBITCTL_ASKS
 unset LC_ALL LC_MESSAGES LANGUAGE SUDO_COMMAND
 LANG=C.UTF-8; export LANG
 path=/usr/lib/rabbitmq/bin/$tool packaged=1
-if [ ! -x "$path" ] || is_rabbitctl "$path"; then
+case $RABBITMQ_HOME in /usr/lib/rabbitmq*) own= ;; *) own=\${RABBITMQ_HOME:+$RABBITMQ_HOME/sbin/$tool} ;; esac
+if [ -x "$own" ] && ! is_rabbitctl "$own"; then
+  path=$own mode=plain packaged=
+elif [ ! -x "$path" ] || is_rabbitctl "$path"; then
   PATH=$PATH:/usr/local/sbin:/usr/local/bin:/opt/rabbitmq/sbin:/opt/homebrew/sbin:/usr/local/opt/rabbitmq/sbin; export PATH
   [ -d /usr/lib/rabbitmq/bin ] && cannot tool-missing
   IFS=: path=; set -f

@@ -27,6 +27,7 @@ describe('the input on stdin', () => {
     const programs = {
       '4/rabbitmqctl': rabbitmqctl4,
       '3/rabbitmqctl': rabbitmqctl3,
+      'own/sbin/rabbitmqctl': 'echo "own $* ${RABBITMQ_NODENAME-}" # maybe_noinput',
       'bin/id': '[ "$1" = -un ] && echo joe || echo 1000',
       'bin/hostname': '[ "$1" = -f ] && echo mq1.example.com || echo mq1',
       // Like sudo, is setuid and resets the environment. Passing variables requires the SETENV right.
@@ -35,7 +36,7 @@ describe('the input on stdin', () => {
         [ -n "$SETENV" ] && exec env "$@"
         echo "sudo: sorry, you are not allowed to set the following environment variables: \${1%%=*}" >&2; exit 1`,
     };
-    for (const name of ['3', '4', 'bin', 'etc']) await mkdir(join(directory, name));
+    for (const name of ['3', '4', 'bin', 'etc', 'own/sbin']) await mkdir(join(directory, name), { recursive: true });
     for (const [name, script] of Object.entries(programs)) {
       await writeFile(join(directory, name), `#!/bin/sh\n${script}\n`, { mode: name === 'bin/sudo' ? 0o4755 : 0o755 });
     }
@@ -50,6 +51,7 @@ describe('the input on stdin', () => {
     readonly sudo?: boolean;
     /** The tool is found in PATH, as in the official image. */
     readonly inPath?: boolean;
+    readonly rabbitmqHome?: string;
   }
 
   /** Returns the arguments, variables and stdin that the tool received. */
@@ -66,7 +68,7 @@ describe('the input on stdin', () => {
             .replaceAll('/etc/rabbitmq/', `${directory}/etc/`),
         );
         const env = { PATH: `${directory}/bin:${directory}/${release}:/usr/bin:/bin`, SETENV: setenv ? 'yes' : '' };
-        return localHost().run(here, { ...options, env });
+        return localHost().run(here, { ...options, env: { ...env, RABBITMQ_HOME: machine.rabbitmqHome ?? '' } });
       },
     };
     let output = '';
@@ -109,6 +111,12 @@ describe('the input on stdin', () => {
     const machine = { inPath: true, setenv: false };
     expect(await run('rabbit@mq1', ['add_user', 'bob'], machine)).toBe('add_user bob||rabbit@mq1|s3cret');
     expect(await run(long, ['list_users'], machine)).toBe(`--longnames --node ${long} list_users|||nothing`);
+  });
+
+  it('goes to the tool in RABBITMQ_HOME without sudo, and to the package if that directory has none', async () => {
+    const machine = { rabbitmqHome: join(directory, 'own'), setenv: false };
+    expect(await run(short, ['add_user', 'bob'], machine)).toBe(`own add_user bob ${short}`);
+    expect(await run(short, ['add_user', 'bob'], { rabbitmqHome: directory })).toBe(`add_user bob||${short}|s3cret`);
   });
 
   it('is read by every tool before 4.0, with its options', async () => {
