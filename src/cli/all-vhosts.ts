@@ -7,18 +7,18 @@ import { type List, type ListFormat, readList } from '../format/read-list.js';
 import type { Row, Rows } from '../format/result.js';
 import { tableCell } from '../format/table-cell.js';
 import { collectItems } from '../items.js';
-import type { BaseCommand } from './base-command.js';
+import type { CommandInstance } from './command.js';
 import type { NodeToolOptions } from './context.js';
-import { answerOverHttpAlone, instanceWith } from './http-alone.js';
+import { answerOverHttpAlone } from './http-alone.js';
+import { type Invocation, instanceWith } from './invocation.js';
 import { combineFailures, fallbackReason, type NodeToolFailure } from './node-tool.js';
-import { throwIfNodeDown } from './node-tool-failover.js';
-import { neverStarted, type ScriptInvocation } from './script-options.js';
+import { neverStarted, throwIfNodeDown } from './node-tool-failover.js';
 
 /**
  * --all-vhosts: runs a list command for each virtual host and joins the rows. If HTTP cannot answer for one of them,
  * the node tool answers for all, so that a column has one form.
  */
-export async function listAllVhosts(instance: BaseCommand, invocation: ScriptInvocation): Promise<Rows> {
+export async function listAllVhosts(instance: CommandInstance, invocation: Invocation): Promise<Rows> {
   const { command, input, settings, terminal } = invocation;
   if (input.forward.some((word) => /^--vhost(=|$)/.test(word)))
     throw new UsageError('--all-vhosts and --vhost cannot be used together', { hint: 'Omit one of them.' });
@@ -35,9 +35,9 @@ export async function listAllVhosts(instance: BaseCommand, invocation: ScriptInv
 }
 
 /** `list_vhost_limits` covers all virtual hosts in one call, with --global. */
-const hasGlobal = ({ command }: ScriptInvocation): boolean => 'global' in command.flags;
+const hasGlobal = ({ command }: Invocation): boolean => 'global' in command.flags;
 
-async function overHttp({ context }: BaseCommand, invocation: ScriptInvocation): Promise<Rows> {
+async function overHttp({ context }: CommandInstance, invocation: Invocation): Promise<Rows> {
   const cluster = sharingReads(context.cluster);
   const notes = new Set<string>();
   const note = (line: string) => void notes.add(line);
@@ -60,7 +60,7 @@ async function overHttp({ context }: BaseCommand, invocation: ScriptInvocation):
   return joined(lists);
 }
 
-async function byAnyTool(instance: BaseCommand, invocation: ScriptInvocation, httpError: unknown): Promise<Rows> {
+async function byAnyTool(instance: CommandInstance, invocation: Invocation, httpError: unknown): Promise<Rows> {
   const { cluster, settings } = invocation;
   const failures: NodeToolFailure[] = [];
   for (const node of new Set([await cluster.answering(), ...(settings.nodeGiven ? [] : cluster.nodes)])) {
@@ -74,7 +74,7 @@ async function byAnyTool(instance: BaseCommand, invocation: ScriptInvocation, ht
   throw combineFailures(httpError, failures);
 }
 
-async function byTool(instance: BaseCommand, invocation: ScriptInvocation, node: Node): Promise<Rows> {
+async function byTool(instance: CommandInstance, invocation: Invocation, node: Node): Promise<Rows> {
   const { outputFormat, note } = instance.context;
   // --output converts terms, which keep their types. Only the table names the node in a pid; CSV fails on pids in 4.3.
   const format =
@@ -117,7 +117,7 @@ const withoutOutputOptions = (words: readonly string[]): readonly string[] =>
 type ToolCall = NodeToolOptions & Required<Pick<NodeToolOptions, 'node' | 'forward'>>;
 
 /** Throws CheckFailed with the tool's own message and exit code, and the errors of `throwIfNodeDown`. */
-async function toolOutput(instance: BaseCommand, format: ListFormat, options: ToolCall): Promise<string> {
+async function toolOutput(instance: CommandInstance, format: ListFormat, options: ToolCall): Promise<string> {
   const node = options.node.name;
   const tool = instance.nodeTool({ ...options, forward: ['--quiet', '--formatter', format, ...options.forward] });
   const output = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
@@ -130,7 +130,7 @@ async function toolOutput(instance: BaseCommand, format: ListFormat, options: To
   return stdout;
 }
 
-async function askTool(instance: BaseCommand, format: ListFormat, options: ToolCall): Promise<List> {
+async function askTool(instance: CommandInstance, format: ListFormat, options: ToolCall): Promise<List> {
   const node = options.node.name;
   const stdout = await toolOutput(instance, format, options);
   try {

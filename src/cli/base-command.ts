@@ -5,7 +5,7 @@ import type { Settings } from '../config/settings.js';
 import { CliError, Interrupted } from '../errors.js';
 import type { PassThroughResult, Result } from '../format/result.js';
 import { hideSecrets } from '../hide-secrets.js';
-import type { Arguments, Flags } from './command-syntax.js';
+import type { Arguments, Banner, CommandClass, CommandInstance, CommandSpec, Flags } from './command.js';
 import { adviceRoute, connect } from './connect.js';
 import type { Context, NodeToolOptions } from './context.js';
 import { reportFailure, withRequiredTag, withTargetHint } from './failure.js';
@@ -20,15 +20,7 @@ import type { Tool } from './program.js';
 import { Run } from './run.js';
 import { Terminal } from './terminal.js';
 
-/** The class of a command, with its statics. */
-export type CommandClass = Omit<typeof BaseCommand, 'prototype'> &
-  (new (
-    argv: string[],
-    config: Config,
-    proc: CliProcess,
-  ) => BaseCommand);
-
-export type Banner = string | readonly string[] | undefined;
+export type { Banner };
 
 interface CommandDeclaration {
   readonly args: object;
@@ -38,39 +30,30 @@ interface CommandDeclaration {
 type FlagsOf<T extends CommandDeclaration> = Values<T['flags']> & GlobalFlags;
 
 /** The base of every command. A command declares its input and returns data; this class parses, connects and prints. */
-export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclaration> extends Command {
+export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclaration>
+  extends Command
+  implements CommandInstance
+{
+  // CommandSpec in command.ts describes each static field.
   static override baseFlags: Flags = globalFlags;
   static override args: Arguments = {};
   static override flags: Flags = {};
   declare static summary: string;
   declare static examples: string[];
   declare static section: Section;
-  /** The node tool that has this command. Commands that only rabbitctl has name none. */
   static tool?: Tool;
-  /** The command targets `this.node`, with no failover. */
   static target?: 'node';
-  /** Takes --all-nodes, --nodes and --parallel: `run` is called once for each of those members. */
   static allNodes = false;
-  /** Accepts --all-nodes but modifies the node, so without that option the user must name a node. */
   static modifiesNode = false;
-  /** Returns rows, and takes --sort, --filter and --limit. */
   static returnsRows = false;
-  /** Only reads, so a node tool may repeat it after any failure. */
   static repeatable = false;
-  /** Only the node tool can answer. */
   static nodeToolOnly = false;
-  /** Keeps connections open for 30 seconds after Ctrl-C, SIGTERM or SIGHUP, for a graceful stop. */
   static stopsGracefully = false;
-  /** Treats a closed terminal as Ctrl-C, and still writes its files. */
   static outlivesTerminal = false;
-  /** May change the user that rabbitctl logs in as; stderr then says how to log in from now on. */
   static mayEndLogin = false;
-  /** `run` handles --dry-run itself. Other commands print only their banner. */
   static showsDryRun = false;
-  static formatter?: 'table' | 'pretty_table' | 'string' | 'encrypted_conf_value';
-  /** An extra formatter that only this command's node tool has. */
-  static toolFormatter?: 'plugins' | 'msacc';
-  /** The default of --timeout, in seconds. */
+  static formatter?: NonNullable<CommandSpec['formatter']>;
+  static toolFormatter?: NonNullable<CommandSpec['toolFormatter']>;
   static timeout?: number;
 
   /** `init` sets these. `validate` and `withoutSettings` run before `settings` and `cluster` exist. */
@@ -158,7 +141,7 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
     Object.assign(this, { cluster, settings });
     setAdviceRoute(adviceRoute(input.flags, settings));
     // With --all-nodes `run` is called for several nodes at once, so each call gets an instance of its own.
-    const instance = (context: BaseCommand['context']): BaseCommand =>
+    const instance = (context: CommandInstance['context']): CommandInstance =>
       Object.assign(new command(this.argv, this.config, proc), {
         args: this.args,
         flags: this.flags,

@@ -1,10 +1,15 @@
 import { UsageError } from '../errors.js';
-import type { Flags } from './command-syntax.js';
-import type { CommandTable } from './command-table.js';
+import type { Flags } from './command.js';
 import { globalFlags } from './flags/global.js';
 import type { Flag } from './flags/input.js';
 
 // Rewrites a rabbitmqctl-style command line for oclif.
+
+/** What the bridge needs of the table of commands. */
+interface KnownCommands {
+  readonly names: readonly string[];
+  describe(name: string): { readonly valueOptions: readonly string[] } | undefined;
+}
 
 export interface CommandLine {
   /** The presumed command name; undefined if there are only options. */
@@ -15,7 +20,7 @@ export interface CommandLine {
 }
 
 /** Takes the command's name out of the line. Options may precede it, and may separate the two words of `plugins list`. */
-export function splitCommandLine(argv: readonly string[], table: CommandTable): CommandLine {
+export function splitCommandLine(argv: readonly string[], table: KnownCommands): CommandLine {
   // This command has a switch -o, which may precede its name.
   const optIn = argv.includes('enable_feature_flag') ? firstWord(argv, table, '-o') : undefined;
   if (optIn?.name === 'enable_feature_flag') return optIn;
@@ -27,10 +32,10 @@ export function splitCommandLine(argv: readonly string[], table: CommandTable): 
 }
 
 /** True for `plugins` of `plugins list`. */
-export const isTopic = (name: string | undefined, { names }: CommandTable): boolean =>
+export const isTopic = (name: string | undefined, { names }: KnownCommands): boolean =>
   names.some((known) => known.startsWith(`${name} `));
 
-function firstWord(argv: readonly string[], table: CommandTable, ownSwitch?: string): CommandLine {
+function firstWord(argv: readonly string[], table: KnownCommands, ownSwitch?: string): CommandLine {
   let valueOptions = globalValueOptions;
   let at = 0;
   while (/^-./s.test(argv[at] ?? '')) {

@@ -1,11 +1,8 @@
-import type { CommandClass } from './base-command.js';
-import type { Argument, Flag } from './flags/input.js';
+import type { CommandClass, Flags } from './command.js';
+import type { Flag } from './flags/input.js';
 import { listFlags } from './flags/list.js';
 import { manyNodesFlags } from './many-nodes.js';
 import { displayedCommandName, programName } from './program.js';
-
-export type Arguments = Readonly<Record<string, Argument>>;
-export type Flags = Readonly<Record<string, Flag>>;
 
 export const takesSecret = (command: CommandClass): boolean => Object.values(command.args).some(({ secret }) => secret);
 

@@ -1,7 +1,7 @@
 import type { Config } from '@oclif/core';
 import { commandToType } from '../advice.js';
-import type { CommandClass } from './base-command.js';
 import { type CommandLine, splitCommandLine, valueOptionsOf } from './bridge.js';
+import type { CommandClass } from './command.js';
 import { type Tool, tools } from './program.js';
 
 /** Command metadata available without loading the command's file. */

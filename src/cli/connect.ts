@@ -7,12 +7,12 @@ import { readVariable, type SettingsFlags } from '../config/flags-and-env.js';
 import { resolveSettings, type Settings } from '../config/settings.js';
 import { UsageError } from '../errors.js';
 import { onAbort } from '../on-abort.js';
-import type { CommandClass } from './base-command.js';
+import type { CommandClass } from './command.js';
 import type { GlobalFlags } from './flags/global.js';
 import { namedNodes, onManyNodes } from './many-nodes.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
-import { createRetry } from './script-options.js';
+import { createRetry } from './retry.js';
 import type { Terminal } from './terminal.js';
 
 /** Resolves the settings and creates their cluster without connecting. Throws ConfigError, UsageError or DataError. */

@@ -2,8 +2,8 @@ import { commandHere } from '../advice.js';
 import type { CliError } from '../errors.js';
 import { hideInUri } from '../hide-secrets.js';
 import { redactedLine } from '../ssh/redact.js';
-import type { CommandClass } from './base-command.js';
 import { forOclif, unescapeValue } from './bridge.js';
+import type { CommandClass } from './command.js';
 import { allFlags, takesSecret } from './command-syntax.js';
 import { displayedCommandName, programName } from './program.js';
 

@@ -4,8 +4,8 @@ import { CheckFailed, CliError, DataError, NoSuchUser, TimedOut, Unavailable, Us
 import { unhandledFileError } from '../file-error.js';
 import { wantsColour } from '../format/colours.js';
 import { folded } from '../format/prose.js';
-import type { CommandClass } from './base-command.js';
-import { requestedFormatter } from './output-plan.js';
+import type { CommandClass } from './command.js';
+import { requestedFormatter } from './flags/global.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
 

@@ -1,7 +1,6 @@
 import type { Writable } from 'node:stream';
 import type { OutStream } from '../format/outlet.js';
-import type { Screen } from './context.js';
-import type { CliProcess } from './process.js';
+import type { CliProcess, Screen } from './process.js';
 
 /** A full-screen session. Closing it restores the terminal's previous contents. */
 export interface FullScreen extends Screen {

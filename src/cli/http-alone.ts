@@ -1,9 +1,10 @@
 import type { Settings } from '../config/settings.js';
 import { NotOverHttp, Unavailable } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
-import type { BaseCommand } from './base-command.js';
+import type { CommandInstance } from './command.js';
 import type { Context } from './context.js';
-import { neverStarted, type ScriptInvocation } from './script-options.js';
+import { type Invocation, instanceWith } from './invocation.js';
+import { neverStarted } from './node-tool-failover.js';
 
 /** Why HTTP did not answer, and the error of `combineFailures`. */
 interface FailedFallback {
@@ -17,10 +18,10 @@ interface FailedFallback {
  * commands and other failures, and if HTTP has no answer at all.
  */
 export async function answerOverHttpAlone<T>(
-  { context }: BaseCommand,
-  invocation: ScriptInvocation,
+  { context }: CommandInstance,
+  invocation: Invocation,
   { httpError, failure }: FailedFallback,
-  answer: (instance: BaseCommand) => Promise<T>,
+  answer: (instance: CommandInstance) => Promise<T>,
 ): Promise<T> {
   const { name, command, terminal } = invocation;
   const isList = command.repeatable && /^list_|^(shovel|federation)_status$/.test(name);
@@ -40,20 +41,6 @@ export async function answerOverHttpAlone<T>(
 const hasOnlyOneUrl = ({ nodes }: Settings): boolean =>
   nodes[0].name.value === undefined ||
   (nodes.length > 1 && nodes.every(({ api }) => api.url.value === nodes[0].api.url.value && !api.tunnel.value));
-
-type CommandContext = BaseCommand['context'];
-
-/** Makes another instance of the command, with a part of its context replaced. */
-export function instanceWith(
-  invocation: ScriptInvocation,
-  context: CommandContext,
-  changes: Partial<Pick<CommandContext, 'settings' | 'flags' | 'cluster' | 'note'>>,
-): BaseCommand {
-  // A spread would call the context's getters, and `node` throws for cluster-wide commands.
-  const changed: CommandContext = Object.assign(Object.create(context), changes);
-  const { settings, flags, cluster } = changed;
-  return Object.assign(invocation.instance(changed), { settings, flags, cluster });
-}
 
 /**
  * Handles an action whose outcome HTTP does not report: throws NotOverHttp with `reason` to fall back to the node tool.

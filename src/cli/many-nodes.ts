@@ -1,6 +1,6 @@
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { UsageError } from '../errors.js';
-import type { CommandClass } from './base-command.js';
+import type { CommandClass } from './command.js';
 import type { GlobalFlags } from './flags/global.js';
 import { flag, integer, option, rabbitctlOnly } from './flags/input.js';
 import type { Terminal } from './terminal.js';

@@ -1,4 +1,4 @@
-import { Unavailable } from '../errors.js';
+import { type CliError, ConfigError, NotPermitted, Unavailable } from '../errors.js';
 import type { PassThroughResult, Sink } from '../format/result.js';
 
 /**
@@ -30,6 +30,10 @@ export function throwIfNodeDown(passed: PassThroughResult, node: string, repeata
     },
   };
 }
+
+/** True if the machine was not reached, or refused the login, the host key or sudo. */
+export const neverStarted = (error: unknown): error is CliError =>
+  error instanceof Unavailable ? !error.reached : error instanceof NotPermitted || error instanceof ConfigError;
 
 class BufferedToolOutput {
   readonly #sink: Sink;

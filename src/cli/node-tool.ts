@@ -5,7 +5,7 @@ import type { Settings } from '../config/settings.js';
 import { CliError, DataError, NotOverHttp, NotPermitted, OutputWithheld, Unavailable } from '../errors.js';
 import type { PassThroughResult } from '../format/result.js';
 import type { ExecOptions } from '../ssh/host.js';
-import type { CommandClass } from './base-command.js';
+import type { CommandClass } from './command.js';
 import type { NodeToolOptions } from './context.js';
 import type { ParsedInput } from './parse.js';
 

@@ -3,7 +3,7 @@ import { answerOf } from '../output/catalogue.js';
 import { formatOutput } from '../output/print-output.js';
 import type { Answer } from '../output/shapes/shape.js';
 import { isTable, type OutputFormat } from '../output/writers.js';
-import type { CommandClass } from './base-command.js';
+import type { CommandClass } from './command.js';
 import type { OutputPlan } from './output-plan.js';
 import type { ParsedInput } from './parse.js';
 

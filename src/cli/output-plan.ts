@@ -1,7 +1,8 @@
 import { wantsColour } from '../format/colours.js';
 import { isMachineReadable, requireFormatter } from '../format/formatter.js';
 import type { Result } from '../format/result.js';
-import type { CommandClass } from './base-command.js';
+import type { CommandClass } from './command.js';
+import { requestedFormatter } from './flags/global.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
 
@@ -59,15 +60,4 @@ export async function outputPlan(command: CommandClass, input: ParsedInput, proc
       await printBanner({ ...options, otp: 27, banner }, streams);
     },
   };
-}
-
-/** Returns the requested formatter; --json overrides --formatter. Undefined means the command's default. */
-export function requestedFormatter({
-  json,
-  formatter,
-}: {
-  readonly json?: unknown;
-  readonly formatter?: string | undefined;
-}): string | undefined {
-  return json === true ? 'json' : formatter;
 }

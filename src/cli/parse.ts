@@ -1,12 +1,12 @@
 import { Errors, type Interfaces, Parser } from '@oclif/core';
 import { toolOption } from '../cluster/tool-words.js';
 import { CliError, UsageError } from '../errors.js';
-import type { CommandClass } from './base-command.js';
 import { type BridgedLine, forOclif, unescapeValue, valueOptionsOf } from './bridge.js';
-import { type Arguments, allFlags, type Flags, takesSecret, usageLine } from './command-syntax.js';
+import type { Arguments, CommandClass, Flags } from './command.js';
+import { allFlags, takesSecret, usageLine } from './command-syntax.js';
 import type { GlobalFlags } from './flags/global.js';
+import { requestedFormatter } from './flags/global.js';
 import { type Flag, flag, type OptionFlag, rabbitctlOnly } from './flags/input.js';
-import { requestedFormatter } from './output-plan.js';
 
 export interface ParsedInput {
   readonly args: Readonly<Record<string, unknown>>;

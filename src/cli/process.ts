@@ -20,6 +20,12 @@ export interface CliProcess {
   readonly signal: AbortSignal;
 }
 
+/** The terminal size, read on each call because the window may be resized. */
+export interface Screen {
+  columns(): number;
+  rows(): number;
+}
+
 /** Returns `proc` with overrides. Keeps stdin lazy; a spread (`...proc`) would open it immediately. */
 export const overrideProcess = (proc: CliProcess, overrides: Partial<CliProcess>): CliProcess =>
   Object.assign(Object.create(proc) as CliProcess, overrides);

@@ -1,35 +1,32 @@
 import type { Node } from '../cluster/cluster.js';
+import { isTemporary } from '../cluster/retry.js';
 import { CliError, TimedOut } from '../errors.js';
 import { outlet } from '../format/outlet.js';
 import type { Result } from '../format/result.js';
 import { mapBatches } from '../items.js';
-import type { BaseCommand, CommandClass } from './base-command.js';
+import type { Banner, CommandClass, CommandInstance } from './command.js';
 import { takesSecret } from './command-syntax.js';
-import { createContext, type Invocation, type SharedState } from './context.js';
+import { createContext, type SharedState } from './create-context.js';
+import { acceptingRefusals } from './existence.js';
 import { isErrorAfterBanner } from './failure.js';
 import { applyListOptions, type ListOptions, rejectListOptions } from './flags/list.js';
 import { answerOverHttpAlone } from './http-alone.js';
+import type { Invocation } from './invocation.js';
 import { onManyNodes, selectNodes } from './many-nodes.js';
 import { addApiOnlyHint, combineFailures, fallbackReason, type NodeToolFailure } from './node-tool.js';
 import { throwIfNodeDown } from './node-tool-failover.js';
-import { aroundCommand, bannerOf, resultOf } from './script-options.js';
 import { withOldVersionHint } from './unsupported-version.js';
-
-interface RunnableInvocation extends Invocation {
-  /** Makes an instance of the command that works in this context. */
-  instance(context: BaseCommand['context']): BaseCommand;
-}
 
 /** The state of one invocation: when to print the banner, and whether HTTP or a node tool answers. */
 export class Run {
-  readonly #invocation: RunnableInvocation;
+  readonly #invocation: Invocation;
   readonly #listOptions: ListOptions;
   #bannerHandled = false;
   readonly #shared: SharedState = { bannerSeen: false };
   /** True once rows have been printed, which rules out a fallback. */
   #rowsPrinted = false;
 
-  constructor(invocation: RunnableInvocation) {
+  constructor(invocation: Invocation) {
     this.#invocation = invocation;
     // On non-list commands, --limit has its own meaning.
     this.#listOptions = invocation.command.returnsRows === true ? (invocation.input.flags as ListOptions) : {};
@@ -41,9 +38,8 @@ export class Run {
     try {
       if (input.flags['dry-run'] && !command.showsDryRun) return await this.#dryRun();
       if (onManyNodes(command, input.flags)) return await this.#onManyNodes();
-      return await aroundCommand(this.#invocation, () =>
-        command.mayEndLogin ? this.#watchingLogin() : this.#onTarget(),
-      );
+      const run = () => (command.mayEndLogin ? this.#watchingLogin() : this.#onTarget());
+      return await acceptingRefusals(this.#invocation, () => cluster.retry?.command(run) ?? run());
     } catch (error) {
       throw await withOldVersionHint(error, cluster);
     } finally {
@@ -118,7 +114,7 @@ export class Run {
     }
   }
 
-  async #result(instance: BaseCommand): Promise<Result> {
+  async #result(instance: CommandInstance): Promise<Result> {
     const { command, proc, terminal } = this.#invocation;
     // On a terminal, show the banner early if the command is slow. In a pipe, only the line order matters.
     const show = () => terminal.asking || void this.#banner(instance).catch(() => undefined);
@@ -132,7 +128,7 @@ export class Run {
     }
   }
 
-  async #print(result: Result, instance: BaseCommand): Promise<number> {
+  async #print(result: Result, instance: CommandInstance): Promise<number> {
     if (result.kind !== 'rows' || result.describeLoss === undefined) return this.#write(result, instance);
     const { proc, terminal } = this.#invocation;
     try {
@@ -145,7 +141,7 @@ export class Run {
     }
   }
 
-  async #write(result: Result, instance: BaseCommand): Promise<number> {
+  async #write(result: Result, instance: CommandInstance): Promise<number> {
     const { name, plan, cluster, input, terminal } = this.#invocation;
     if (result.kind !== 'passed') await this.#banner(instance);
     // JSON would say "ok", as if the change were made. For deletions, that is the released answer of --json.
@@ -170,7 +166,7 @@ export class Run {
     return plan.print(tracked, { otp: Number.parseInt(erlang, 10) });
   }
 
-  async #banner(instance: BaseCommand): Promise<void> {
+  async #banner(instance: CommandInstance): Promise<void> {
     const { plan } = this.#invocation;
     if (this.#bannerHandled) return;
     this.#bannerHandled = true;
@@ -218,10 +214,24 @@ export class Run {
     throw combineFailures(httpError, failures);
   }
 
-  #instance(node: Node | undefined, toolNode = node): BaseCommand {
+  #instance(node: Node | undefined, toolNode = node): CommandInstance {
     return this.#invocation.instance(createContext(this.#invocation, this.#shared, node, toolNode));
   }
 }
+
+/** Calls the command's `run`: once, or for each virtual host. */
+async function resultOf(instance: CommandInstance, invocation: Invocation): Promise<Result> {
+  const { command, input, cluster } = invocation;
+  if (input.flags['all-vhosts'] === true) return (await import('./all-vhosts.js')).listAllVhosts(instance, invocation);
+  const repeatsNode = command.repeatable && onManyNodes(command, input.flags);
+  return repeatsNode && cluster.retry ? cluster.retry.step(() => instance.run(), isTemporary) : instance.run();
+}
+
+/** The command's own banner would name one virtual host. */
+const bannerOf = async (instance: CommandInstance, { name, input }: Invocation): Promise<Banner> =>
+  input.flags['all-vhosts'] === true
+    ? `Listing ${name.replace('list_', '').replaceAll('_', ' ')} for all vhosts ...`
+    : instance.banner?.();
 
 const fallbackNotice = (command: CommandClass, reason: string): string =>
   `Asking the node's own ${command.tool}: ${reason}`;

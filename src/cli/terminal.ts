@@ -4,9 +4,8 @@ import type { OutStream } from '../format/outlet.js';
 import { hideSecrets } from '../hide-secrets.js';
 import { onAbort } from '../on-abort.js';
 import { decodeLines } from '../text-lines.js';
-import type { Screen } from './context.js';
 import type { FullScreen, FullScreenEvents } from './full-screen.js';
-import type { CliProcess } from './process.js';
+import type { CliProcess, Screen } from './process.js';
 
 /** Handles all user input, from prompts or a pipe. */
 export class Terminal {

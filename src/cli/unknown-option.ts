@@ -1,8 +1,8 @@
 import { commandToType } from '../advice.js';
 import { UsageError } from '../errors.js';
 import { editDistance, nearest } from '../nearest.js';
-import type { CommandClass } from './base-command.js';
 import { isGlobalOption, splitCommandLine } from './bridge.js';
+import type { CommandClass } from './command.js';
 import { translateSynonym } from './command-synonyms.js';
 import { allFlags, takesSecret, usageLine } from './command-syntax.js';
 import type { CommandTable } from './command-table.js';

@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
+import { requestedFormatter } from '../cli/flags/global.js';
 import { optional, text, words } from '../cli/flags/input.js';
-import { requestedFormatter } from '../cli/output-plan.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';

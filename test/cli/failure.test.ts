@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { LoginRefused, TagNeeded } from '../../src/api/errors.js';
-import type { CommandClass } from '../../src/cli/base-command.js';
+import type { CommandClass } from '../../src/cli/command.js';
 import { reportFailure, withRequiredTag } from '../../src/cli/failure.js';
 import { UsageError } from '../../src/errors.js';
 

@@ -1,5 +1,5 @@
 import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
-import type { BaseCommand, CommandClass } from '../../src/cli/base-command.js';
+import type { CommandClass, CommandInstance } from '../../src/cli/command.js';
 import type { NodeToolOptions } from '../../src/cli/context.js';
 import { CliError, NotFound } from '../../src/errors.js';
 import type { Result } from '../../src/format/result.js';
@@ -82,7 +82,7 @@ export interface Done {
 }
 
 /** Creates a command in the state after `init`, with a fake context. */
-export function instanceOf(command: CommandClass, context: Readonly<Record<string, unknown>>): BaseCommand {
+export function instanceOf(command: CommandClass, context: Readonly<Record<string, unknown>>): CommandInstance {
   const { args, flags, settings, cluster } = context;
   return Object.assign(new command([], { bin: 'rabbitctl' } as never, {} as never), {
     args,

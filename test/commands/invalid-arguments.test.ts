@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { Config } from '@oclif/core';
 import { beforeAll, expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/base-command.js';
+import type { CommandClass } from '../../src/cli/command.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { CliError } from '../../src/errors.js';
 import { instanceOf } from './fakes.js';

@@ -183,6 +183,16 @@ it('files have no import cycles', () => {
   expect(circles(files)).toEqual([]);
 });
 
+it('the files of src/cli have no import cycles, even through types and import()', () => {
+  const files = [...sources].filter(([file]) => file.startsWith('src/cli/'));
+  expect(circles(new Map(files.map(([file, imports]) => [file, imports.map(({ target }) => target)])))).toEqual([]);
+});
+
+it('only commands import BaseCommand', () => {
+  const importers = [...sources].filter(([, all]) => all.some(({ target }) => target === 'src/cli/base-command.ts'));
+  expect(importers.map(([file]) => file).filter((file) => !file.startsWith('src/commands/'))).toEqual([]);
+});
+
 it('the folders of src have no import cycles, even for types', () => {
   expect(circles(folderGraph((file) => file.split('/', 2).join('/')))).toEqual([]);
 });

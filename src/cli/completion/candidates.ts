@@ -5,7 +5,6 @@ import type { SettingsFlags } from '../../config/flags-and-env.js';
 import { resolveSettings } from '../../config/settings.js';
 import { visible } from '../../format/visible.js';
 import type { CliProcess } from '../process.js';
-import type { PartialLine } from './complete.js';
 import type { CompletionSource } from './sources.js';
 
 /** A completion candidate: the whole word, including the typed prefix. */
@@ -28,6 +27,17 @@ export const matchPrefix = (typed: string, words: Iterable<string>): Candidates 
     .filter((word) => word.startsWith(typed) && visible(word) === word)
     .map((word) => ({ word })),
 });
+
+/** An unfinished command line, parsed leniently because it may not be valid yet. */
+export interface PartialLine {
+  readonly words: readonly string[];
+  /** Option values by name; empty for a switch. */
+  readonly flags: ReadonlyMap<string, string>;
+  /** The option whose value comes next. */
+  readonly pending?: string;
+  /** True once options have ended: after `--` or the first verbatim argument. */
+  readonly onlyWords: boolean;
+}
 
 interface CompletionContext {
   readonly parsed: PartialLine;

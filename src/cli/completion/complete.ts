@@ -1,11 +1,12 @@
-import type { CommandClass } from '../base-command.js';
 import { normaliseDashes, splitShortOptions, takesNextWord, valueOptionsOf } from '../bridge.js';
-import { allFlags, displayedFlagName, type Flags, ownFlags } from '../command-syntax.js';
+import type { CommandClass, Flags } from '../command.js';
+import { allFlags, displayedFlagName, ownFlags } from '../command-syntax.js';
 import { type CommandTable, commandsOfTool, findCommand, toolNamed } from '../command-table.js';
 import { globalFlags } from '../flags/global.js';
 import type { Flag } from '../flags/input.js';
 import { helpTopics } from '../help/topics.js';
 import type { CliProcess } from '../process.js';
+import type { PartialLine } from './candidates.js';
 import { type Candidate, type Candidates, findCandidates, matchPrefix, noCandidates } from './candidates.js';
 import { sourceOfArgument, sourceOfFlag } from './sources.js';
 
@@ -126,17 +127,6 @@ async function completeFlagValue(
     found: found.map((candidate) => ({ ...candidate, word: `${prefix}${candidate.word}` })),
     ...(files !== undefined && { files }),
   };
-}
-
-/** An unfinished command line, parsed leniently because it may not be valid yet. */
-export interface PartialLine {
-  readonly words: readonly string[];
-  /** Option values by name; empty for a switch. */
-  readonly flags: ReadonlyMap<string, string>;
-  /** The option whose value comes next. */
-  readonly pending?: string;
-  /** True once options have ended: after `--` or the first verbatim argument. */
-  readonly onlyWords: boolean;
 }
 
 /** Parses the arguments up to the cursor, excluding the command name. */

@@ -1,5 +1,5 @@
 import { type Command, CommandHelp, type Config, Help } from '@oclif/core';
-import type { CommandClass } from '../base-command.js';
+import type { CommandClass } from '../command.js';
 import { displayedFlagName, ownFlags, usageLine } from '../command-syntax.js';
 import type { CommandSummary, CommandTable } from '../command-table.js';
 import { globalFlags } from '../flags/global.js';

@@ -1,5 +1,5 @@
 import { describeVersionRange } from '../../cluster/command-versions.js';
-import type { CommandClass } from '../base-command.js';
+import type { CommandClass } from '../command.js';
 
 /** Lists a command's requirements, one per line: access to the node, user tag, plugin and version. */
 export function commandRequirements(name: string, command: CommandClass): readonly string[] {

@@ -1,0 +1,100 @@
+import type { Node } from '../cluster/cluster.js';
+import { wantsColour } from '../format/colours.js';
+import type { PassThroughResult } from '../format/result.js';
+import { connectOtherCluster } from './connect.js';
+import type { Context, NodeToolOptions } from './context.js';
+import { watchingRefusal } from './existence.js';
+import type { Invocation } from './invocation.js';
+import { onManyNodes } from './many-nodes.js';
+import { explainMissingCommand, forwardToNodeTool } from './node-tool.js';
+import { withColumns } from './parse.js';
+import { retryingTool } from './retry.js';
+import { screenOf } from './terminal.js';
+import { explainOldTool } from './unsupported-version.js';
+
+/** State that the contexts of one invocation share. */
+export interface SharedState {
+  /** True if the banner printed anything. */
+  bannerSeen: boolean;
+  /** The secret from stdin or the prompt. The node tool needs it, too, if it answers instead of HTTP. */
+  secret?: string;
+  /** Shared so that the user is prompted only once for all nodes. */
+  secretRead?: Promise<string>;
+}
+
+/** `node` is the command's target; `selection` is the node whose tool answers. */
+export function createContext(
+  invocation: Invocation,
+  shared: SharedState,
+  node: Node | undefined,
+  asked = node,
+): Context<object, object> {
+  const { cluster, settings, terminal, proc, input, command, name, plan } = invocation;
+  const nodeTool = (options: NodeToolOptions = {}): PassThroughResult => ({
+    kind: 'passed',
+    asTable: (columns) =>
+      nodeTool({ ...options, forward: ['--formatter', 'table', ...withColumns(command, input.forward, columns)] }),
+    asTerms: () => nodeTool({ ...options, forward: ['--quiet', '--formatter', 'erlang', ...input.forward] }),
+    start: async (sink) => {
+      const target = options.node ?? asked ?? (await cluster.target());
+      const tool = forwardToNodeTool(command, name, input, settings, target, {
+        signal: proc.signal,
+        secret: shared.secret,
+        quiet: shared.bannerSeen,
+        forward: [...(plan.toolOptions ?? []), ...input.forward],
+        ...options,
+      });
+      let complaint = '';
+      const code = await watchingRefusal(retryingTool(tool, target, invocation), invocation).start((stream, chunk) => {
+        if (stream === 'stderr' && complaint.length < 1000) complaint += Buffer.from(chunk).toString();
+        return sink(stream, chunk);
+      });
+      const versionHint =
+        code === 64
+          ? ((await explainOldTool(complaint, target)) ?? (await explainMissingCommand(name, target)))
+          : undefined;
+      if (versionHint !== undefined) terminal.note(versionHint);
+      return code;
+    },
+  });
+  return {
+    args: input.args,
+    flags: input.flags,
+    settings,
+    cluster,
+    get node(): Node {
+      if (node === undefined) throw new Error(`${name} does not declare target = 'node'`);
+      return node;
+    },
+    signal: proc.signal,
+    commands: proc.commands ?? [],
+    outputFormat: plan.outputFormat,
+    interactive: terminal.interactive,
+    // With several nodes, no single node owns the terminal.
+    onTerminal: terminal.interactive && proc.stdout.isTTY === true && !onManyNodes(command, input.flags),
+    screen: screenOf(proc),
+    fullScreen: (events) => terminal.fullScreen(events),
+    env: proc.env,
+    colour: {
+      stdout: wantsColour(proc.stdout, proc.env, input.flags.color),
+      stderr: wantsColour(proc.stderr, proc.env, input.flags.color),
+    },
+    version: () => (node ?? cluster).version(),
+    otherCluster: (asked) => connectOtherCluster(command, name, input, proc, terminal, asked),
+    nodeTool,
+    get bannerPrinted(): boolean {
+      return shared.bannerSeen;
+    },
+    note: (line) => terminal.note(line),
+    confirm: async (question) => input.flags.yes || terminal.confirm(question),
+    stdin: () => {
+      cluster.retry?.commit();
+      return terminal.data(input.flags['password-stdin'] === true, onManyNodes(command, input.flags));
+    },
+    readSecret: async (prompt, exitCodeIfEmpty) => {
+      shared.secretRead ??= terminal.readSecret(prompt, exitCodeIfEmpty).then((typed) => typed.trim());
+      shared.secret = await shared.secretRead;
+      return shared.secret;
+    },
+  };
+}

@@ -1,0 +1,83 @@
+import type { Node } from '../cluster/cluster.js';
+import { Retry } from '../cluster/retry.js';
+import { Unavailable, UsageError } from '../errors.js';
+import type { PassThroughResult, Sink } from '../format/result.js';
+import type { CommandClass } from './command.js';
+import type { Invocation } from './invocation.js';
+import { onManyNodes } from './many-nodes.js';
+import { neverStarted, throwIfNodeDown } from './node-tool-failover.js';
+
+/** Returns the state of --retry, if it is given. Throws UsageError for a command that cannot honour it. */
+export function createRetry({
+  command,
+  name,
+  input: { flags },
+  proc,
+  terminal,
+}: Pick<Invocation, 'command' | 'name' | 'input' | 'proc' | 'terminal'>): Retry | undefined {
+  if (flags.retry === undefined) return undefined;
+  if (!takesRetry(command, name))
+    throw new UsageError(`${name} does not support --retry`, { hint: 'Omit the option.' });
+  const retry = new Retry({ duration: flags.retry, signal: proc.signal, warn: (line) => terminal.note(line) });
+  // A restart serves only to reach the node tool, and it would repeat the nodes that have answered.
+  if (command.tool === undefined || onManyNodes(command, flags)) retry.commit();
+  return retry;
+}
+
+/** Operations, `watch` and `doctor` expect nodes to be down. `on-node` cannot tell a read from a write. */
+const takesRetry = ({ section }: CommandClass, name: string): boolean =>
+  section === 'whole_cluster' ? /^(health|backup|diff-definitions|generate .*)$/.test(name) : name !== 'on-node';
+
+/** Applies --retry to a call of the node tool. A call that has printed anything or may have written is final. */
+export function retryingTool(tool: PassThroughResult, node: Node, invocation: Invocation): PassThroughResult {
+  const { command, cluster } = invocation;
+  const { retry } = cluster;
+  if (retry === undefined) return tool;
+  let isFinal = false;
+  const finalise = () => {
+    isFinal = true;
+    retry.commit();
+  };
+  const attempt = async (sink: Sink): Promise<number> => {
+    let mayHaveWritten = false;
+    try {
+      if (retry.hasTimeLeft) await requireBroker(node, invocation);
+      mayHaveWritten = !command.repeatable;
+      return await (retry.hasTimeLeft ? throwIfNodeDown(tool, node.name, command.repeatable) : tool).start(sink);
+    } catch (error) {
+      if (mayHaveWritten && !neverStarted(error)) finalise();
+      if (isOutage(error)) retry.recordOutage(error);
+      throw error;
+    }
+  };
+  return {
+    ...tool,
+    start: (sink) => {
+      const watched: Sink = (stream, chunk) => {
+        finalise();
+        return sink(stream, chunk);
+      };
+      return retry.step(
+        () => attempt(watched),
+        (error) => !isFinal && isOutage(error),
+      );
+    },
+  };
+}
+
+/**
+ * Throws Unavailable while the broker is down. The tools use one message for a broker that was down and for one that
+ * died during the command, so a write must ask first. Commands for one node may be meant for a stopped broker.
+ */
+async function requireBroker(node: Node, { command, name }: Invocation): Promise<void> {
+  const isClusterWrite = !command.repeatable && command.target !== 'node';
+  if (!isClusterWrite && !['ping', 'check_running', 'await_startup'].includes(name)) return;
+  const { code } = await node.tool('rabbitmq-diagnostics', [name === 'ping' ? name : 'check_running'], {
+    deadline: 75_000,
+  });
+  if (code !== 0) throw new Unavailable(`RabbitMQ is not running on ${node.name}`, { node: node.name });
+}
+
+/** Waiting does not install a missing program. */
+const isOutage = (error: unknown): error is Unavailable =>
+  error instanceof Unavailable && !/ has no (rabbitmq|sudo)/.test(error.message);
