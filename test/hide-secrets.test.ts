@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { hideInLog } from '../src/cli/log-lines.js';
+import { hideInLog } from '../src/cli/support/log-lines.js';
 import { Terminal } from '../src/cli/terminal.js';
 import { fieldsText } from '../src/cluster/definitions/differences.js';
 import { DataError } from '../src/errors.js';

@@ -1,8 +1,6 @@
 import type { Settings } from '../config/settings.js';
 import { NotOverHttp, Unavailable } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
 import type { CommandInstance } from './command.js';
-import type { Context } from './context.js';
 import { type Invocation, instanceWith } from './invocation.js';
 import { neverStarted } from './node-tool-failover.js';
 
@@ -41,18 +39,3 @@ export async function answerOverHttpAlone<T>(
 const hasOnlyOneUrl = ({ nodes }: Settings): boolean =>
   nodes[0].name.value === undefined ||
   (nodes.length > 1 && nodes.every(({ api }) => api.url.value === nodes[0].api.url.value && !api.tunnel.value));
-
-/**
- * Handles an action whose outcome HTTP does not report: throws NotOverHttp with `reason` to fall back to the node tool.
- * With --api-only, performs the action and prints a note.
- */
-export async function runWithUnknownOutcome(
-  reason: string,
-  { settings, note }: Pick<Context<unknown, unknown>, 'settings' | 'note'>,
-  perform: () => Promise<void>,
-): Promise<Result> {
-  if (!settings.apiOnly.value) throw new NotOverHttp(reason);
-  await perform();
-  note(`The server has started the operation; ${reason}.`);
-  return nothing;
-}

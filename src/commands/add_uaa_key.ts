@@ -1,5 +1,5 @@
 import { type Banner, NodeToolCommand } from '../cli/base-command.js';
-import { addSigningKey, checkSigningKey, signingKeyBanner, signingKeyInput } from '../cli/signing-key.js';
+import { addSigningKey, checkSigningKey, signingKeyBanner, signingKeyInput } from '../cli/support/signing-key.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import type { Result } from '../format/result.js';
 

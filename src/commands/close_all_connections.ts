@@ -1,7 +1,7 @@
 import { listClientConnections } from '../api/connections.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, integer, milliseconds, text, vhost } from '../cli/flags/input.js';
-import { okValue } from '../cli/ok-value.js';
+import { okValue } from '../cli/support/ok-value.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { closeConnections } from '../cluster/client-connections.js';
 import { DataError, NotOverHttp, UsageError } from '../errors.js';

@@ -1,15 +1,15 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { text } from '../cli/flags/input.js';
+import { decryptTerm } from '../cli/support/ciphers.js';
 import {
   checkEncryptionFlags,
-  decryptTerm,
   encryptionFlags,
   extractCiphertext,
   formatPlaintext,
   passphrase,
   resolveEncryption,
-} from '../cli/encryption.js';
-import { text } from '../cli/flags/input.js';
-import { okValue } from '../cli/ok-value.js';
+} from '../cli/support/encryption-input.js';
+import { okValue } from '../cli/support/ok-value.js';
 import type { Result } from '../format/result.js';
 
 export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValue> {

@@ -9,7 +9,6 @@ import {
   unbind,
 } from '../api/topology.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { type DeletionTarget, deleteMatches } from '../cli/delete-matches.js';
 import { rabbitctlOnly, withDefault } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import {
@@ -19,6 +18,7 @@ import {
   refuseDefaultExchange,
   requireSourceAndDestination,
 } from '../cli/flags/topology.js';
+import { type DeletionTarget, deleteMatches } from '../cli/support/delete-matches.js';
 import { warnIfClosed } from '../cluster/visibility.js';
 import { DataError, UsageError } from '../errors.js';
 import { AmqpTable, type Properties } from '../format/erlang/term.js';

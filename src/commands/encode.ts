@@ -1,7 +1,13 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { bannerVersion, checkEncryptInput, encryptArgument, encryptionFlags, passphrase } from '../cli/encryption.js';
 import { optional, text } from '../cli/flags/input.js';
-import { okValue } from '../cli/ok-value.js';
+import {
+  bannerVersion,
+  checkEncryptInput,
+  encryptArgument,
+  encryptionFlags,
+  passphrase,
+} from '../cli/support/encryption-input.js';
+import { okValue } from '../cli/support/ok-value.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import type { Result } from '../format/result.js';
 

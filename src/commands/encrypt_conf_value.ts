@@ -1,7 +1,7 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { checkEncryptInput, encryptArgument, encryptionFlags, passphrase } from '../cli/encryption.js';
 import { optional, text } from '../cli/flags/input.js';
-import { okValue } from '../cli/ok-value.js';
+import { checkEncryptInput, encryptArgument, encryptionFlags, passphrase } from '../cli/support/encryption-input.js';
+import { okValue } from '../cli/support/ok-value.js';
 import type { Result } from '../format/result.js';
 
 export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValue> {

@@ -1,7 +1,7 @@
 import { type FederationLink, formatLastChanged, listFederationLinks } from '../api/links.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag } from '../cli/flags/input.js';
-import { mapsAreSorted, mapsAsRows } from '../cli/rows-over-http.js';
+import { mapsAreSorted, mapsAsRows } from '../cli/support/rows-over-http.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { NotOverHttp } from '../errors.js';
 import { parseErlang } from '../format/erlang/parse.js';

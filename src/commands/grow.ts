@@ -3,7 +3,7 @@ import { mapNotFound } from '../api/refusals.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { flag, option, text } from '../cli/flags/input.js';
 import { checkMembership, checkStrategy, membership } from '../cli/flags/queues.js';
-import { runWithUnknownOutcome } from '../cli/http-alone.js';
+import { runWithUnknownOutcome } from '../cli/support/unknown-outcome.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { deserialiseError, openDefinitions } from '../cli/definitions-file.js';
 import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
+import { deserialiseError, openDefinitions } from '../cli/support/definitions-file.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import {
   checkBodyLimit,

@@ -1,7 +1,7 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { evaluateOnAnyNode } from '../cli/evaluate.js';
 import { columnsOf, verbose } from '../cli/flags/input.js';
-import { pickColumns } from '../cli/rows-over-http.js';
+import { evaluateOnAnyNode } from '../cli/support/evaluate.js';
+import { pickColumns } from '../cli/support/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { onlyOnNodeColumns } from '../cluster/columns/http-column.js';
 import { NotOverHttp } from '../errors.js';

@@ -4,7 +4,7 @@ import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
-import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { bindingColumns } from '../cluster/columns/exchanges-and-bindings.js';
 import { groupBindings, withShardsGrouped } from '../cluster/shards.js';
 import type { Result } from '../format/result.js';

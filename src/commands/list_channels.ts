@@ -1,7 +1,7 @@
 import { channelItems } from '../api/connections.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
-import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { channelColumns, defaultChannelColumns } from '../cluster/columns/clients.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';

@@ -1,7 +1,7 @@
 import { type Connection, connectionItems } from '../api/connections.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
-import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { connectionColumns, defaultConnectionColumns } from '../cluster/columns/clients.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';

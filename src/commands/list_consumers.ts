@@ -4,7 +4,7 @@ import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
-import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../cli/rows-over-http.js';
+import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { consumerColumns, defaultConsumerColumns } from '../cluster/columns/clients.js';
 import { groupConsumers, withShardsGrouped } from '../cluster/shards.js';
 import { warnIfFiltered } from '../cluster/visibility.js';

@@ -1,7 +1,7 @@
 import { type DeprecatedFeature, listDeprecatedFeatures, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, flag } from '../cli/flags/input.js';
-import { pickColumns, refuseColumns } from '../cli/rows-over-http.js';
+import { pickColumns, refuseColumns } from '../cli/support/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import { Atom, type Term } from '../format/erlang/term.js';

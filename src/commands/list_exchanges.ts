@@ -3,7 +3,7 @@ import { exchangeItems } from '../api/topology.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { exchangeColumns } from '../cluster/columns/exchanges-and-bindings.js';
 import type { Result } from '../format/result.js';
 

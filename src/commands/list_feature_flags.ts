@@ -1,7 +1,7 @@
 import { type FeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
-import { pickColumns } from '../cli/rows-over-http.js';
+import { pickColumns } from '../cli/support/rows-over-http.js';
 import { Atom, type Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
 

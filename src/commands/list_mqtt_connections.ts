@@ -1,6 +1,6 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, verbose } from '../cli/flags/input.js';
-import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { listPluginConnections } from '../cluster/client-connections.js';
 import { mqttColumns } from '../cluster/columns/clients.js';
 import type { Result } from '../format/result.js';

@@ -5,7 +5,7 @@ import { columnsOf, flag, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
 import { withFailureHint } from '../cli/node-tool.js';
-import { handleMissingColumns, pickColumns, refuseColumns } from '../cli/rows-over-http.js';
+import { handleMissingColumns, pickColumns, refuseColumns } from '../cli/support/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import type { Cluster } from '../cluster/cluster.js';
 import {

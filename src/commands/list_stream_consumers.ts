@@ -1,7 +1,7 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, verbose, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../cli/rows-over-http.js';
+import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { fetchStreamClients } from '../cluster/client-connections.js';
 import { streamConsumerColumns } from '../cluster/columns/streams.js';
 import type { Result } from '../format/result.js';

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { columnsOf, flag, seconds, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { pickColumns } from '../cli/rows-over-http.js';
+import { pickColumns } from '../cli/support/rows-over-http.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 

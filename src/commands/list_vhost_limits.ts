@@ -4,7 +4,7 @@ import { checkVhost } from '../api/vhosts.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { okValue } from '../cli/ok-value.js';
+import { okValue } from '../cli/support/ok-value.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 

@@ -2,7 +2,7 @@ import { tagsOf } from '../api/users.js';
 import { listVhosts, type Vhost } from '../api/vhosts.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
-import { handleMissingColumns, pickColumns, refuseColumns } from '../cli/rows-over-http.js';
+import { handleMissingColumns, pickColumns, refuseColumns } from '../cli/support/rows-over-http.js';
 import { type Feature, hasFeature } from '../cluster/capabilities.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
 import { Atom, type Term } from '../format/erlang/term.js';

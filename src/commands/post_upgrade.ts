@@ -1,6 +1,6 @@
 import { rebalanceLeaders } from '../api/queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { runWithUnknownOutcome } from '../cli/http-alone.js';
+import { runWithUnknownOutcome } from '../cli/support/unknown-outcome.js';
 import type { Result } from '../format/result.js';
 
 export default class PostUpgrade extends BaseCommand<typeof PostUpgrade> {

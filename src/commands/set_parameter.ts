@@ -1,9 +1,9 @@
 import { putParameter } from '../api/parameters.js';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
 import { BaseCommand } from '../cli/base-command.js';
-import { erlangBinary, evaluateOnAnyNode } from '../cli/evaluate.js';
 import { json, jsonText, text, vhost } from '../cli/flags/input.js';
 import { fallbackReason } from '../cli/node-tool.js';
+import { erlangBinary, evaluateOnAnyNode } from '../cli/support/evaluate.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { hasPassword, hideInToolOutput, parseParameterValue, withoutPasswords } from '../cluster/links.js';
 import { DataError } from '../errors.js';

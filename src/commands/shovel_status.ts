@@ -1,6 +1,6 @@
 import { formatLastChanged, listShovels, type Shovel } from '../api/links.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { mapsAsRows } from '../cli/rows-over-http.js';
+import { mapsAsRows } from '../cli/support/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { NotOverHttp } from '../errors.js';

@@ -2,7 +2,7 @@ import { noSuchMember, shrinkOnNode } from '../api/queues.js';
 import { mapNotFound } from '../api/refusals.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { flag, text } from '../cli/flags/input.js';
-import { runWithUnknownOutcome } from '../cli/http-alone.js';
+import { runWithUnknownOutcome } from '../cli/support/unknown-outcome.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';

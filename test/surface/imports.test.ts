@@ -188,9 +188,10 @@ it('the files of src/cli have no import cycles, even through types and import()'
   expect(circles(new Map(files.map(([file, imports]) => [file, imports.map(({ target }) => target)])))).toEqual([]);
 });
 
-it('only commands import BaseCommand', () => {
-  const importers = [...sources].filter(([, all]) => all.some(({ target }) => target === 'src/cli/base-command.ts'));
-  expect(importers.map(([file]) => file).filter((file) => !file.startsWith('src/commands/'))).toEqual([]);
+it.each(['src/cli/base-command.ts', 'src/cli/support/'])('only commands import %s', (place) => {
+  const importers = [...sources].filter(([, all]) => all.some(({ target }) => target.startsWith(place)));
+  const others = importers.filter(([file]) => !file.startsWith('src/commands/') && !file.startsWith(place));
+  expect(others.map(([file]) => file)).toEqual([]);
 });
 
 it('the folders of src have no import cycles, even for types', () => {

@@ -1,7 +1,7 @@
-import { CheckFailed } from '../errors.js';
-import type { Context, NodeToolOptions } from './context.js';
-import { combineFailures, type NodeToolFailure } from './node-tool.js';
-import { neverStarted, throwIfNodeDown } from './node-tool-failover.js';
+import { CheckFailed } from '../../errors.js';
+import type { Context, NodeToolOptions } from '../context.js';
+import { combineFailures, type NodeToolFailure } from '../node-tool.js';
+import { neverStarted, throwIfNodeDown } from '../node-tool-failover.js';
 
 interface Evaluation {
   /** Must be safe to evaluate twice. */

@@ -1,8 +1,8 @@
-import { withPartialProgress } from '../cluster/explain-errors.js';
-import { NotFound } from '../errors.js';
-import type { Term } from '../format/erlang/term.js';
-import type { Result } from '../format/result.js';
-import { visible } from '../format/visible.js';
+import { withPartialProgress } from '../../cluster/explain-errors.js';
+import { NotFound } from '../../errors.js';
+import type { Term } from '../../format/erlang/term.js';
+import type { Result } from '../../format/result.js';
+import { visible } from '../../format/visible.js';
 
 export interface DeletionTarget {
   /** The name shown in prompts and errors. */

@@ -3,7 +3,7 @@ import { createWriteStream, existsSync } from 'node:fs';
 import { realpath, rename, rm, stat } from 'node:fs/promises';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { JsonSyntaxError } from '../cluster/definitions/json-scanner.js';
+import { JsonSyntaxError } from '../../cluster/definitions/json-scanner.js';
 import {
   collectBytes,
   type DefinitionsFile,
@@ -12,11 +12,11 @@ import {
   loadDefinitions,
   streamSource,
   textSource,
-} from '../cluster/definitions/read-definitions.js';
-import { CheckFailed, CliError, DataError, FileError } from '../errors.js';
-import { fileError } from '../file-error.js';
-import type { PassThroughResult } from '../format/result.js';
-import { decodeChunks } from '../text-input.js';
+} from '../../cluster/definitions/read-definitions.js';
+import { CheckFailed, CliError, DataError, FileError } from '../../errors.js';
+import { fileError } from '../../file-error.js';
+import type { PassThroughResult } from '../../format/result.js';
+import { decodeChunks } from '../../text-input.js';
 
 export interface OpenedDefinitions {
   readonly source: DefinitionsSource;
@@ -70,7 +70,7 @@ async function startsLikeObject({ name, chunks }: DefinitionsSource): Promise<bo
 
 /** Converts Erlang's external term format. Reads the whole input. */
 async function termAsJson(source: DefinitionsSource): Promise<DefinitionsSource> {
-  const { externalTermJson } = await import('../format/erlang/external-term-json.js');
+  const { externalTermJson } = await import('../../format/erlang/external-term-json.js');
   const bytes = await collectBytes(source);
   try {
     return textSource(source.name, externalTermJson(bytes));

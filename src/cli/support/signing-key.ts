@@ -1,10 +1,10 @@
-import { commandToType } from '../advice.js';
-import type { Node } from '../cluster/cluster.js';
-import { CheckFailed, DataError, UsageError } from '../errors.js';
-import { noOutput, type Result } from '../format/result.js';
-import { readText } from '../text-lines.js';
-import type { Context } from './context.js';
-import { option, text, type Values } from './flags/input.js';
+import { commandToType } from '../../advice.js';
+import type { Node } from '../../cluster/cluster.js';
+import { CheckFailed, DataError, UsageError } from '../../errors.js';
+import { noOutput, type Result } from '../../format/result.js';
+import { readText } from '../../text-lines.js';
+import type { Context } from '../context.js';
+import { option, text, type Values } from '../flags/input.js';
 
 /** Arguments and options of add_signing_key and add_uaa_key. */
 export const signingKeyInput = {

@@ -1,5 +1,5 @@
-import type { PassThroughResult } from '../format/result.js';
-import { hideSecrets } from '../hide-secrets.js';
+import type { PassThroughResult } from '../../format/result.js';
+import { hideSecrets } from '../../hide-secrets.js';
 
 /** Hides the secrets in a broker's log, line by line: it logs a refused URI with its password. */
 export function hideInLog(tool: PassThroughResult): PassThroughResult {
