@@ -103,6 +103,17 @@ function operations(lab: () => Lab, release: string): void {
     });
   });
 
+  // A reset of Khepri's leader can end in the same state.
+  test.runIf(release === '4.2.5')('remove-node: removes a reachable member that has lost its data', async () => {
+    const [one, two, three, four] = hosts;
+    await toolSays(four, 'join_cluster', one.node);
+    await toolSays(four, 'stop_app');
+    expect(await four.run(['sh', '-ec', 'rm -r /var/lib/rabbitmq/mnesia/*/coordination'])).toMatchObject({ code: 0 });
+    expectDone(await command('remove-node', four.node, '--yes'));
+    await expectMembers(one, two, three);
+    await fresh(four);
+  });
+
   test('replace-node: refuses to lose a classic queue, and names it', async () => {
     const [, , three, four] = hosts;
     await queue(three, 'lonely', 'classic');

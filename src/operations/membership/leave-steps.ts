@@ -12,7 +12,7 @@ import {
 } from '../../checks/survey/queue-copies.js';
 import { isDrained, viewFrom } from '../../checks/views.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
-import { CheckFailed } from '../../errors.js';
+import { CheckFailed, TimedOut } from '../../errors.js';
 import { maySkipNode, Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
@@ -187,21 +187,38 @@ const forget: Step<LeaveFacts> = {
   state: 'forget',
   isDone: ({ isMember: listed }) => !listed,
   perform: async (context) => {
-    const { engine, member, peers } = context;
-    if ((await readLeaveFacts(context)).isMember) {
-      await assertNoSoleCopies(context, isOnlyOn);
-      await engine.lock.check();
-      await engine.fromPeers(member, (peer) =>
-        runStepTool(context, peer, 'rabbitmqctl', 'forget_cluster_node', member.name),
-      );
+    await forgetIfListed(context);
+    try {
+      return await context.wait(() => checkForgotten(context), { timeout: 15 });
+    } catch (error) {
+      if (!(error instanceof TimedOut)) throw error;
     }
-    await context.wait(async () => {
-      const answers = await Promise.all(peers.map(async (peer) => ({ of: peer.name, views: await viewFrom(peer) })));
-      const stalePeer = answers.find(({ views }) => views.some(({ name }) => name === member.name));
-      return stalePeer === undefined || `${stalePeer.of} still lists it as a member`;
-    });
+    // With Khepri, the tool asks a reachable node to remove itself. If that node has already lost its data, the tool
+    // succeeds and nothing changes. The peers remove a node themselves only while it is unreachable.
+    if ((await readLeaveFacts(context)).runs) {
+      throw new Paused('forget', `${context.member.name} is running again`, { node: context.member.name });
+    }
+    await stop.perform(context);
+    await forgetIfListed(context);
+    await context.wait(() => checkForgotten(context));
   },
 };
+
+async function forgetIfListed(context: NodeContext): Promise<void> {
+  const { engine, member } = context;
+  if (!(await readLeaveFacts(context)).isMember) return;
+  await assertNoSoleCopies(context, isOnlyOn);
+  await engine.lock.check();
+  await engine.fromPeers(member, (peer) =>
+    runStepTool(context, peer, 'rabbitmqctl', 'forget_cluster_node', member.name),
+  );
+}
+
+async function checkForgotten({ member, peers }: NodeContext): Promise<true | string> {
+  const answers = await Promise.all(peers.map(async (peer) => ({ of: peer.name, views: await viewFrom(peer) })));
+  const stalePeer = answers.find(({ views }) => views.some(({ name }) => name === member.name));
+  return stalePeer === undefined || `${stalePeer.of} still lists it as a member`;
+}
 
 /** Stops the broker. Otherwise it would run as a separate cluster that clients could mistake for this one. */
 const stop: Step<LeaveFacts> = {
