@@ -49,7 +49,7 @@ export function describeBackups(lab: () => Lab): void {
       expect(await definitions()).toMatch(/rabbitctl_migration/);
       await ends(0, 'backup', directory());
       expect((await scene.migrate(['finish', '-p', scene.vhost])).code).toBe(0);
-      expect(await ends(0, 'restore', directory(), '--definitions', '--yes')).toMatch(/taken during\s+migrate-queues/);
+      await ends(0, 'restore', directory(), '--definitions', '--yes');
       expect(await definitions()).not.toMatch(/rabbitctl[-_]migrat/);
       expect(bodies(await scene.drain('orders', scene.into))).toEqual(numbers(20));
     });

@@ -16,8 +16,9 @@ export const fewPluginRows: readonly Row[] = [
   {
     ...mqtt('rabbit@HOST1'),
     // Adds the node back to the MQTT node list after the other side has removed it.
+    // Not since 3.12, which retires that list: on 3.13.7, the plugin crashes when it is enabled again.
     setup: [shell(1, 'rabbitmq-plugins disable rabbitmq_mqtt; rabbitmq-plugins enable rabbitmq_mqtt')],
-    ...{ since: '3.8.10', until: '4.0.0', code: 0 },
+    ...{ since: '3.8.10', until: '3.12.0', code: 0 },
   },
   ...[['clear_auth_backend_cache'], ['refresh_trust_store'], certificates].flatMap((argv): readonly Row[] => [
     without({ argv, until: '4.2.6' }),

@@ -92,8 +92,9 @@ export const memberOfQueueRows: readonly Row[] = [
   { ...status, ...both, setup: [ensureJoined, ...queueOf(2)], code: 0 },
   { ...status, argv: [...status.argv, '--formatter', 'json'], ...both, code: 0 },
   ...critical,
-  stopped({ ...status, setup: [ensureJoined, ...queueOf(2), onSecond('stop_app')] }),
-  stopped({ ...status, argv: [...status.argv, '--formatter', 'json'] }),
+  // The HTTP API of 3.13.7 omits values of a stopped member.
+  stopped({ ...status, asksTool: '4.0.0', setup: [ensureJoined, ...queueOf(2), onSecond('stop_app')] }),
+  stopped({ ...status, asksTool: '4.0.0', argv: [...status.argv, '--formatter', 'json'] }),
   stopped(queueTool('add_member', 'raft', 'rabbit@HOST2')),
   stopped({ ...queueTool('delete_member', 'raft', 'rabbit@nowhere'), probes: [onSecond('start_app')] }),
   ...mirrorCritical,
