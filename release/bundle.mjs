@@ -1,3 +1,4 @@
+import { readdirSync, readFileSync } from 'node:fs';
 import { build } from 'esbuild';
 
 /**
@@ -22,6 +23,7 @@ export async function bundle(root, { entry, outfile, info, beside = [] }) {
     legalComments: 'none',
     define: {
       RABBITCTL_BUILD: JSON.stringify(info),
+      RABBITCTL_SCRIPTS: JSON.stringify(scriptsOf(root)),
       // oclif's check of the Node version reads ../package.json, which is not oclif's own beside a bundle.
       'process.env.OCLIF_DISABLE_ENGINE_WARNING': '"true"',
       // bun would replace these by the directory of the build.
@@ -38,6 +40,14 @@ export async function bundle(root, { entry, outfile, info, beside = [] }) {
     logLevel: 'error',
   });
   return Object.keys(metafile.inputs);
+}
+
+/** The programs for the nodes, by their path below src/ (src/ssh/script.ts). */
+function scriptsOf(root) {
+  const paths = readdirSync(`${root}/src`, { recursive: true, encoding: 'utf8' })
+    .filter((path) => /\.(sh|awk|py|pl|erl)$/.test(path))
+    .sort();
+  return Object.fromEntries(paths.map((path) => [path, readFileSync(`${root}/src/${path}`, 'utf8')]));
 }
 
 const loadedFromBeside = (library) => ({

@@ -1,9 +1,9 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Node } from '../cluster/cluster.js';
 import { CliError, Interrupted } from '../errors.js';
-import { findBroker } from '../ssh/broker-scripts.js';
 import type { BrokerProbe } from '../ssh/broker-service.js';
 import { nodeBroker } from '../ssh/broker-service.js';
+import { script } from '../ssh/script.js';
 import { runAsRoot } from '../ssh/sudo.js';
 import { type ClockOffset, clockOffset } from './clock.js';
 import { attempt, type Diagnosis, ok, skipped } from './diagnosis.js';
@@ -78,21 +78,7 @@ export async function inspectMachine({ host, name }: Node, apiOnly: boolean): Pr
   };
 }
 
-const factsScript = `
-home=$(getent passwd rabbitmq | cut -d: -f6)
-cookie=\${home:-/var/lib/rabbitmq}/.erlang.cookie
-if [ -f "$cookie" ]; then
-  echo "CookieOwner=$(stat -c '%U %a' "$cookie")"
-  echo "CookieHash=$(sha256sum < "$cookie" | cut -d' ' -f1)"
-fi
-dpkg-query -W -f 'Package=\${db:Status-Status}\nVersion=\${Version}\n' rabbitmq-server 2>/dev/null ||
-  rpm -q --qf 'Version=%{VERSION}\n' rabbitmq-server 2>/dev/null
-epmd -names 2>/dev/null | sed -n 's/^name \\(.*\\) at port \\([0-9]*\\)$/Epmd=\\1 \\2/p'
-data=\${home:-/var/lib/rabbitmq}/mnesia
-[ -d "$data" ] || data=\${home:-/var/lib/rabbitmq}
-df -Pk "$data" 2>/dev/null | awk 'NR==2 { print "DiskFree=" $4; sub("%", "", $5); print "DiskPercent=" $5 }'
-exit 0
-`;
+const factsScript = script('checks/scripts/machine-facts.sh');
 
 function parseFacts(text: string): InspectedFacts {
   const lines = text.split('\n').map((line) => line.split(/=(.*)/s).slice(0, 2));
@@ -124,19 +110,4 @@ export async function readLogTail({ host, name }: Pick<Node, 'host' | 'name'>): 
   return stripVTControlCharacters(stdout);
 }
 
-// $1 is the node name: other brokers on the machine have their own logs and services.
-// Errors in the configuration go only to stdout, which Debian's unit appends to a file. Its text counts from the last
-// successful boot on, without the banner.
-const logScript = `
-node=$1
-${findBroker}
-find_broker
-logs=$(ls -t "/var/log/rabbitmq/$node.log" "/var/log/rabbitmq/$node"_upgrade.log 2>/dev/null | head -2)
-[ -z "$service" ] || journalctl -u "$service" -o cat -n 60 --no-pager 2>/dev/null
-output=$([ -z "$service" ] || systemctl cat "$service" 2>/dev/null | sed -n 's/^StandardOutput=//p' | tail -1 | cut -s -d: -f2-)
-for log in \${logs:-$(ls -t /var/log/rabbitmq/*.log 2>/dev/null | grep -v @ | head -2)}; do
-  [ "$log" = "$output" ] || tail -n 60 "$log"
-done
-[ ! -f "$output" ] || tail -n 120 "$output" | awk '
-  /^[^ ]|Starting broker/ { text = text substr($0, 1, 1000) "\\n" } /completed with [0-9]+ plugins/ { text = "" } END { printf "%s", text }'
-`;
+const logScript = script('checks/scripts/log-tail.sh');

@@ -2,7 +2,7 @@ import { CheckFailed, type CliError, NotPermitted, Unavailable } from '../errors
 import type { PassThroughResult, Sink } from '../format/result.js';
 import type { Host, Output } from './host.js';
 import { commandName } from './redact.js';
-import { runPastSudo, type SudoOptions } from './sudo-output.js';
+import { runPastSudo, type SudoOptions } from './sudo/run-past-sudo.js';
 import {
   pluginChangeScript,
   startErrorPattern,
@@ -16,8 +16,8 @@ export interface ToolOptions extends SudoOptions {
   readonly sudo?: boolean;
 }
 
-/** Returns the argv that runs a node tool on its machine in one round trip. */
-export function toolArgv(tool: string, args: readonly string[], sudo = true, use?: 'check' | 'terminal'): string[] {
+/** Returns the argv that runs a node tool on its machine in one round trip. Run it with `runPastSudo`. */
+export function toolArgv(tool: string, args: readonly string[], sudo = true, use?: 'check'): string[] {
   const mode = sudo ? 'sudo' : 'plain';
   const script = changesPlugins(tool, args) ? pluginChangeScript : toolScript;
   return ['sh', '-c', script, 'rabbitctl', use === undefined ? mode : `${use} ${mode}`, tool, ...args];
@@ -69,7 +69,7 @@ export function passTool(
       };
       if (rest.terminal) {
         await checkStart(host, tool, args, options);
-        return (await host.run(toolArgv(tool, args, sudo, 'terminal'), rest)).code;
+        return (await runPastSudo(host, toolArgv(tool, args, sudo), { ...rest, isUnfiltered: true })).code;
       }
       const isEndless = args.includes('log_tail_stream') || args.includes('consume_event_stream');
       const { code } = await runPastSudo(host, toolArgv(tool, args, sudo), { ...rest, onOutput, isEndless });

@@ -38,7 +38,7 @@ export function redactedLine(argv: readonly string[]): string {
 /** Names a command in errors: its program and, for node tools, the first argument after the options. */
 export function commandName(argv: readonly string[]): string {
   // The tool script takes its mode before the program.
-  const start = /^(check |terminal )?(sudo|plain)$/.test(argv[4] ?? '') ? 5 : 4;
+  const start = /^(check )?(sudo|plain)$/.test(argv[4] ?? '') ? 5 : 4;
   const words = argv[0] === 'sh' && argv[3] === 'rabbitctl' && argv.length > start ? argv.slice(start) : argv;
   const [program = '', ...rest] = words;
   if (!/^rabbitmq/.test(program)) return program;

@@ -1,8 +1,8 @@
 import { type CliError, NotPermitted, Unavailable } from '../errors.js';
 import type { ExecOptions, Host, Output } from './host.js';
 import { quoteWord } from './quote.js';
-import { runPastSudo } from './sudo-output.js';
-import { plainSudo } from './sudo-scripts.js';
+import { script } from './script.js';
+import { runPastSudo } from './sudo/run-past-sudo.js';
 
 /**
  * Runs a program as root: directly for a root login, otherwise through `sudo -n`. A non-zero exit code does not throw.
@@ -30,7 +30,7 @@ const sudoFailureCode = 69;
  * Sets LANG because sudo's messages are parsed. Runs `sudo -l` first to distinguish a refusal from the program's own
  * errors.
  */
-export const asRootScript = `${plainSudo}
+export const asRootScript = `
 cannot() { echo "${sudoFailurePrefix} $*" >&2; exit ${sudoFailureCode}; }
 cd / || exit
 unset LC_ALL LC_MESSAGES LANGUAGE
@@ -60,16 +60,8 @@ function sudoError(host: string, errorLine: string, program: string): CliError {
   );
 }
 
-/** Shell function for root scripts that execs a command as rabbitmq. Call it in a subshell if the script must continue. */
-export const becomeRabbitmq = `
-become_rabbitmq() {
-  [ "$(id -un)" = rabbitmq ] && exec "$@"
-  HOME=~rabbitmq; export HOME
-  command -v runuser >/dev/null 2>&1 && exec runuser -u rabbitmq -- "$@"
-  command -v setpriv >/dev/null 2>&1 && exec setpriv --reuid=rabbitmq --regid=rabbitmq --init-groups -- "$@"
-  exec su -s /bin/sh -c 'exec "$0" "$@"' -- rabbitmq "$@"
-}
-`;
+/** The shell function `become_rabbitmq`. */
+export const becomeRabbitmq = script('ssh/scripts/become-rabbitmq.sh');
 
 /**
  * Runs a program as the user rabbitmq. Use it for all writes to directories which that user can write to: root would

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { toolArgv } from '../../src/ssh/rabbitmqctl.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
+import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.js';
 import { asRootArgv, runAsRoot } from '../../src/ssh/sudo.js';
-import { runPastSudo } from '../../src/ssh/sudo-output.js';
 import { run } from '../lab/child-process.js';
 import { unpackedPackage } from '../lab/debian-packages.js';
 import type { Lab } from '../lab/lab.js';
@@ -199,7 +199,7 @@ function printingPam(lab: () => Lab, hidden: readonly string[]): void {
   });
 
   test('a run for a terminal gets no mark and no sample, even if stdout is a pipe', async () => {
-    const { stdout } = await direct.run(toolArgv('rabbitmqctl', ['--version'], true, 'terminal'));
+    const { stdout } = await runPastSudo(direct, toolArgv('rabbitmqctl', ['--version']), { isUnfiltered: true });
     expect(stdout).toContain('recorded');
     expect(stdout).not.toContain('rabbitctl');
   });

@@ -25,7 +25,7 @@ afterEach(() => rmSync(place, { recursive: true }));
 /** The shell functions that the scripts share, with their records in `place` and the process table in `proc`. */
 function functions(proc = '/proc'): string {
   const [shared = ''] = stopScript.split('\nfind_broker\ncase');
-  return shared
+  return `${shared}\n`
     .replaceAll(recordDirectory, `${place}/records`)
     .replaceAll('/run/systemd/system', place)
     .replaceAll(/\/proc\b/g, proc);

@@ -55,7 +55,7 @@ describe('a redacted line', () => {
 describe('a command’s name', () => {
   it.each([
     [toolArgv('rabbitmqctl', ['-q', 'list_queues']), 'rabbitmqctl list_queues'],
-    [toolArgv('rabbitmq-diagnostics', ['observer'], true, 'terminal'), 'rabbitmq-diagnostics observer'],
+    [toolArgv('rabbitmq-diagnostics', ['observer'], true, 'check'), 'rabbitmq-diagnostics observer'],
     [
       ['rabbitmqctl', '--quiet', '--formatter', 'json', '--node', 'rabbit@mq1', 'cluster_status'],
       'rabbitmqctl cluster_status',

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DataError, Interrupted, TimedOut, Unavailable } from '../../src/errors.js';
 import type { Host } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import { sudoRelay } from '../../src/ssh/sudo-relay.js';
+import { sudoRelay } from '../../src/ssh/sudo/functions.js';
 import { awkwardArguments } from './awkward.js';
 import { eventually, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.js';
 

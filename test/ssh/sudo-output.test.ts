@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ExecOptions, Host } from '../../src/ssh/host.js';
-import { runPastSudo } from '../../src/ssh/sudo-output.js';
+import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.js';
 import { random as seeded } from '../operations/simulation/random.js';
 
 const mark = 'rabbitctl-sudo-mark-12-34';

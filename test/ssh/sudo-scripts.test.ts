@@ -7,9 +7,9 @@ import type { ExecOptions, Host } from '../../src/ssh/host.js';
 import { markedArgv } from '../../src/ssh/marks.js';
 import { commandLine } from '../../src/ssh/quote.js';
 import { toolArgv } from '../../src/ssh/rabbitmqctl.js';
+import { filteringSudo, modulesCode, modulesPrefix, plainSudo } from '../../src/ssh/sudo/functions.js';
+import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.js';
 import { asRootArgv } from '../../src/ssh/sudo.js';
-import { runPastSudo } from '../../src/ssh/sudo-output.js';
-import { filteringSudo, modulesCode, modulesPrefix, plainSudo } from '../../src/ssh/sudo-scripts.js';
 
 it.each([
   ['silent modules', { sudo: 'session required pam_unix.so\n# session optional pam_echo.so' }, ''],
@@ -54,12 +54,12 @@ function reportedModules({ wrapper, exact = '', ...files }: Record<string, strin
 }
 
 it.each([
-  ['silent modules', plainSudo, 6700],
+  ['silent modules', plainSudo, 6500],
   ['Python', filteringSudo('pam_echo,+python'), 8000],
-  ['Perl', filteringSudo('pam_echo,'), 8700],
+  ['Perl', filteringSudo('pam_echo,'), 8600],
 ])("the command line for a machine with %s leaves room in Dropbear's 9000 bytes", (_, functions, limit) => {
   for (const plain of [toolArgv('rabbitmqctl', ['status']), toolArgv('rabbitmq-plugins', ['set'])]) {
-    const argv = plain.map((word) => word.replace(plainSudo, () => functions));
+    const argv = plain.map((word, at) => (at === 2 ? `${functions}exact=1\n${word}` : word));
     expect.soft(commandLine(markedArgv(argv, 'm'.repeat(40))).length).toBeLessThan(limit);
   }
 });

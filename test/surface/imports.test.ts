@@ -199,7 +199,21 @@ it('the folders of src have no import cycles, even for types', () => {
 });
 
 it('subfolders have no import cycles, with each other or with the files of their parent', () => {
-  expect(circles(folderGraph((file) => (partsOfCli.includes(dirname(file)) ? 'src/cli' : dirname(file))))).toEqual([]);
+  expect(
+    circles(
+      folderGraph((file) =>
+        partsOfCli.includes(dirname(file)) ? 'src/cli' : dirname(file).replace(/^src\/ssh\/sudo$/, 'src/ssh'),
+      ),
+    ),
+  ).toEqual([]);
+});
+
+it("the filter for sudo's text has one entrance", () => {
+  const isInside = (file: string) => file.startsWith('src/ssh/sudo/');
+  const targets = [...sources].flatMap(([file, imports]) =>
+    isInside(file) ? [] : imports.map(({ target }) => target),
+  );
+  expect(new Set(targets.filter(isInside))).toEqual(new Set(['src/ssh/sudo/run-past-sudo.ts']));
 });
 
 it('a folder of operations imports only from lower layers', () => {

@@ -5,6 +5,7 @@ import { hostOf } from '../../config/addresses.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { parseToolJson } from '../../ssh/rabbitmqctl.js';
+import { script } from '../../ssh/script.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { isApplicationRunning, type LocalClusterView, readLocalView } from '../views.js';
 import { isOnlyOn, listLiveCopiesOn, type QueueCopies, queueKey } from './queue-copies.js';
@@ -152,27 +153,7 @@ export async function inspectMachine(
   };
 }
 
-// $1 is the node name before the @; pairs of host and port follow. Tests ports with bash, because other tools may be
-// missing.
-const machineScript = `
-name=$1; shift
-for file in ~rabbitmq/.erlang.cookie /var/lib/rabbitmq/.erlang.cookie; do
-  [ -r "$file" ] && { echo "cookie $(sha256sum < "$file" | cut -d' ' -f1)"; break; }
-done
-echo "plugins $(tr -d '\\n' < /etc/rabbitmq/enabled_plugins 2>/dev/null)"
-echo "port $(epmd -names 2>/dev/null | sed -n "s/^name $name at port //p")"
-while [ $# -gt 1 ]; do
-  if getent ahosts "$1" >/dev/null; then
-    for port in 4369 "$2"; do
-      command -v bash >/dev/null && { timeout 5 bash -c 'exec 3<>"/dev/tcp/$1/$2"' bash "$1" "$port" 2>/dev/null || echo "closed $1:$port"; }
-    done
-  else
-    echo "unknown $1"
-  fi
-  shift 2
-done
-exit 0
-`;
+const machineScript = script('checks/survey/scripts/cookie-and-peers.sh');
 
 /** The survey of a leaving node. A field is undefined if it could not be fetched. */
 export interface LeavingNode {

@@ -9,9 +9,9 @@ import { figuresByTool } from '../../cluster/status/node-figures.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
-import { findBroker } from '../../ssh/broker-scripts.js';
+import { script } from '../../ssh/script.js';
+import { runPastSudo } from '../../ssh/sudo/run-past-sudo.js';
 import { asRootArgv, runAsRoot } from '../../ssh/sudo.js';
-import { runPastSudo } from '../../ssh/sudo-output.js';
 import {
   type BackedUpNode,
   type ConfigurationFile,
@@ -20,7 +20,6 @@ import {
   type Manifest,
   nodeDirectory,
 } from './backup-directory.js';
-import { holdsCookie } from './cookie-script.js';
 import { rethrowAsDamagedCopy, verifyConfigurationArchive } from './verify.js';
 
 /** The source and destination of a backup. */
@@ -158,52 +157,6 @@ export async function restoreFiles({ node, name }: QueryableMember, archive: Uin
   });
 }
 
-// $1 is the node, $2 `all` or `these`, the rest are paths. Keys are recognised by content or name. Certificates count as keys: an
-// old certificate with a new key breaks TLS at the next start.
-const listScript = `
-node=$1 mode=$2; shift 2
-${findBroker}${holdsCookie}
-# One of several brokers on a machine has its own plugin list and environment file.
-[ "$mode" = these ] || find_broker
-for variable in \${pid:+RABBITMQ_ENABLED_PLUGINS_FILE RABBITMQ_CONF_ENV_FILE}; do
-  set -- "$@" "$(tr '\\0' '\\n' <"/proc/$pid/environ" | sed -n "s,^$variable=/,/,p")"
-done
-{
-  [ "$mode" = these ] || find -L /etc/rabbitmq -type f 2>/dev/null
-  for file; do if [ -f "$file" ]; then printf '%s\\n' "$file"; fi; done
-} | sort -u | while IFS= read -r file; do
-  kind=plain
-  case $file in *.key | *.crt | *.cer | *.der | *.p12 | *.pfx | *.jks) kind=key;; esac
-  if grep -q -e 'PRIVATE KEY-----' -e 'BEGIN CERTIFICATE-----' -- "$file" || holds_cookie "$file"; then kind=key; fi
-  printf '%s ' "$kind"; sha256sum -- "$file" || exit
-done
-`;
+const listScript = script('operations/backup-files/scripts/list-configuration.sh');
 
-// Refuses to replace a symlink with a file, because later updates of its target would have no effect. On Debian the
-// user rabbitmq owns /etc/rabbitmq. So the script follows no symlink below a directory that non-root users can write,
-// and enters each directory so that it cannot be swapped.
-const restoreScript = `
-enter() {
-  cd / && rest=$1/ || return
-  while [ -n "$rest" ]; do
-    part=\${rest%%/*} rest=\${rest#*/}
-    [ -n "$part" ] || continue
-    here=$(pwd -P) ours=$(find . -prune -user 0 ! -perm /022)
-    [ -d "./$part" ] || mkdir "./$part" || return
-    cd -P "./$part" || return
-    [ -n "$ours" ] || [ "$(pwd -P)" = "\${here%/}/$part" ] || return
-  done
-}
-new=$(mktemp -d) || exit
-trap 'rm -rf -- "$new"' EXIT
-tar -C "$new" -xzpf - && files=$(cd "$new" && find . ! -type d) || exit
-links=$(printf '%s\\n' "$files" | while IFS= read -r file; do
-  file=\${file#.}
-  if [ -L "$file" ] || ! enter "\${file%/*}"; then echo "$file"; fi
-done)
-[ -z "$links" ] || { echo "nothing was written, because these paths are now symlinks or under a symlink: $links" >&2; exit 1; }
-printf '%s\\n' "$files" | while IFS= read -r file; do
-  file=\${file#.}
-  enter "\${file%/*}" && cp -T --remove-destination --preserve=mode,ownership,timestamps "$new$file" "./\${file##*/}" || exit
-done
-`;
+const restoreScript = script('operations/backup-files/scripts/restore-configuration.sh');

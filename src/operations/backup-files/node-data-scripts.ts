@@ -1,18 +1,12 @@
 import { findBroker, recordDirectory } from '../../ssh/broker-scripts.js';
+import { script } from '../../ssh/script.js';
 import { wrapAsRabbitmq } from '../../ssh/sudo.js';
 
-/**
- * The shell function `belongs_to_node PATH` says whether an entry of the `mnesia` directory belongs to `$node`. It lists the names
- * that RabbitMQ uses, because a pattern such as `rabbit@mq1-*` also matches the node `rabbit@mq1-b`.
- */
-export const belongsToNode = `
-belongs_to_node() {
-  case \${1##*/} in
-    "$node" | "$node.pid" | "$node-feature_flags" | "$node-plugins-expand" | "$node-upgrade-backup" | "$node-rename") ;;
-    *) return 1 ;;
-  esac
-}
-`;
+/** The shell function `holds_cookie FILE`. */
+export const holdsCookie = script('operations/backup-files/scripts/holds-cookie.sh');
+
+/** The shell function `belongs_to_node PATH`. */
+export const belongsToNode = script('operations/backup-files/scripts/belongs-to-node.sh');
 
 /** Where packages keep a node's data. Scripts are given it as $1. */
 export const dataHome = '/var/lib/rabbitmq';
@@ -48,29 +42,9 @@ runs() {
 /** Prints how many bytes of archive $2 have arrived. */
 export const uploadedBytesScript = 'stat -c %s -- "$1/rabbitctl-$2.tar.gz" 2>/dev/null || echo 0';
 
-/**
- * Unpacks the archive next to the existing data. A marker file holds the node's name and the time of its last write. It
- * replaces any marker in the archive, which an earlier restore left there.
- */
-const unpack = wrapAsRabbitmq(`
-home=$1 sum=$3 file=$1/rabbitctl-$2.tar.gz new=$1/rabbitctl-$2.new
-cd "$home" || exit
-echo "$sum  $file" | sha256sum -c - >/dev/null 2>&1 || { rm -f -- "$file"; echo 'checksum mismatch after the upload: the next attempt uploads the archive again' >&2; exit 1; }
-rm -rf -- "$new"
-needs=$(( $(gzip -dc -- "$file" | wc -c) / 1024 )) free=$(df -Pk . | awk 'NR==2 { print $4 }')
-[ "$needs" -lt "$free" ] || { echo "$needs kB are needed in $home, $free kB are free" >&2; exit 1; }
-mkdir -m 700 -- "$new" && tar -C "$new" -xzpf "$file" || { rm -rf -- "$new"; exit 1; }
-data=$new/var/lib/rabbitmq/mnesia
-[ -d "$data" ] || { rm -rf -- "$new"; echo 'the archive contains no data directory' >&2; exit 1; }
-rm -f -- "$data"/rabbitctl-restored-*
-written=$(find "$data/$4" -type f -printf '%T@\\n' | sort -n | tail -1)
-printf '%s\\nwritten %s\\n' "$4" "$written" > "$data/rabbitctl-restored-$sum" && sync
-`);
+const unpack = wrapAsRabbitmq(script('operations/backup-files/scripts/unpack-data.sh'));
 
-/** The shell function `marks_node FILE` says whether a marker file is about `$node`. The markers of 0.1.0 are empty. */
-const marksNode = `
-marks_node() { [ -e "$1" ] && { [ ! -s "$1" ] || grep -qxF -- "$node" "$1"; }; }
-`;
+const marksNode = script('operations/backup-files/scripts/marks-node.sh');
 
 /** Deletes the marker files of node $2. */
 export const deleteMarkersScript = `${marksNode}
@@ -78,31 +52,7 @@ node=$2
 for mark in "$1"/mnesia/rabbitctl-restored-*; do ! marks_node "$mark" || rm -f -- "$mark" || exit; done
 `;
 
-// If another node shares the data directory, or $5 names a custom one, moves only the entries named after this node.
-const move = wrapAsRabbitmq(`${belongsToNode}${marksNode}
-node=$4 new=$1/rabbitctl-$2.new others=$5
-data=\${5:-mnesia} marks=\${5:+${dataHome}/}mnesia
-cd "$1" || exit
-for path in mnesia/*@*; do
-  [ ! -e "$path" ] || belongs_to_node "$path" || others=yes
-done
-for path in mnesia/rabbitctl-restored-*; do
-  [ ! -e "$path" ] || marks_node "$path" || others=yes
-done
-count=1; while [ -e "rabbitctl-$2.before-$count" ]; do count=$((count + 1)); done
-before=rabbitctl-$2.before-$count new=$new/var/lib/rabbitmq/mnesia
-if [ -n "$others" ]; then
-  mkdir -m 700 "$before" || exit
-  for path in "$marks"/rabbitctl-restored-*; do ! marks_node "$path" || rm -f -- "$path" || exit; done
-  for path in "$data"/*; do ! belongs_to_node "$path" || mv "$path" "$before/" || exit; done
-  for path in "$new"/*; do ! belongs_to_node "$path" || mv -f "$path" "$data/" || exit; done
-  mkdir -p "$marks" && mv -f "$new"/rabbitctl-restored-* "$marks/" || exit
-else
-  [ ! -e mnesia ] || mv mnesia "$before" || exit
-  mv "$new" mnesia || exit
-fi
-sync && rm -rf -- "$1/rabbitctl-$2.new" "$1/rabbitctl-$2.tar.gz"
-`);
+const move = wrapAsRabbitmq(script('operations/backup-files/scripts/move-data.sh'));
 
 /**
  * Replaces the data of node $4 with archive $2, whose checksum is $3, and keeps the old data under another name. Names

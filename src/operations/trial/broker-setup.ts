@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { CheckFailed } from '../../errors.js';
-import { findBroker } from '../../ssh/broker-scripts.js';
 import type { Host } from '../../ssh/host.js';
+import { script } from '../../ssh/script.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 
 /** How the machine starts a node's broker. */
@@ -35,7 +35,7 @@ export const packagedServer = '/usr/lib/rabbitmq/bin/rabbitmq-server';
  * broker, reads it from the process. Throws CheckFailed if neither is possible, and the errors of `runAsRoot`.
  */
 export async function readBrokerSetup(host: Host, node: string, signal: AbortSignal): Promise<BrokerSetup> {
-  const { stdout } = await runAsRoot(host, ['sh', '-c', script, 'rabbitctl', node], { deadline: 120_000, signal });
+  const { stdout } = await runAsRoot(host, ['sh', '-c', setupScript, 'rabbitctl', node], { deadline: 120_000, signal });
   const sections = parseSections(stdout);
   const text = (name: string) => sections.get(name)?.trim() ?? '';
   if (text('runner') === 'container') throw new CheckFailed('the broker runs in a container');
@@ -78,36 +78,7 @@ const limitsOf = (unit: Readonly<Record<string, string>>): readonly string[] =>
     return hard === undefined ? [] : [`--${name.toLowerCase()}=${soft}:${hard}`.replaceAll('infinity', 'unlimited')];
   });
 
-const script = `
-node=$1
-${findBroker}
-find_broker
-section() { echo "$1 $(base64 -w0)"; }
-echo "$runner" | section runner
-echo "$pid" | section pid
-awk '/^MemAvailable:/ { print $2 }' /proc/meminfo | section memory
-for one in $other_pids; do readlink "/proc/$one/ns/pid"; done | grep -cxF "$(readlink /proc/self/ns/pid)" | section neighbours
-user=
-if [ -n "$service" ]; then
-  user=$(systemctl show -p User --value "$service")
-  systemctl show "$service" | section unit
-  systemctl show-environment | section manager
-  systemctl show -p EnvironmentFiles --value "$service" | sed 's/ (ignore_errors=.*//' |
-    while read -r pattern; do (IFS=; for file in $pattern; do awk 1 "$file"; done); done | section files
-fi
-if [ -n "$pid" ]; then
-  user=\${user:-$(awk '/^Uid:/ { print $2 }' "/proc/$pid/status")}
-  section environ <"/proc/$pid/environ"
-  readlink "/proc/$pid/cwd" | section directory
-  awk '/^Max open files/ { print "--nofile=" $4 ":" $5 }' "/proc/$pid/limits" | section limits
-  find "/proc/$pid/fd" -lname '/*.log' -printf '%l\\n' | section logs
-fi
-{
-  awk '$1 < 1024' /proc/sys/net/ipv4/ip_unprivileged_port_start
-  [ -z "$pid" ] || grep '^CapEff:.*[4-7c-f]..$' "/proc/$pid/status"
-} | section ports
-getent passwd "\${user:-rabbitmq}" | section account
-`;
+const setupScript = script('operations/trial/scripts/broker-setup.sh');
 
 type Variables = Readonly<Record<string, string>>;
 

@@ -1,3 +1,4 @@
+import { script } from '../script.js';
 import { preventStart } from './package-manager.js';
 
 /**
@@ -49,58 +50,11 @@ erlang=$1; shift
 apt_with_erlang "$erlang" --simulate --no-install-recommends --allow-change-held-packages install "$@"
 `;
 
-/** Prints the path of PACKAGE=VERSION in apt's archives, if it is there. */
-const archivedFunction = `
-archived() {
-  eval "$(apt-config shell archives Dir::Cache::archives/d)"
-  for file in "\${archives%/}/\${1%%=*}_$(echo "\${1#*=}" | sed 's/:/%3a/g')"_*.deb; do [ ! -e "$file" ] || echo "$file"; done
-}
-`;
+const archivedFunction = script('ssh/packages/scripts/apt-archived.sh');
 
-/** Replaces each argument PACKAGE=VERSION that the lists no longer have with its staged file. Sets `names` and `unlisted`. */
-const useStagedFiles = `
-names= unlisted=
-for package; do names="$names \${package%%=*}"; done
-listed=$(apt-cache show $names 2>/dev/null | awk '/^Package: / { name = $2 } /^Version: / { print name "=" $2 }')
-for package; do
-  shift; file=
-  echo "$listed" | grep -qxF -- "$package" || { file=$(archived "$package"); unlisted=1; }
-  set -- "$@" "\${file:-$package}"
-done
-`;
+const useStagedFiles = script('ssh/packages/scripts/apt-use-staged.sh');
 
-/**
- * Takes PACKAGE=VERSION words. `apt-get download` needs no lock, works while dpkg is interrupted, and also copies from file
- * repositories. Before apt 3 it keeps their file names, so files are renamed to the names that `install --no-download`
- * looks for. Also fetches the installed versions for a rollback, if a repository still has them. A package already
- * staged with its dependencies is accepted even if refreshed lists no longer have it.
- */
-export const stageScript = `${archivedFunction}
-staged() {
-  ${useStagedFiles}
-  [ -n "$unlisted" ] || return
-  apt-get --yes --quiet --download-only --no-download --no-install-recommends --allow-change-held-packages \\
-    -o Debug::NoLocking=true install "$@" >/dev/null 2>&1
-}
-! staged "$@" || exit 0
-fetch() {
-  : >"$before" && apt-get --quiet download "$@" || return
-  find . -maxdepth 1 -name '*.deb' -cnewer "$before" | while read -r file; do
-    name=$(dpkg-deb --show --showformat='\${Package}_\${Version}_\${Architecture}.deb' "$file" | sed 's/:/%3a/g')
-    [ "$file" = "./$name" ] || mv -f "$file" "$name"
-  done
-}
-before=$(mktemp) || exit
-trap 'rm -f "$before"' EXIT
-changes=$(apt-get --simulate --no-install-recommends --allow-change-held-packages install "$@") || { echo "$changes"; exit 100; }
-new=$(echo "$changes" | sed -n 's/^Inst \\([^ ]*\\) .*(\\([^ ]*\\) .*/\\1=\\2/p')
-old=$(echo "$changes" | sed -n 's/^Inst \\([^ ]*\\) \\[\\([^]]*\\)\\].*/\\1=\\2/p')
-eval "$(apt-config shell archives Dir::Cache::archives/d)"
-mkdir -p "$archives/partial" && cd "$archives" || exit
-[ -z "$new" ] || fetch $new || exit
-for package in $old; do fetch "$package" >/dev/null 2>&1; done
-exit 0
-`;
+export const stageScript = script('ssh/packages/scripts/apt-stage.sh');
 
 /**
  * First completes an interrupted earlier attempt. Keeps changed configuration files, and restores the hold and auto
@@ -151,30 +105,4 @@ export const holdScript = `${retryFunction}
 retry_locked apt-mark "$1" "$2"
 `;
 
-/**
- * $1 is RabbitMQ's version, the rest PACKAGE=VERSION. Only for a trial's copy of the machine: replaces the files that
- * an installation would replace, but runs no package script and keeps /etc. Downloads the packages that are not staged.
- */
-export const unpackScript = `${archivedFunction}
-set -e
-cd /rabbitctl-trial
-mkdir packages
-cd packages
-server=rabbitmq-server=$1; shift
-changes=$(apt-get -o Dir::Cache::pkgcache= --simulate --no-install-recommends --allow-change-held-packages install "$server" "$@")
-missing=
-for package in $(echo "$changes" | sed -n 's/^Inst \\([^ ]*\\) [^(]*(\\([^ ]*\\) .*/\\1=\\2/p'); do
-  file=$(archived "$package")
-  if [ -n "$file" ]; then ln -s "$file" .; else missing="$missing $package"; fi
-done
-[ -z "$missing" ] || apt-get -o Dir::Cache::pkgcache= -qq download $missing
-old=$(echo "$changes" | sed -nE 's/^(Inst|Remv) (rabbitmq-server|erlang[^ ]*|esl-erlang) \\[.*/\\2/p')
-# Directories that hold other files stay, as with dpkg.
-[ -z "$old" ] || dpkg-query -L $old | grep -E '^/usr/lib/(erlang|rabbitmq)/' | sort -ru | xargs -d '\\n' rm -df 2>/dev/null || true
-for file in *.deb; do
-  [ -e "$file" ] || continue
-  dpkg-deb --fsys-tarfile "$file" >files.tar
-  tar -xf files.tar -C / --keep-directory-symlink --no-overwrite-dir --anchored --exclude=./etc --exclude=./var --exclude=./usr/share/doc
-  rm "$file" files.tar
-done
-`;
+export const unpackScript = script('ssh/packages/scripts/apt-unpack.sh');

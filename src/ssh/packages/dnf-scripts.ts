@@ -1,12 +1,6 @@
-import { preventStart } from './package-manager.js';
+import { script } from '../script.js';
 
-/** Prints the version locks. dnf 4's plugin stores one per line, dnf 5 uses TOML; both files are world-readable. */
-const locksFunction = `
-locks() {
-  list=$(sed -n 's/^ *locklist *= *//p' /etc/dnf/plugins/versionlock.conf 2>/dev/null)
-  cat "\${list:-/etc/dnf/plugins/versionlock.list}" /etc/dnf/versionlock.toml 2>/dev/null
-}
-`;
+const locksFunction = script('ssh/packages/scripts/dnf-locks.sh');
 
 /** $1 is the package. Prints rpm's RabbitMQ and Erlang packages with their install times, then the version locks. */
 export const installedScript = `${locksFunction}
@@ -22,17 +16,7 @@ rpm -qa --queryformat 'installed %{VERSION}-%{RELEASE}\\n' "$package"
 exec dnf "$@" repoquery --available --queryformat '%{version}-%{release}\\n' "$package"
 `;
 
-/**
- * Ignores version locks, which are meant for system-wide upgrades. They are a plugin in dnf 4 and ordinary excludes in
- * dnf 5.
- */
-const ignoreLocks = `${locksFunction}
-LC_ALL=C.UTF-8; export LC_ALL
-unlocked=--disableplugin=versionlock
-case $(dnf --version 2>/dev/null | head -n 1) in
-dnf5*) locks | grep -Eq '"(rabbitmq-server"|(esl-)?erlang)' && unlocked='--setopt=disable_excludes=*' || unlocked= ;;
-esac
-`;
+const ignoreLocks = script('ssh/packages/scripts/dnf-ignore-locks.sh');
 
 /** Prints every available version of the Erlang packages. */
 export const erlangOffersScript = `${ignoreLocks}
@@ -64,33 +48,7 @@ done
 exit 0
 `;
 
-/**
- * Runs dnf. Searches the output for failed scriptlets, which dnf 4's exit code ignores. For dnf 5, first deletes the
- * old version's lock, which would block it. A locked package is locked again at the resulting version.
- */
-const installFunction = `${preventStart}${ignoreLocks}
-is_locked() { locks | grep -q -e "^$1-[0-9*]" -e "\\"$1\\""; }
-install() {
-  is_locked rabbitmq-server && locked=rabbitmq-server || locked=
-  for word; do
-    case $word in erlang* | esl-erlang*)
-      if is_locked "\${word%-*-*}" && ! rpm -q "$word" >/dev/null 2>&1; then locked="$locked \${word%-*-*}"; fi ;;
-    esac
-  done
-  option=$unlocked
-  case $option in --setopt*) option=; [ -z "$locked" ] || dnf --quiet --cacheonly versionlock delete $locked >/dev/null ;; esac
-  log=$(mktemp) || return
-  dnf --assumeyes $option --setopt=keepcache=1 "$@" >"$log" 2>&1 && code=0 || code=$?
-  cat "$log"
-  if [ $code = 0 ] && grep -E '%(pre|prein|post|posttrans)\\(rabbitmq-server-[^)]*\\) scriptlet failed' "$log"; then code=1; fi
-  rm -f "$log"
-  if [ -n "$locked" ]; then
-    [ -z "$option" ] || dnf --quiet --cacheonly versionlock delete $locked >/dev/null
-    dnf --quiet --cacheonly versionlock add $locked >/dev/null
-  fi
-  return $code
-}
-`;
+const installFunction = script('ssh/packages/scripts/dnf-install.sh');
 
 /**
  * $1 is the unit, the rest PACKAGE-VERSION. Downloads nothing. Reinstalls them if all are present, as after a

@@ -25,9 +25,9 @@ export function run(world: World, node: SimulatedNode, argv: readonly string[], 
 function program(argv: readonly string[]): Program {
   const [name = '', , script = ''] = argv;
   if (name !== 'sh') return programs[name] ?? unknown(argv);
-  if (script === asRootScript || script === asRabbitmqScript)
+  if (script.endsWith(asRootScript) || script.endsWith(asRabbitmqScript))
     return (world, node, words, input) => run(world, node, words, input);
-  if (script === toolScript)
+  if (script.endsWith(toolScript))
     return (world, node, [, tool = '', ...words], input) => runOwnTool(world, node, tool, words, input);
   const found = scripts.find(([line]) => script.includes(line));
   return found?.[1] ?? unknown(argv);

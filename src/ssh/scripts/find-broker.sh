@@ -1,0 +1,129 @@
+# Shell functions, run as root, that find one node's broker on a machine. `$node` is the full node name.
+# A machine may run several brokers, with or without systemd. A running broker is identified by its open files: the
+# data and log paths contain its full name. A broker with none open yet, or a stopped service, is identified by its
+# settings, as RabbitMQ reads them.
+PATH=$PATH:/usr/sbin:/sbin:/usr/lib/erlang/bin:/usr/local/lib/erlang/bin:/usr/lib64/erlang/bin
+head=${node%%@*} host=${node#*@} record=/var/lib/rabbitctl/brokers/$node
+
+runtimes() {
+  for one in $(pgrep -f -- 'beam.* -s (rabbit|rabbit_prelaunch) (boot|start)'); do
+    case $(readlink "/proc/$one/exe") in */beam*) echo "$one" ;; esac
+  done
+}
+
+is_this_machine() {
+  for name in "$(hostname)" "$(hostname -s 2>/dev/null)" "$(hostname -f 2>/dev/null)"; do
+    [ "$host" = "$name" ] && return
+  done
+  [ -d "/var/lib/rabbitmq/mnesia/$node" ]
+}
+
+# Whether a NODENAME setting refers to this node. It may be empty, short or a shell expression.
+means_node() {
+  case $1 in
+    "$node") return 0 ;;
+    *@*'$'* | *@*'`'*) [ "${1%%@*}" = "$head" ] ;;
+    *@*) return 1 ;;
+    *) [ "${1:-rabbit}" = "$head" ] && is_this_machine ;;
+  esac
+}
+
+name_in_settings() {
+  sed -n "s/^ *\(export \)\{0,1\}\(RABBITMQ_\)\{0,1\}NODENAME=//p" /etc/rabbitmq/rabbitmq-env.conf 2>/dev/null | tail -1 | tr -d "\"'"
+}
+
+is_node() {
+  open=$(ls -l "/proc/$1/fd" 2>/dev/null | sed -n 's,.* -> .*/\([^/ ]*@[^/ ]*\)/.*,\1,p; s,_upgrade\.log$,.log,; s,.* -> .*/\([^/ ]*@[^/ ]*\)\.log$,\1,p' | sort -u)
+  if [ -n "$open" ]; then echo "$open" | grep -qxF -- "$node"; return; fi
+  name=$(tr '\0' '\n' <"/proc/$1/environ" 2>/dev/null | sed -n 's/^RABBITMQ_NODENAME=//p')
+  means_node "${name:-$(name_in_settings)}"
+}
+
+# Sets service to the unit whose main process is $1 or a parent shell of $1, whatever its script is called. Ignores sshd, which
+# may have started a broker; transient units, which vanish when stopped; and units with several brokers, which would all stop.
+find_service_of() {
+  service=$(sed -n 's,.*/\([^/]*\.service\)$,\1,p' "/proc/$1/cgroup" 2>/dev/null | tail -1)
+  [ -n "$service" ] || return
+  read_service_facts
+  main=$(echo "$facts" | sed -n 's/^MainPID=//p') above=$1
+  case $facts in *FragmentPath=*/transient/*) above=0 ;; esac
+  while [ "${above:-0}" -gt 1 ]; do
+    if [ "$above" = "$main" ]; then runs_alone "$1" || service=''; return 0; fi
+    above=$(sed -n 's/^PPid:[^0-9]*//p' "/proc/$above/status")
+    case $(readlink "/proc/$above/exe") in */sh | */dash | */bash | */ksh* | */busybox | */su | */sudo | */runuser | */setpriv) ;; *) break ;; esac
+  done
+  service=
+}
+
+runs_alone() {
+  for other in $(runtimes); do
+    [ "$other" = "$1" ] || ! grep -q "/$service\$" "/proc/$other/cgroup" 2>/dev/null || return
+  done
+}
+
+read_service_facts() { facts=$(systemctl show -p ActiveState -p Result -p ExecMainCode -p ExecMainStatus -p MainPID -p FragmentPath "$service" 2>/dev/null); }
+
+# Whether service $1 runs a broker whose open files name another node. Stopping it would stop that node, whatever its settings say.
+runs_other_node() {
+  for other in $other_pids; do
+    grep -q "/$1\$" "/proc/$other/cgroup" 2>/dev/null && [ "$(systemctl show -p MainPID --value "$1")" != 0 ] && return
+  done
+  return 1
+}
+
+# Prints the variables that $service sets, one per line. Environment files come last and take precedence.
+service_environment() {
+  [ -n "$service" ] || return 0
+  systemctl show -p Environment --value "$service" | tr ' ' '\n' | sed 's/^"//'
+  for file in $(systemctl show -p EnvironmentFiles --value "$service" | sed 's/ (ignore_errors=.*//'); do awk 1 "$file" 2>/dev/null; done
+}
+
+# Prints the service that would start this node, based on its environment or else on rabbitmq-env.conf.
+service_for() {
+  [ -d /run/systemd/system ] || return
+  written=$(grep -ls rabbitmq-server /etc/systemd/system/*.service /run/systemd/system/*.service /usr/lib/systemd/system/*.service /lib/systemd/system/*.service | sed 's,.*/,,' | grep -v '@\.service$')
+  instances=$(systemctl list-units --all --plain --no-legend '*rabbit*@*.service' 2>/dev/null | cut -d' ' -f1)
+  for service in $(printf '%s\n' rabbitmq-server.service $written $instances | awk '!seen[$0]++'); do
+    [ "$(systemctl show -p LoadState --value "$service")" != not-found ] || continue
+    runs_other_node "$service" && continue
+    name=$(service_environment | sed -n 's/^RABBITMQ_NODENAME=//p' | tail -1 | tr -d "\"'")
+    if means_node "${name:-$(name_in_settings)}"; then echo "$service"; return; fi
+  done
+}
+
+# Whether the service was started after file $1 was written, which means that it now runs the node.
+ran_since() {
+  [ -n "$service" ] || return
+  started=$(systemctl show -p InactiveExitTimestamp --value "$service")
+  [ -n "$started" ] && [ "$(date -d "$started" +%s)" -gt "$(stat -c %Y "$1")" ]
+}
+
+# Prints the service that ran the node when rabbitctl stopped it. The node name may be in its script, not its settings.
+stopped_service() {
+  [ -f "$record.service" ] && ! ran_since "$record.service" || return
+  was=$(cat "$record.service")
+  [ "$(systemctl show -p LoadState --value "$was")" = not-found ] || runs_other_node "$was" || echo "$was"
+}
+
+# Sets pid (of a running broker), service, facts (its systemd properties), others (the names of other brokers that run here), and
+# runner: systemd, itself, container, or empty if no process, service or start record matches this node.
+# shellcheck disable=SC2034 # the callers read the results
+find_broker() {
+  pid='' service='' runner='' facts='' others='' other_pids=''
+  for one in $(runtimes); do
+    if is_node "$one"; then pid=$one; else others="$others ${open:-$one}" other_pids="$other_pids ${open:+$one}"; fi
+  done
+  if [ -n "$pid" ]; then
+    find_service_of "$pid"
+    if [ -n "$service" ]; then runner=systemd
+    elif [ "$pid" = 1 ] || [ "$(readlink "/proc/$pid/ns/pid")" != "$(readlink /proc/self/ns/pid)" ] || tr '\0' ' ' </proc/1/cmdline | grep -q rabbitmq-server; then runner=container
+    else runner=itself; fi
+  else
+    service=$(service_for)
+    if [ -f "$record" ] && ! ran_since "$record"; then service='' runner=itself
+    else
+      was=$(stopped_service) service=${was:-$service}
+      [ -z "$service" ] || { runner=systemd; read_service_facts; }
+    fi
+  fi
+}

@@ -1,0 +1,23 @@
+# $1 is the node. Prints one fact per line. Identifies a process by pid and kernel start time, which clock changes do
+# not affect.
+node=$1
+. ssh/scripts/find-broker.sh
+find_broker
+echo "Others="$others
+if [ -z "$facts" ] && [ -d /run/systemd/system ] && ! error=$(systemctl show -p Version 2>&1 >/dev/null); then
+  printf 'SystemctlError=%s\n' "$(printf '%s\n' "$error" | tail -1)"
+fi
+[ -n "$runner" ] || exit 0
+echo "Runner=$runner"
+if [ "$runner" = systemd ]; then echo "Service=$service"; echo "$facts"
+elif [ -n "$pid" ]; then echo ActiveState=active
+else echo ActiveState=inactive; fi
+if [ -n "$pid" ] && [ -r "/proc/$pid/stat" ]; then
+  ticks=$(sed 's/.*) //' "/proc/$pid/stat" | cut -d' ' -f20)
+  echo "Instance=$(cat /proc/sys/kernel/random/boot_id):$pid:$ticks"
+  elapsed=$(ps -o etimes= -p "$pid" | tr -d ' ')
+  echo "StartedAt=$(( $(date +%s) - ${elapsed:-0} ))"
+  echo Processes=1
+fi
+epmd -names 2>/dev/null | grep -q "^name $head at " && echo Registered=yes
+exit 0

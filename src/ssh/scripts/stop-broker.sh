@@ -1,0 +1,19 @@
+# $1 is the node. Exits when its broker has stopped, or prints why it cannot be stopped.
+node=$1
+. ssh/scripts/find-broker.sh
+. ssh/scripts/record-broker.sh
+cannot() { echo "$*" >&2; exit 69; }
+
+find_broker
+case $runner in
+  systemd)
+    rm -f -- "$record"
+    [ -z "$pid" ] || { mkdir -p -m 700 /var/lib/rabbitctl/brokers && echo "$service" >"$record.service"; }
+    exec systemctl stop "$service" ;;
+  container) cannot "$node is the main process of a container: stop the container instead" ;;
+  '') cannot "this machine has no broker or service for $node" ;;
+esac
+[ -n "$pid" ] || exit 0
+write_record || { lives || exit 0; cannot "cannot save the start command of $node in /var/lib/rabbitctl/brokers"; }
+in_broker_env rabbitmqctl -n "$node" stop || exit
+while lives; do sleep 0.2; done
