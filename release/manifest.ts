@@ -23,5 +23,9 @@ function shortened(entry: Command.Cached, command: Command.Class): Command.Cache
   const { id, summary, section, tool, hidden, aliases, hiddenAliases } = entry;
   const ownFlags = Object.values(entry.flags).filter(({ name }) => Object.hasOwn(command.flags, name));
   const flags = Object.fromEntries(ownFlags.map(({ name, type, char }) => [name, { name, type, char }]));
-  return { id, summary, section, tool, hidden, aliases, hiddenAliases, args: {}, flags } as Command.Cached;
+  const marks = {
+    ...(entry.risky === true && { risky: true }),
+    ...(entry.inEveryTool === true && { inEveryTool: true }),
+  };
+  return { id, summary, section, tool, ...marks, hidden, aliases, hiddenAliases, args: {}, flags } as Command.Cached;
 }

@@ -5,7 +5,7 @@ import type { Settings } from '../config/settings.js';
 import { CliError, Interrupted } from '../errors.js';
 import type { PassThroughResult, Result } from '../format/result.js';
 import { hideSecrets } from '../hide-secrets.js';
-import type { Arguments, Banner, CommandClass, CommandInstance, CommandSpec, Flags } from './command.js';
+import type { Arguments, Banner, CommandClass, CommandInstance, CommandSpec, Flags, Needs } from './command.js';
 import { adviceRoute, connect } from './connect.js';
 import type { Context, NodeToolOptions } from './context.js';
 import { reportFailure, withRequiredTag, withTargetHint } from './failure.js';
@@ -20,7 +20,9 @@ import type { Tool } from './program.js';
 import { Run } from './run.js';
 import { Terminal } from './terminal.js';
 
-export type { Banner };
+export type { Banner, Needs };
+
+type Declared<Field extends keyof CommandSpec> = NonNullable<CommandSpec[Field]>;
 
 interface CommandDeclaration {
   readonly args: object;
@@ -35,26 +37,42 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
   implements CommandInstance
 {
   // CommandSpec in command.ts describes each static field.
-  static override baseFlags: Flags = globalFlags;
+  declare static summary: string;
+  declare static section: Section;
+  declare static examples: string[];
+  declare static needs: Needs;
+  static guide?: string;
+  static risky = false;
+
   static override args: Arguments = {};
   static override flags: Flags = {};
-  declare static summary: string;
-  declare static examples: string[];
-  declare static section: Section;
+  static override baseFlags: Flags = globalFlags;
+  static timeout?: number;
+
   static tool?: Tool;
+  static inEveryTool = false;
   static target?: 'node';
   static allNodes = false;
   static modifiesNode = false;
-  static returnsRows = false;
+
   static repeatable = false;
-  static nodeToolOnly = false;
+  static partialAnswer?: Declared<'partialAnswer'>;
+  static takesRetry?: boolean;
+  static retryWaitsFor?: Declared<'retryWaitsFor'>;
+  static endless = false;
   static stopsGracefully = false;
   static outlivesTerminal = false;
   static mayEndLogin = false;
+
+  static hasData = true;
+  static takesOutput = true;
+  static returnsRows = false;
+  static wideColumns?: string;
+  static paged = false;
+  static formatter?: Declared<'formatter'>;
+  static toolFormatter?: Declared<'toolFormatter'>;
   static showsDryRun = false;
-  static formatter?: NonNullable<CommandSpec['formatter']>;
-  static toolFormatter?: NonNullable<CommandSpec['toolFormatter']>;
-  static timeout?: number;
+  static dryRunAnswersOk = false;
 
   /** `init` sets these. `validate` and `withoutSettings` run before `settings` and `cluster` exist. */
   args!: Values<T['args']>;
@@ -163,7 +181,7 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
         ? (await import('./corrected-line.js')).withCorrectedLine(cause, this.#class, this.#name, this.argv)
         : cause;
     const hinted = withTargetHint(corrected, this.settings, this.#input?.flags.node ?? proc.env.RABBITCTL_NODE);
-    const error = await withRequiredTag(hinted, this.#name, this.#class);
+    const error = withRequiredTag(hinted, this.#class.needs);
     const onStdout = this.#input && (await this.failureOnStdout?.(error));
     if (onStdout !== undefined) {
       proc.stdout.write(`${hideSecrets(onStdout.line)}\n`);
@@ -189,11 +207,13 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
 export abstract class ListCommand<T extends CommandDeclaration> extends BaseCommand<T> {
   static override returnsRows = true;
   static override repeatable = true;
+  static override paged = true;
+  static override readonly partialAnswer = 'with-one-url';
 }
 
 /** A command that HTTP cannot answer: the node tool gets the same arguments. */
 export abstract class NodeToolCommand<T extends CommandDeclaration> extends BaseCommand<T> {
-  static override nodeToolOnly = true;
+  static override needs: Needs = { via: 'node-tool' };
 
   async run(): Promise<Result> {
     return this.nodeTool();

@@ -8,7 +8,7 @@ import type { Flag } from './flags/input.js';
 /** What the bridge needs of the table of commands. */
 interface KnownCommands {
   readonly names: readonly string[];
-  describe(name: string): { readonly valueOptions: readonly string[] } | undefined;
+  describe(name: string): Record<'valueOptions' | 'shortSwitches', readonly string[]> | undefined;
 }
 
 export interface CommandLine {
@@ -21,9 +21,12 @@ export interface CommandLine {
 
 /** Takes the command's name out of the line. Options may precede it, and may separate the two words of `plugins list`. */
 export function splitCommandLine(argv: readonly string[], table: KnownCommands): CommandLine {
-  // This command has a switch -o, which may precede its name.
-  const optIn = argv.includes('enable_feature_flag') ? firstWord(argv, table, '-o') : undefined;
-  if (optIn?.name === 'enable_feature_flag') return optIn;
+  // A command's own switch may have the letter of a global option that takes a value, and may precede its name.
+  for (const name of argv.filter((word) => table.names.includes(word))) {
+    const ownSwitches = table.describe(name)?.shortSwitches.filter((letter) => globalValueOptions.has(letter)) ?? [];
+    const line = ownSwitches.length === 0 ? undefined : firstWord(argv, table, ownSwitches);
+    if (line?.name === name) return line;
+  }
   const first = firstWord(argv, table);
   if (!isTopic(first.name, table)) return first;
   const second = firstWord(first.argv, table);
@@ -35,7 +38,7 @@ export function splitCommandLine(argv: readonly string[], table: KnownCommands):
 export const isTopic = (name: string | undefined, { names }: KnownCommands): boolean =>
   names.some((known) => known.startsWith(`${name} `));
 
-function firstWord(argv: readonly string[], table: KnownCommands, ownSwitch?: string): CommandLine {
+function firstWord(argv: readonly string[], table: KnownCommands, ownSwitches: readonly string[] = []): CommandLine {
   let valueOptions = globalValueOptions;
   let at = 0;
   while (/^-./s.test(argv[at] ?? '')) {
@@ -47,7 +50,7 @@ function firstWord(argv: readonly string[], table: KnownCommands, ownSwitch?: st
         ...valueOptions,
         ...table.names.flatMap((name) => table.describe(name)?.valueOptions ?? []),
       ]);
-    if (takesNextWord(word, new Set([...valueOptions].filter((option) => option !== ownSwitch)))) at++;
+    if (takesNextWord(word, new Set([...valueOptions].filter((option) => !ownSwitches.includes(option))))) at++;
   }
   return { name: argv[at], argv: argv.toSpliced(at, 1), before: Math.min(at, argv.length) };
 }

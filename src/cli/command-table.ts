@@ -11,6 +11,10 @@ export interface CommandSummary {
   readonly section: string;
   /** The node tool that the command is declared for. */
   readonly tool?: Tool;
+  readonly risky: boolean;
+  readonly inEveryTool: boolean;
+  /** The letters of its switches, with their dashes. */
+  readonly shortSwitches: readonly string[];
   /** Names of its options that take a value, long and short, with their dashes. */
   readonly valueOptions: readonly string[];
 }
@@ -37,8 +41,12 @@ export function createCommandTable(config: Config): CommandTable {
     describe(name) {
       const found = config.findCommand(idOf(name));
       if (found === undefined) return undefined;
-      const { summary, section, tool } = found as unknown as CommandSummary;
-      return { name, summary, section, ...(tool && { tool }), valueOptions: [...valueOptionsOf(found.flags)] };
+      const { summary, section, tool, risky = false, inEveryTool = false } = found as unknown as CommandSummary;
+      const shortSwitches = Object.values(found.flags).flatMap(({ type, char }) =>
+        type === 'boolean' && char !== undefined ? [`-${char}`] : [],
+      );
+      const valueOptions = [...valueOptionsOf(found.flags)];
+      return { name, summary, section, ...(tool && { tool }), risky, inEveryTool, shortSwitches, valueOptions };
     },
     load: async (name) => (await config.findCommand(idOf(name), { must: true }).load()) as unknown as CommandClass,
   };
@@ -92,9 +100,8 @@ export function toolsWithCommand({ name, tool }: CommandSummary): readonly Tool[
   return tools.filter((candidate) => candidate === tool || sharedCommands[candidate]?.includes(name));
 }
 
-/** No node tool has `completion`, but it is included because a link may be the only rabbitctl on the PATH. */
 const hasCommand = (tool: Tool, summary: CommandSummary | undefined): boolean =>
-  summary !== undefined && (summary.name === 'completion' || toolsWithCommand(summary).includes(tool));
+  summary !== undefined && (summary.inEveryTool || toolsWithCommand(summary).includes(tool));
 
 const words = (all: string): readonly string[] => all.trim().split(/\s+/);
 

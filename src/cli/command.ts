@@ -14,41 +14,99 @@ import type { Tool } from './program.js';
 export interface CommandSpec {
   /** oclif sets this from the file's path: `plugins:list`. */
   readonly id: string;
+
+  // Help.
   readonly summary: string;
   readonly section: Section;
   readonly examples: readonly string[];
+  readonly needs: Needs;
+  /** Its page in docs/. Without one, help links to RabbitMQ's guide for the section. */
+  readonly guide?: string;
+  /** May delete, stop or force something, so it is suggested for an unknown name only after a small typo. */
+  readonly risky: boolean;
+
+  // Input.
   readonly args: Arguments;
   readonly flags: Flags;
   /** The global options. */
   readonly baseFlags: Flags;
+  /** The default of --timeout, in seconds. */
+  readonly timeout?: number;
+
+  // Where it runs.
   /** The node tool that has this command. Commands that only rabbitctl has name none. */
   readonly tool?: Tool;
+  /** Is offered under the name of every node tool, although none has it. */
+  readonly inEveryTool: boolean;
   /** The command targets `this.node`, with no failover. */
   readonly target?: 'node';
   /** Takes --all-nodes, --nodes and --parallel: `run` is called once for each of those members. */
   readonly allNodes: boolean;
   /** Accepts --all-nodes but modifies the node, so without that option the user must name a node. */
   readonly modifiesNode: boolean;
-  /** Returns rows, and takes --sort, --filter and --limit. */
-  readonly returnsRows: boolean;
+
+  // Failures and interruptions.
   /** Only reads, so a node tool may repeat it after any failure. */
   readonly repeatable: boolean;
-  /** Only the node tool can answer. */
-  readonly nodeToolOnly: boolean;
+  /**
+   * If no node tool can be started, answers with the part that HTTP has. `with-one-url` does so only if the user named
+   * no nodes or all share a URL, as behind a load balancer.
+   */
+  readonly partialAnswer?: 'always' | 'with-one-url';
+  /** Takes --retry. By default all commands do, except those that need the `cluster`: most expect nodes to be down. */
+  readonly takesRetry?: boolean;
+  /** With --retry, the check of rabbitmq-diagnostics that must pass before the node tool is called. */
+  readonly retryWaitsFor?: 'ping' | 'check_running';
+  /** Its node tool runs until it is stopped: only an explicit --timeout applies, and output must not wait for the end. */
+  readonly endless: boolean;
   /** Keeps connections open for 30 seconds after Ctrl-C, SIGTERM or SIGHUP, for a graceful stop. */
   readonly stopsGracefully: boolean;
   /** Treats a closed terminal as Ctrl-C, and still writes its files. */
   readonly outlivesTerminal: boolean;
   /** May change the user that rabbitctl logs in as; stderr then says how to log in from now on. */
   readonly mayEndLogin: boolean;
-  /** `run` handles --dry-run itself. Other commands print only their banner. */
-  readonly showsDryRun: boolean;
+
+  // Output.
+  /** False for a change or a check, which only succeeds or fails. Other commands have a shape in src/output/answers/. */
+  readonly hasData: boolean;
+  /** False if it connects the user to another program, whose output rabbitctl does not know: refuses --output. */
+  readonly takesOutput: boolean;
+  /** Returns rows, and takes --sort, --filter and --limit. */
+  readonly returnsRows: boolean;
+  /** The columns of `--output wide` if the user names none, separated by spaces. HTTP must have them in every version. */
+  readonly wideColumns?: string;
+  /** Uses the pager on a terminal. */
+  readonly paged: boolean;
   readonly formatter?: 'table' | 'pretty_table' | 'string' | 'encrypted_conf_value';
   /** An extra formatter that only this command's node tool has. */
   readonly toolFormatter?: 'plugins' | 'msacc';
-  /** The default of --timeout, in seconds. */
-  readonly timeout?: number;
+  /** `run` handles --dry-run itself. Other commands print only their banner. */
+  readonly showsDryRun: boolean;
+  /** `--dry-run --json` prints "ok", as released. Other commands print nothing, because nothing was changed. */
+  readonly dryRunAnswersOk: boolean;
 }
+
+/** The access that a command needs. Help shows it under NEEDS, and an error about a user's tag uses it. */
+export type Needs = { readonly plugin?: string } & (
+  | { readonly via: 'local' }
+  /** HTTP never answers. */
+  | { readonly via: 'node-tool' }
+  /** A command with a `tool` falls back to it. */
+  | {
+      readonly via: 'http';
+      readonly tag: Tag;
+      /** Its first request needs a lower tag, so the server's refusal would not name `tag`. */
+      readonly readsFirst?: true;
+    }
+  /** A whole-cluster command, with its own lines for help in order of use. It has no `tag` if it uses no HTTP. */
+  | { readonly via: 'cluster'; readonly tag?: Tag; readonly lines: readonly string[] }
+);
+
+/**
+ * The lowest user tag that all of a command's requests accept (rabbit_mgmt_wm_*: is_authorized_admin,
+ * is_authorized_policies, is_authorized_monitor).
+ */
+export type Tag = 'management' | 'monitoring' | 'policymaker' | 'administrator';
 
 /** A command that is ready to run. */
 export interface CommandInstance {

@@ -61,8 +61,6 @@ export interface NodeToolOptions {
   readonly input?: string;
   /** Gives the tool a terminal, forwarding keys, window size and Ctrl-C. */
   readonly terminal?: boolean;
-  /** Runs until stopped; only an explicit --timeout applies. */
-  readonly endless?: true;
   /** Another command of the same tool. */
   readonly command?: string;
   /** Replaces the user's arguments after the command name. */

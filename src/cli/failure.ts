@@ -4,7 +4,7 @@ import { CheckFailed, CliError, DataError, NoSuchUser, TimedOut, Unavailable, Us
 import { unhandledFileError } from '../file-error.js';
 import { wantsColour } from '../format/colours.js';
 import { folded } from '../format/prose.js';
-import type { CommandClass } from './command.js';
+import type { Needs } from './command.js';
 import { requestedFormatter } from './flags/global.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
@@ -79,27 +79,16 @@ interface MissingTagError extends Error {
 }
 
 /**
- * Reports the highest tag that the command needs, not only the one for the first refused request. Other errors pass
- * unchanged.
+ * Reports the highest tag that the command needs, not only the one for the first refused request. For a command with
+ * one kind of request, the tag that the server names is right for its version. Other errors pass unchanged.
  */
-export async function withRequiredTag(error: unknown, name: string, { section }: CommandClass): Promise<unknown> {
+export function withRequiredTag(error: unknown, needs: Needs): unknown {
   if (!isMissingTagError(error)) return error;
-  const isWholeCluster = section === 'whole_cluster';
-  if (!isWholeCluster && !commandsWithPriorRead.includes(name)) return error;
-  const needed = isWholeCluster ? await loadWholeClusterTag(name) : await loadRequiredTag(name);
-  return rankOf(needed) > rankOf(error.tag) ? error.withTag(needed) : error;
+  const needed = needs.via === 'cluster' || (needs.via === 'http' && needs.readsFirst) ? needs.tag : undefined;
+  return needed !== undefined && rankOf(needed) > rankOf(error.tag) ? error.withTag(needed) : error;
 }
 
-/**
- * These commands first read data that needs a lower tag. For others, the tag that the server names is right for its
- * version.
- */
-const commandsWithPriorRead = ['add_member', 'delete_member', 'restart_shovel', 'restart_federation_link'];
-
 const isMissingTagError = (error: unknown): error is MissingTagError => error instanceof Error && 'withTag' in error;
-
-const loadRequiredTag = async (name: string) => (await import('./help/requirements.js')).requiredTag(name);
-const loadWholeClusterTag = async (name: string) => (await import('./help/requirements.js')).tagOfWholeCluster(name);
 
 const tagRanks = ['management', 'monitoring', 'policymaker', 'administrator'];
 /** A further condition may follow the tag's name. */

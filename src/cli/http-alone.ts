@@ -21,9 +21,9 @@ export async function answerOverHttpAlone<T>(
   { httpError, failure }: FailedFallback,
   answer: (instance: CommandInstance) => Promise<T>,
 ): Promise<T> {
-  const { name, command, terminal } = invocation;
-  const isList = command.repeatable && /^list_|^(shovel|federation)_status$/.test(name);
-  const applies = name === 'cluster_status' || (isList && hasOnlyOneUrl(context.settings));
+  const { command, terminal } = invocation;
+  const { partialAnswer } = command;
+  const applies = partialAnswer === 'always' || (partialAnswer === 'with-one-url' && hasOnlyOneUrl(context.settings));
   const toolError = failure instanceof Unavailable ? failure.cause : undefined;
   if (!applies || !(httpError instanceof NotOverHttp) || !neverStarted(toolError)) throw failure;
   terminal.note(`The node tool is not available (${toolError.message}): using only HTTP`);

@@ -56,9 +56,8 @@ async function runCommand(
   const command = await table.load(name);
   const run = (inner: CliProcess): Promise<number> =>
     new command([...argv], table.config, overrideProcess(inner, { commands: table.names }))._run();
-  const isList = command.returnsRows || /(^| )list(_|$)/.test(name);
   // After other arguments, --help may belong to a program that the command runs.
-  return isList || isHelpFlag(argv[0] ?? '') ? paged(argv, proc, run) : run(proc);
+  return command.paged || isHelpFlag(argv[0] ?? '') ? paged(argv, proc, run) : run(proc);
 }
 
 /** Loads the pager only if all three streams are terminals. */

@@ -51,7 +51,6 @@ export function forwardToNodeTool(
     secret,
     quiet,
     input: explicitInput,
-    endless,
     terminal = false,
     command: toolCommand = name,
     forward = input.forward,
@@ -67,24 +66,24 @@ export function forwardToNodeTool(
       hint: 'Such a password works over HTTP.',
     });
   const stdin = explicitInput ?? (password === undefined ? undefined : `${password}\n`);
-  const seconds = endless && !forward.includes('--timeout') ? undefined : settings.timeout.value;
+  const seconds = command.endless && !forward.includes('--timeout') ? undefined : settings.timeout.value;
   const quietOption = quiet && !forward.includes('--quiet') ? ['--quiet'] : [];
   // The 4.0 tools read a password from stdin only if given no options, so rabbitctl enforces the timeout then.
   const options = stdin === undefined ? [...timeoutOption(seconds, command, forward), ...quietOption] : [];
   // `plugins list` is rabbitmq-plugins' list.
   const words = ['--node', node.name, toolCommand.split(' ').at(-1) ?? toolCommand, ...options, ...forward];
   const tool = passThroughTool(node, command.tool ?? 'rabbitmqctl', words, {
-    ...{ signal, terminal },
+    ...{ signal, terminal, isEndless: command.endless },
     ...(stdin === undefined ? {} : { input: stdin }),
     // A backstop for a tool that ignores its timeout, or a dead connection.
     ...(seconds === undefined ? {} : { deadline: (seconds + 15) * 1000 }),
   });
-  return { ...tool, start: (sink) => tool.start(sink).catch((error) => successWithoutData(error, name)) };
+  return { ...tool, start: (sink) => tool.start(sink).catch((error) => successWithoutData(error, command)) };
 }
 
 /** A change or a check has no data, so it keeps exit code 0 if its stdout is withheld. Rethrows any other error. */
-async function successWithoutData(error: unknown, name: string): Promise<number> {
-  if (error instanceof OutputWithheld && (await import('../output/catalogue.js')).hasNoData(name)) return 0;
+function successWithoutData(error: unknown, { hasData }: CommandClass): number {
+  if (error instanceof OutputWithheld && !hasData) return 0;
   throw error;
 }
 
@@ -132,7 +131,7 @@ export function passThroughTool(
   node: Node,
   tool: string,
   argv: readonly string[],
-  options: ExecOptions,
+  options: ExecOptions & { readonly isEndless?: boolean },
 ): PassThroughResult {
   return {
     kind: 'passed',

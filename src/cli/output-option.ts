@@ -19,8 +19,8 @@ export function withOutput(
   input: ParsedInput,
 ): OutputPlan {
   const { args, flags } = input;
-  const answer = answerOf(name, input);
-  const conflict = conflictingOption(command, name, input);
+  const answer = answerOf(command, input);
+  const conflict = conflictingOption(command, input);
   if (conflict !== undefined)
     throw new UsageError(`--output cannot be combined with ${conflict}`, { hint: 'Omit one of them.' });
   if (answer.kind === 'stream' && isTable(format))
@@ -39,14 +39,11 @@ export function withOutput(
   };
 }
 
-function conflictingOption(command: CommandClass, name: string, { args, flags }: ParsedInput): string | undefined {
+function conflictingOption(command: CommandClass, { flags }: ParsedInput): string | undefined {
   if (flags.formatter !== undefined) return '--formatter';
   // The --json of add_signing_key is the key.
   if (flags.json && command.flags.json === undefined) return '--json';
-  if (flags.nagios === true) return '--nagios';
-  return name === 'export_definitions' && args.file === '-' && flags.format === 'erlang'
-    ? '--format erlang'
-    : undefined;
+  return flags.nagios === true ? '--nagios' : undefined;
 }
 
 /** A command without data gets no options: the 4.0 tools would then not read a password from stdin. */

@@ -24,7 +24,7 @@ export async function parseInput(command: CommandClass, name: string, argv: read
   const takesAll = beforeDashes.includes('--help') || beforeDashes.includes('-?');
   const flags = { ...(takesAll && { all: rabbitctlOnly(flag('show the full help')) }), ...allFlags(command) };
   const verbatim = Object.values(command.args).some((arg) => arg.verbatim);
-  const line = await withWideColumns(name, fileAsArgument(command.args, forOclif(argv, flags, verbatim)));
+  const line = withWideColumns(command, fileAsArgument(command.args, forOclif(argv, flags, verbatim)));
   if (line.unknown.length > 0) {
     const { invalidOptions } = await import('./unknown-option.js');
     throw invalidOptions(command, name, line.unknown);
@@ -48,10 +48,9 @@ const mapValues = <A, B>(record: Readonly<Record<string, A>>, change: (value: A)
   Object.fromEntries(Object.entries(record).map(([key, value]) => [key, change(value)]));
 
 /** `--output wide` shows more columns, unless the user names some. */
-async function withWideColumns(name: string, line: BridgedLine): Promise<BridgedLine> {
-  if (line.args.length > 0 || !line.options.includes('--output=wide')) return line;
-  const { wideColumns } = await import('../output/catalogue.js');
-  return { ...line, args: wideColumns[name]?.split(' ') ?? [] };
+function withWideColumns({ wideColumns }: CommandClass, line: BridgedLine): BridgedLine {
+  if (wideColumns === undefined || line.args.length > 0 || !line.options.includes('--output=wide')) return line;
+  return { ...line, args: wideColumns.split(' ') };
 }
 
 /** rabbitmqadmin has `--file backup.json` where rabbitmqctl has an argument. */

@@ -16,17 +16,14 @@ export function createRetry({
   terminal,
 }: Pick<Invocation, 'command' | 'name' | 'input' | 'proc' | 'terminal'>): Retry | undefined {
   if (flags.retry === undefined) return undefined;
-  if (!takesRetry(command, name))
-    throw new UsageError(`${name} does not support --retry`, { hint: 'Omit the option.' });
+  if (!takesRetry(command)) throw new UsageError(`${name} does not support --retry`, { hint: 'Omit the option.' });
   const retry = new Retry({ duration: flags.retry, signal: proc.signal, warn: (line) => terminal.note(line) });
   // A restart serves only to reach the node tool, and it would repeat the nodes that have answered.
   if (command.tool === undefined || onManyNodes(command, flags)) retry.commit();
   return retry;
 }
 
-/** Operations, `watch` and `doctor` expect nodes to be down. `on-node` cannot tell a read from a write. */
-const takesRetry = ({ section }: CommandClass, name: string): boolean =>
-  section === 'whole_cluster' ? /^(health|backup|diff-definitions|generate .*)$/.test(name) : name !== 'on-node';
+const takesRetry = (command: CommandClass): boolean => command.takesRetry ?? command.needs.via !== 'cluster';
 
 /** Applies --retry to a call of the node tool. A call that has printed anything or may have written is final. */
 export function retryingTool(tool: PassThroughResult, node: Node, invocation: Invocation): PassThroughResult {
@@ -69,12 +66,11 @@ export function retryingTool(tool: PassThroughResult, node: Node, invocation: In
  * Throws Unavailable while the broker is down. The tools use one message for a broker that was down and for one that
  * died during the command, so a write must ask first. Commands for one node may be meant for a stopped broker.
  */
-async function requireBroker(node: Node, { command, name }: Invocation): Promise<void> {
+async function requireBroker(node: Node, { command }: Invocation): Promise<void> {
   const isClusterWrite = !command.repeatable && command.target !== 'node';
-  if (!isClusterWrite && !['ping', 'check_running', 'await_startup'].includes(name)) return;
-  const { code } = await node.tool('rabbitmq-diagnostics', [name === 'ping' ? name : 'check_running'], {
-    deadline: 75_000,
-  });
+  const check = command.retryWaitsFor ?? (isClusterWrite ? 'check_running' : undefined);
+  if (check === undefined) return;
+  const { code } = await node.tool('rabbitmq-diagnostics', [check], { deadline: 75_000 });
   if (code !== 0) throw new Unavailable(`RabbitMQ is not running on ${node.name}`, { node: node.name });
 }
 

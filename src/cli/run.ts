@@ -10,6 +10,7 @@ import { createContext, type SharedState } from './create-context.js';
 import { acceptingRefusals } from './existence.js';
 import { isErrorAfterBanner } from './failure.js';
 import { applyListOptions, type ListOptions, rejectListOptions } from './flags/list.js';
+import type { AllVhostsFlag } from './flags/scripts.js';
 import { answerOverHttpAlone } from './http-alone.js';
 import type { Invocation } from './invocation.js';
 import { onManyNodes, selectNodes } from './many-nodes.js';
@@ -142,11 +143,11 @@ export class Run {
   }
 
   async #write(result: Result, instance: CommandInstance): Promise<number> {
-    const { name, plan, cluster, input, terminal } = this.#invocation;
+    const { command, plan, cluster, input, terminal } = this.#invocation;
     if (result.kind !== 'passed') await this.#banner(instance);
-    // JSON would say "ok", as if the change were made. For deletions, that is the released answer of --json.
+    // JSON would say "ok", as if the change were made.
     const hasOutput = input.flags.output !== undefined;
-    const omitsOk = input.flags['dry-run'] && (hasOutput || !name.startsWith('delete_'));
+    const omitsOk = input.flags['dry-run'] && (hasOutput || !command.dryRunAnswersOk);
     if (result.kind === 'nothing' && plan.outputFormat === 'json' && omitsOk) {
       if (hasOutput) terminal.note('--dry-run: nothing was changed.');
       return 0;
@@ -228,10 +229,10 @@ async function resultOf(instance: CommandInstance, invocation: Invocation): Prom
 }
 
 /** The command's own banner would name one virtual host. */
-const bannerOf = async (instance: CommandInstance, { name, input }: Invocation): Promise<Banner> =>
-  input.flags['all-vhosts'] === true
-    ? `Listing ${name.replace('list_', '').replaceAll('_', ' ')} for all vhosts ...`
-    : instance.banner?.();
+async function bannerOf(instance: CommandInstance, { command, input }: Invocation): Promise<Banner> {
+  const flag: AllVhostsFlag | undefined = command.flags['all-vhosts'];
+  return input.flags['all-vhosts'] === true ? flag?.banner : instance.banner?.();
+}
 
 const fallbackNotice = (command: CommandClass, reason: string): string =>
   `Asking the node's own ${command.tool}: ${reason}`;

@@ -39,7 +39,7 @@ export function unknownCommand(
     tool === undefined || isPhrase ? undefined : unknownToolCommand(name, second, commandsOfTool(tool, table), synonym);
   if (toolError !== undefined) return toolError;
   const typed = isPhrase ? `${name} ${second}` : name;
-  const suggestion = synonym ?? guessCommand(name, table.names);
+  const suggestion = synonym ?? guessCommand(name, table);
   return notFound(
     typed,
     suggestion,
@@ -58,10 +58,11 @@ export function unknownHelpTopic(name: string, argv: readonly string[], table: C
 function unknownToolCommand(
   name: string,
   second: string | undefined,
-  { tool, names, elsewhere }: CommandTable,
+  table: CommandTable,
   synonym: string | undefined,
 ): UsageError | undefined {
-  const guess = second === undefined ? undefined : guessCommand(second, names);
+  const { tool, elsewhere } = table;
+  const guess = second === undefined ? undefined : guessCommand(second, table);
   const meant = elsewhere?.(second ?? '') ?? (guess && `${name} ${guess}`);
   if (meant === undefined && synonym !== undefined) return undefined;
   const hint = `${programName()} help ${tool} lists its commands.`;
@@ -147,21 +148,19 @@ const listCommandFor = (noun: string, names: readonly string[]): string | undefi
 
 /**
  * Guesses the command: `plugins enable` for `enable`, `forget_cluster_node` for `forget`, or else the closest name with
- * dashes or underscores. A destructive command counts as closest only for a small typo.
+ * dashes or underscores. A risky command counts as closest only for a small typo.
  */
-function guessCommand(name: string, names: readonly string[]): string | undefined {
+function guessCommand(name: string, table: CommandTable): string | undefined {
+  const { names } = table;
   const topicMatch = names.find((known) => known.endsWith(` ${name}`));
   const [prefixMatch, another] = names.filter((known) => known.startsWith(`${name}_`));
   const suggestion = nearest(name.replaceAll('-', '_'), names) ?? nearest(name.replaceAll('_', '-'), names);
   const isRiskyGuess =
     suggestion !== undefined &&
-    destructiveCommands.test(suggestion) &&
+    table.describe(suggestion)?.risky === true &&
     editDistance(suggestion, name.replaceAll('-', '_')) > 2;
   return topicMatch ?? (another === undefined ? prefixMatch : undefined) ?? (isRiskyGuess ? undefined : suggestion);
 }
-
-const destructiveCommands =
-  /^(clear|close|delete|disable|force|forget|kill|purge|remove|reset|restart|restore|shrink|shutdown|stop|suspend)/;
 
 /** Returns a topic's subcommands, such as `list` and `enable` for `plugins`. */
 const subcommandsOf = (name: string, names: readonly string[]): readonly string[] =>

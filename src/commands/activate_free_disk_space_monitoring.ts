@@ -5,6 +5,7 @@ export default class ActivateFreeDiskSpaceMonitoring extends NodeToolCommand<typ
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Resumes free disk space monitoring on the node';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

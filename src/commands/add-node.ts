@@ -1,5 +1,6 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { addNodeFlags, nodeArguments } from '../cli/flags/operations.js';
+import { httpTo, openPorts, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateNodeInput } from '../operations/options/node-arguments.js';
 
@@ -7,6 +8,17 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Adds a node to the cluster: checks, resets and joins it, then verifies that all members see it';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [
+      httpTo('every member', 'administrator'),
+      rootSshTo('the members and the new node'),
+      'the same RabbitMQ version installed and running on the new node, or --install',
+      openPorts,
+    ],
+  };
+  static override guide = 'docs/cluster-operations.md';
   static override args = nodeArguments;
   static override flags = addNodeFlags;
   static override stopsGracefully = true;

@@ -1,6 +1,6 @@
 import { listNodes } from '../api/nodes.js';
 import { addMember } from '../api/queues.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { checkMembership, membership } from '../cli/flags/queues.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
@@ -13,6 +13,8 @@ export default class AddMember extends BaseCommand<typeof AddMember> {
   static override readonly section = 'replication';
   static override summary = 'Adds a member of a quorum queue on a node';
   static override readonly tool = 'rabbitmq-queues';
+  static override needs: Needs = { via: 'http', tag: 'administrator', readsFirst: true };
+  static override hasData = false;
   static override args = { queue: text('name of the quorum queue'), node: text('node to add the member on') };
   static override flags = { vhost, membership, ...ifNotExists('member') };
   static override examples = ['rabbitctl add_member -p shop orders rabbit@mq3'];

@@ -1,6 +1,6 @@
 import { mapMissingRoute } from '../api/refusals.js';
 import { addSuperStream } from '../api/streams.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { integer, option, text, vhost } from '../cli/flags/input.js';
 import { checkSuperStream } from '../cli/flags/queues.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
@@ -14,6 +14,8 @@ export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
   static override readonly section = 'plugin';
   static override summary = 'Creates a super stream';
   static override readonly tool = 'rabbitmq-streams';
+  static override needs: Needs = { via: 'http', tag: 'management', plugin: 'rabbitmq_stream' };
+  static override hasData = false;
   static override args = { name: text('super stream') };
   static override flags = {
     vhost,

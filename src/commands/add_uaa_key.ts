@@ -1,4 +1,4 @@
-import { type Banner, NodeToolCommand } from '../cli/base-command.js';
+import { type Banner, type Needs, NodeToolCommand } from '../cli/base-command.js';
 import { addSigningKey, checkSigningKey, signingKeyBanner, signingKeyInput } from '../cli/support/signing-key.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import type { Result } from '../format/result.js';
@@ -7,6 +7,8 @@ export default class AddUaaKey extends NodeToolCommand<typeof AddUaaKey> {
   static override readonly section = 'plugin';
   static override summary = 'Adds an OAuth 2 token signing key';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'node-tool', plugin: 'rabbitmq_auth_backend_oauth2' };
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

@@ -1,6 +1,6 @@
 import { isFound } from '../api/refusals.js';
 import { explainRejectedPassword, getUser, putUser } from '../api/users.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, optional, secret, text } from '../cli/flags/input.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { hasFeature } from '../cluster/capabilities.js';
@@ -11,6 +11,8 @@ export default class AddUser extends BaseCommand<typeof AddUser> {
   static override readonly section = 'user_management';
   static override summary = 'Creates a new user in the internal database';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override args = {
     username: text('name of the user'),
     password: secret(optional(text('password; if omitted, read from stdin or a prompt'))),

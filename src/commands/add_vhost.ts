@@ -4,7 +4,7 @@ import { deletePermission } from '../api/permissions.js';
 import { isFound } from '../api/refusals.js';
 import { whoAmI } from '../api/users.js';
 import { getVhost, putVhost } from '../api/vhosts.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import type { Context } from '../cli/context.js';
 import { option, text } from '../cli/flags/input.js';
 import { checkQueueType, defaultQueueType } from '../cli/flags/queues.js';
@@ -18,6 +18,8 @@ export default class AddVhost extends BaseCommand<typeof AddVhost> {
   static override readonly section = 'virtual_hosts';
   static override summary = 'Creates a virtual host; does nothing if it already exists';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override args = { vhost: text('name of the virtual host') };
   static override flags = {
     description: option('free text', 'd'),

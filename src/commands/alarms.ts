@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { alarmLine } from '../cluster/status/cluster-status-format.js';
 import { getAlarms } from '../cluster/status/node-check.js';
 import { type Result, value } from '../format/result.js';
@@ -7,6 +7,7 @@ export default class Alarms extends BaseCommand<typeof Alarms> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists the resource alarms of the node and its cluster';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

@@ -1,6 +1,6 @@
 import { LoginRefused, TagNeeded } from '../api/errors.js';
 import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, secret, text } from '../cli/flags/input.js';
 import { DataError, NotOverHttp, NotPermitted } from '../errors.js';
 import { type Result, value } from '../format/result.js';
@@ -9,6 +9,8 @@ export default class AuthenticateUser extends BaseCommand<typeof AuthenticateUse
   static override readonly section = 'user_management';
   static override summary = 'Checks whether a user can log in with a password';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override args = {
     username: text('name of the user'),
     password: secret(optional(text('password; if omitted, read from stdin or a prompt'))),

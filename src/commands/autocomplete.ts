@@ -1,4 +1,4 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { globalFlags } from '../cli/flags/global.js';
 import { text } from '../cli/flags/input.js';
 import { noOutput, type Result, value } from '../format/result.js';
@@ -7,6 +7,7 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   static override readonly section = 'help';
   static override summary = 'Lists the commands or global options that start with a prefix';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'local' };
   static override args = { prefix: text('prefix of a command or, after --, of an option') };
   static override examples = ['rabbitctl autocomplete list_us', 'rabbitctl autocomplete -- --form'];
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ManagementApi } from '../api/management-api.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { DataError, TimedOut } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -12,6 +12,8 @@ export default class AwaitOnlineNodes extends BaseCommand<typeof AwaitOnlineNode
   static override readonly section = 'cluster_management';
   static override summary = 'Waits until the given number of cluster nodes are running';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'monitoring' };
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   // The command applies this timeout to the whole wait.

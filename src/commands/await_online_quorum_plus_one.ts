@@ -1,5 +1,5 @@
 import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { pollHealthCheck } from '../cluster/status/node-check.js';
 import { nothing, type Result, value } from '../format/result.js';
@@ -11,6 +11,8 @@ export default class AwaitOnlineQuorumPlusOne extends BaseCommand<typeof AwaitOn
   static override readonly section = 'upgrade';
   static override summary = 'Waits until no quorum queue or stream would lose its majority without the node';
   static override readonly tool = 'rabbitmq-upgrade';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   // The command applies this timeout to the whole wait.

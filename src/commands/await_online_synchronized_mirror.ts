@@ -1,5 +1,5 @@
 import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { pollHealthCheck } from '../cluster/status/node-check.js';
 import { nothing, type Result, value } from '../format/result.js';
@@ -11,6 +11,8 @@ export default class AwaitOnlineSynchronizedMirror extends BaseCommand<typeof Aw
   static override readonly section = 'upgrade';
   static override summary = 'Up to 3.x: waits until every mirrored queue has a synchronised mirror on another node';
   static override readonly tool = 'rabbitmq-upgrade';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   // The command applies this timeout to the whole wait.

@@ -1,5 +1,6 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { backupArguments, backupFlags } from '../cli/flags/operations.js';
+import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateBackupInput } from '../operations/backup/options.js';
 
@@ -7,6 +8,13 @@ export default class Backup extends BaseCommand<typeof Backup> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Backs up definitions and configuration to a local directory; --cold includes the data directories';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [httpTo('every node', 'administrator'), rootSshTo('every node'), 'a new or empty local directory'],
+  };
+  static override takesRetry = true;
+  static override guide = 'docs/backup.md';
   static override args = backupArguments;
   static override flags = backupFlags;
   static override stopsGracefully = true;

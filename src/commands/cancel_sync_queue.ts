@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { declareQuorumCommand } from '../cluster/mirroring.js';
@@ -9,6 +9,8 @@ export default class CancelSyncQueue extends BaseCommand<typeof CancelSyncQueue>
   static override readonly section = 'replication';
   static override summary = 'Stops synchronising the mirrors of a classic queue (up to 3.x)';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override args = { queue: text('name of the queue') };
   static override flags = { vhost };
   static override examples = ['rabbitctl cancel_sync_queue orders'];

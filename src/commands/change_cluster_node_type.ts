@@ -6,6 +6,7 @@ export default class ChangeClusterNodeType extends NodeToolCommand<typeof Change
   static override readonly section = 'cluster_management';
   static override summary = 'Changes a stopped node to a disc or RAM node, if the version supports it';
   static override readonly tool = 'rabbitmqctl';
+  static override hasData = false;
   static override readonly target = 'node';
   static override args = { 'disc|ram': text('disc or ram') };
   static override examples = ['rabbitctl -n rabbit@mq1 change_cluster_node_type disc'];

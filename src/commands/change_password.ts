@@ -1,7 +1,7 @@
 import { noSuchUser } from '../api/refusals.js';
 import type { User } from '../api/users.js';
 import { changeUser, explainRejectedPassword } from '../api/users.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, secret, text } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -9,6 +9,8 @@ export default class ChangePassword extends BaseCommand<typeof ChangePassword> {
   static override readonly section = 'user_management';
   static override summary = 'Changes the password of a user; keeps tags and permissions';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override mayEndLogin = true;
   static override args = {
     username: text('name of the user'),

@@ -1,10 +1,17 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 
 export default class CheckConfig extends BaseCommand<typeof CheckConfig> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Checks that a node would boot with its configuration on disk, by starting an isolated copy';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'monitoring',
+    lines: [rootSshTo('the node'), 'Linux namespaces, overlayfs and 1 GiB of available memory on its machine'],
+  };
+  static override guide = 'docs/trial.md';
   static override readonly target = 'node';
   static override allNodes = true;
   static override readonly formatter = 'string';

@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { alarmLine } from '../cluster/status/cluster-status-format.js';
 import { getAlarms } from '../cluster/status/node-check.js';
 import { CheckFailed } from '../errors.js';
@@ -8,6 +8,8 @@ export default class CheckAlarms extends BaseCommand<typeof CheckAlarms> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails when the node or its cluster has a resource alarm';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

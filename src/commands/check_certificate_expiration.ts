@@ -1,7 +1,7 @@
 import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { integer, oneOf } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
@@ -11,6 +11,8 @@ export default class CheckCertificateExpiration extends BaseCommand<typeof Check
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails when a certificate of the node expires soon';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

@@ -1,6 +1,6 @@
 import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/flags/input.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
@@ -11,6 +11,8 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseComm
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails when a quorum queue has no responsive leader; since 4.0.8';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

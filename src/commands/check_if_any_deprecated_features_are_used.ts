@@ -1,5 +1,5 @@
 import { listUsedDeprecatedFeatures } from '../api/feature-flags.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { CheckFailed, UsageError } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 
@@ -9,6 +9,8 @@ export default class CheckIfAnyDeprecatedFeaturesAreUsed extends BaseCommand<
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails when a deprecated feature is in use';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override repeatable = true;
   static override examples = ['rabbitctl check_if_any_deprecated_features_are_used'];
 

@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { listMirroringPolicies } from '../cluster/mirroring.js';
 import { CheckFailed } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
@@ -9,6 +9,8 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends BaseCo
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails when a policy mirrors classic queues (3.13; removed in 4.0)';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override repeatable = true;
   static override examples = ['rabbitctl check_if_cluster_has_classic_queue_mirroring_policy'];
 

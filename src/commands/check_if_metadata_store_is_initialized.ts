@@ -1,5 +1,5 @@
 import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { runNodeCheck } from '../cluster/status/node-check.js';
 import type { Result } from '../format/result.js';
 
@@ -7,6 +7,8 @@ export default class CheckIfMetadataStoreIsInitialized extends BaseCommand<typeo
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails while the metadata store of the node is not initialised; since 4.0.6';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

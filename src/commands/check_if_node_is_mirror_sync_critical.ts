@@ -1,7 +1,7 @@
 import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { singleNodeExemption } from '../cluster/status/node-check.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
@@ -12,6 +12,8 @@ export default class CheckIfNodeIsMirrorSyncCritical extends BaseCommand<typeof 
   static override summary =
     'Up to 3.x: fails when a mirrored queue would lose its only synchronised mirror without the node';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

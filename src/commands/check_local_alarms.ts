@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { alarmLine } from '../cluster/status/cluster-status-format.js';
 import { getAlarms } from '../cluster/status/node-check.js';
@@ -9,6 +9,8 @@ export default class CheckLocalAlarms extends BaseCommand<typeof CheckLocalAlarm
   static override readonly section = 'deprecated';
   static override summary = 'Fails when the node itself has a resource alarm';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

@@ -6,6 +6,7 @@ export default class CheckPortConnectivity extends NodeToolCommand<typeof CheckP
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails when the node cannot connect to one of its own listeners';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   static override flags = { address: option('IP address to connect to instead of the host name', 'a') };

@@ -1,6 +1,6 @@
 import { type HealthCheckResponse, healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { listenerJson, localListeners, localListenersOrEmpty } from '../cluster/status/listeners.js';
 import { CheckFailed, DataError } from '../errors.js';
@@ -10,6 +10,8 @@ export default class CheckPortListener extends BaseCommand<typeof CheckPortListe
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails when the node has no listener on the given port';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

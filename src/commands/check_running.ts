@@ -1,5 +1,5 @@
 import { getOverview } from '../api/overview.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { fallBackIfDisconnected } from '../cluster/fallback.js';
 import { type Result, value } from '../format/result.js';
 
@@ -7,6 +7,9 @@ export default class CheckRunning extends BaseCommand<typeof CheckRunning> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails when RabbitMQ is not fully booted on the node';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override readonly retryWaitsFor = 'check_running';
+  static override hasData = false;
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

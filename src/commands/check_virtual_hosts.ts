@@ -1,7 +1,7 @@
 import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { listVhosts } from '../api/vhosts.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import type { Node } from '../cluster/cluster.js';
 import { CheckFailed } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
@@ -10,6 +10,8 @@ export default class CheckVirtualHosts extends BaseCommand<typeof CheckVirtualHo
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails when a virtual host is down on the node';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

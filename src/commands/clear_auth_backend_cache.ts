@@ -1,8 +1,11 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { type Needs, NodeToolCommand } from '../cli/base-command.js';
 
 export default class ClearAuthBackendCache extends NodeToolCommand<typeof ClearAuthBackendCache> {
   static override readonly section = 'plugin';
   static override summary = 'Clears the authentication cache';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'node-tool', plugin: 'rabbitmq_auth_backend_cache' };
+  static override hasData = false;
+  static override risky = true;
   static override examples = ['rabbitctl clear_auth_backend_cache'];
 }

@@ -1,6 +1,6 @@
 import { deleteGlobalParameter } from '../api/parameters.js';
 import { noSuchParameter } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { nothing, type Result } from '../format/result.js';
@@ -9,6 +9,9 @@ export default class ClearGlobalParameter extends BaseCommand<typeof ClearGlobal
   static override readonly section = 'parameters';
   static override summary = 'Removes a global runtime parameter';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'policymaker' };
+  static override hasData = false;
+  static override risky = true;
   static override args = { name: text('name of the parameter') };
   static override flags = ifExists('parameter');
   static override examples = ['rabbitctl clear_global_parameter cluster_tags'];

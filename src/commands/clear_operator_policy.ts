@@ -1,7 +1,7 @@
 import { deletePolicy } from '../api/policies.js';
 import { mapNotFound, noSuchParameter } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
+import { naming, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -9,7 +9,10 @@ export default class ClearOperatorPolicy extends BaseCommand<typeof ClearOperato
   static override readonly section = 'policies';
   static override summary = 'Removes an operator policy';
   static override readonly tool = 'rabbitmqctl';
-  static override args = { name: text('name of the policy') };
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override risky = true;
+  static override args = { name: naming('operator-policy', text('name of the policy')) };
   static override flags = { vhost, ...ifExists('parameter') };
   static override examples = ['rabbitctl clear_operator_policy ceiling'];
 

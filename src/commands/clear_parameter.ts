@@ -1,6 +1,6 @@
 import { deleteParameter } from '../api/parameters.js';
 import { mapNotFound, noSuchParameter } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { nothing, type Result } from '../format/result.js';
@@ -9,6 +9,9 @@ export default class ClearParameter extends BaseCommand<typeof ClearParameter> {
   static override readonly section = 'parameters';
   static override summary = 'Removes a runtime parameter of a virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'policymaker' };
+  static override hasData = false;
+  static override risky = true;
   static override args = {
     component_name: text('component: shovel, federation-upstream, …'),
     name: text('name of the parameter'),

@@ -1,7 +1,7 @@
 import { noSuchUser } from '../api/refusals.js';
 import type { User } from '../api/users.js';
 import { changeUser } from '../api/users.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { nothing, type Result } from '../format/result.js';
@@ -10,6 +10,9 @@ export default class ClearPassword extends BaseCommand<typeof ClearPassword> {
   static override readonly section = 'user_management';
   static override summary = 'Removes the password of a user, which disables password login';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override risky = true;
   static override mayEndLogin = true;
   static override args = { username: text('name of the user') };
   static override flags = ifExists('user');

@@ -1,6 +1,6 @@
 import { checkUserAndVhost, deletePermission } from '../api/permissions.js';
 import { isFound } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { hasFeature } from '../cluster/capabilities.js';
@@ -10,6 +10,9 @@ export default class ClearPermissions extends BaseCommand<typeof ClearPermission
   static override readonly section = 'access_control';
   static override summary = 'Revokes the permissions of a user in a virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override risky = true;
   static override mayEndLogin = true;
   static override args = { username: text('name of the user') };
   static override flags = { vhost, ...ifExists('user') };

@@ -1,6 +1,6 @@
 import { checkUserAndVhost, deleteTopicPermissions } from '../api/permissions.js';
 import { isFound } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { hasFeature } from '../cluster/capabilities.js';
@@ -10,6 +10,9 @@ export default class ClearTopicPermissions extends BaseCommand<typeof ClearTopic
   static override readonly section = 'access_control';
   static override summary = 'Revokes the topic permissions of a user in a virtual host, for one or all exchanges';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override risky = true;
   static override args = {
     username: text('name of the user'),
     exchange: optional(text('only for this exchange')),

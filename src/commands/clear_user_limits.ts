@@ -1,7 +1,7 @@
 import { deleteUserLimit, listUserLimits } from '../api/limits.js';
 import { mapNotFound, noSuchUser } from '../api/refusals.js';
 import { getUser } from '../api/users.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { explainUnsupportedUserLimits } from '../cluster/explain-errors.js';
@@ -11,6 +11,9 @@ export default class ClearUserLimits extends BaseCommand<typeof ClearUserLimits>
   static override readonly section = 'user_management';
   static override summary = 'Removes one or all limits of a user';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override risky = true;
   static override args = {
     username: text('name of the user'),
     'limit_type|all': text('max-connections, max-channels, or all'),

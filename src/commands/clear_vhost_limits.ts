@@ -1,6 +1,6 @@
 import { deleteVhostLimits } from '../api/limits.js';
 import { mapNotFound } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { DataError } from '../errors.js';
@@ -10,6 +10,9 @@ export default class ClearVhostLimits extends BaseCommand<typeof ClearVhostLimit
   static override readonly section = 'virtual_hosts';
   static override summary = 'Removes all limits of a virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'policymaker' };
+  static override hasData = false;
+  static override risky = true;
   static override flags = { vhost, ...ifExists('limits') };
   static override examples = ['rabbitctl clear_vhost_limits -p shop'];
 

@@ -1,5 +1,5 @@
 import { listClientConnections } from '../api/connections.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, integer, milliseconds, text, vhost } from '../cli/flags/input.js';
 import { okValue } from '../cli/support/ok-value.js';
 import { hasFeature } from '../cluster/capabilities.js';
@@ -11,6 +11,9 @@ export default class CloseAllConnections extends BaseCommand<typeof CloseAllConn
   static override readonly section = 'operations';
   static override summary = 'Closes all client connections to a virtual host or a node';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override risky = true;
   static override args = { explanation: text('reason sent to the clients') };
   static override flags = {
     vhost,

@@ -1,6 +1,6 @@
 import { listUserConnections } from '../api/connections.js';
 import { mapNotFound } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { closeConnections } from '../cluster/client-connections.js';
 import { NotOverHttp } from '../errors.js';
@@ -10,6 +10,9 @@ export default class CloseAllUserConnections extends BaseCommand<typeof CloseAll
   static override readonly section = 'operations';
   static override summary = 'Closes all connections of a user';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override risky = true;
   static override args = { username: text('name of the user'), explanation: text('reason sent to the clients') };
   static override examples = ["rabbitctl close_all_user_connections alice 'the queue moved'"];
 

@@ -1,5 +1,5 @@
 import { checkCloseReason } from '../api/connections.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { connectionCloser } from '../cluster/connection-closer.js';
@@ -10,6 +10,9 @@ export default class CloseConnection extends BaseCommand<typeof CloseConnection>
   static override readonly section = 'operations';
   static override summary = 'Closes a client connection by pid or name';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override risky = true;
   static override args = {
     connection_pid: text('pid, as list_connections prints it, or the name of the connection'),
     explanation: text('reason sent to the client'),

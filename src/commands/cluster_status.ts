@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { gatherClusterStatus } from '../cluster/status/cluster-status.js';
 import { clusterStatusJson, clusterStatusTerm, clusterStatusText } from '../cluster/status/cluster-status-format.js';
 import { NotOverHttp } from '../errors.js';
@@ -9,6 +9,8 @@ export default class ClusterStatus extends BaseCommand<typeof ClusterStatus> {
   static override summary =
     'Shows cluster members, running nodes, versions, alarms, partitions, listeners and feature flags';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'monitoring' };
+  static override readonly partialAnswer = 'always';
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

@@ -1,4 +1,4 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { argument } from '../cli/flags/input.js';
 import { tools } from '../cli/program.js';
 import { UsageError } from '../errors.js';
@@ -19,6 +19,10 @@ const shell = argument(
 export default class Completion extends BaseCommand<typeof Completion> {
   static override readonly section = 'help';
   static override summary = 'Prints the shell completion script for rabbitctl';
+  static override needs: Needs = { via: 'local' };
+  // A link with the name of a node tool may be the only rabbitctl on the PATH.
+  static override inEveryTool = true;
+  static override guide = 'docs/completion.md';
   static override args = { shell };
   static override examples = [
     'eval "$(rabbitctl completion bash)"',

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { clusterArguments, createClusterFlags } from '../cli/flags/operations.js';
+import { httpTo, openPorts, rootSshTo } from '../cli/support/access.js';
 import { FileError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { validateNodeInput } from '../operations/options/node-arguments.js';
@@ -9,6 +10,17 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Creates a cluster: checks the nodes, joins each to the first, and verifies that they see each other';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [
+      httpTo('the first node', 'administrator'),
+      rootSshTo('every node'),
+      'the same RabbitMQ version installed and running on every node, or --install',
+      openPorts,
+    ],
+  };
+  static override guide = 'docs/cluster-operations.md';
   static override args = clusterArguments;
   static override flags = createClusterFlags;
   static override stopsGracefully = true;

@@ -7,6 +7,7 @@ export default class DeactivateFreeDiskSpaceMonitoring extends NodeToolCommand<
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Stops free disk space monitoring on the node';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

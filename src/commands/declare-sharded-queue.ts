@@ -1,8 +1,9 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { oneOf, option, vhost, withDefault } from '../cli/flags/input.js';
 import { shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operations.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, count, jsonOption } from '../cli/flags/topology.js';
+import { httpTo } from '../cli/support/access.js';
 import { shardName } from '../cluster/shards.js';
 import type { Result } from '../format/result.js';
 import { checkOptions } from '../operations/options/operation-flags.js';
@@ -11,6 +12,13 @@ import { parseShardingInput } from '../operations/sharded-queue/input.js';
 export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShardedQueue> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Declares queues spread over the nodes, and an exchange that divides messages among them';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    plugin: 'rabbitmq_consistent_hash_exchange',
+    lines: [httpTo('one node', 'administrator')],
+  };
+  static override guide = 'docs/sharded-queues.md';
   static override args = shardedQueueArguments;
   static override flags = {
     vhost,

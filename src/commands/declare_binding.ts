@@ -1,7 +1,7 @@
 import { parseObjectArgument } from '../api/json.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { bind } from '../api/topology.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { bindingFlags, requireSourceAndDestination } from '../cli/flags/topology.js';
 import { DataError } from '../errors.js';
@@ -10,6 +10,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class DeclareBinding extends BaseCommand<typeof DeclareBinding> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Binds a queue or an exchange to an exchange';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override flags = { ...bindingFlags, ...ifNotExists() };
   static override examples = [
     "rabbitctl declare_binding --source events --destination orders --routing-key 'order.#' -p shop",

@@ -1,6 +1,6 @@
 import { parseObjectArgument } from '../api/json.js';
 import { declareExchange } from '../api/topology.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, declareFlags } from '../cli/flags/topology.js';
@@ -9,6 +9,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class DeclareExchange extends BaseCommand<typeof DeclareExchange> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Declares an exchange; if it exists, its properties must match';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override args = { name: text('name of the exchange') };
   static override flags = {
     vhost,

@@ -1,6 +1,6 @@
 import { parseObjectArgument } from '../api/json.js';
 import { declareQueue } from '../api/topology.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { oneOf, rabbitctlOnly, text, vhost, withDefault } from '../cli/flags/input.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, declareFlags } from '../cli/flags/topology.js';
@@ -20,6 +20,8 @@ const queueType = withDefault(types, undefined);
 export default class DeclareQueue extends BaseCommand<typeof DeclareQueue> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Declares a queue; if it exists, its properties must match';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override args = { name: text('name of the queue') };
   static override flags = {
     vhost,

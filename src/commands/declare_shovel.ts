@@ -1,6 +1,6 @@
 import { unescape as percentDecode } from 'node:querystring';
 import { commandToType } from '../advice.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, parsedOption, text } from '../cli/flags/input.js';
 import {
   checkLinkFlags,
@@ -21,6 +21,9 @@ import { nothing, type Result } from '../format/result.js';
 export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
   static override readonly section = 'parameters';
   static override summary = 'Declares a shovel, which moves messages from a queue or exchange to another';
+  static override needs: Needs = { via: 'http', tag: 'policymaker', plugin: 'rabbitmq_shovel' };
+  static override hasData = false;
+  static override guide = 'docs/shovels-and-federation.md';
   static override args = { name: text('name of the shovel') };
   static override flags = {
     'source-uri': uriOption('source, if it is not this virtual host'),

@@ -1,5 +1,5 @@
 import { commandToType } from '../advice.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { duration, flag, option, text } from '../cli/flags/input.js';
 import {
   checkLinkFlags,
@@ -19,6 +19,9 @@ import { nothing, type Result } from '../format/result.js';
 export default class DeclareUpstream extends BaseCommand<typeof DeclareUpstream> {
   static override readonly section = 'parameters';
   static override summary = 'Declares a federation upstream, from which exchanges and queues can receive messages';
+  static override needs: Needs = { via: 'http', tag: 'policymaker', plugin: 'rabbitmq_federation' };
+  static override hasData = false;
+  static override guide = 'docs/shovels-and-federation.md';
   static override args = { name: text('name of the upstream') };
   static override flags = {
     uri: uriOption('upstream broker'),

@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { decryptTerm } from '../cli/support/ciphers.js';
 import {
@@ -18,6 +18,7 @@ export default class Decode extends BaseCommand<typeof Decode> {
   static override readonly section = 'configuration';
   static override summary = 'Decrypts an Erlang term from advanced.config';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'local' };
   static override args = { value: text('{encrypted,<<"…">>}'), passphrase };
   static override flags = encryptionFlags;
   static override examples = ['rabbitctl decode "$ENCRYPTED" "$PASSPHRASE"'];

@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { decryptTerm } from '../cli/support/ciphers.js';
 import {
@@ -16,6 +16,7 @@ export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValu
   static override readonly section = 'configuration';
   static override summary = 'Decrypts a value from rabbitmq.conf';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'local' };
   static override args = { value: text('encrypted:…'), passphrase };
   static override flags = encryptionFlags;
   static override examples = ['rabbitctl decrypt_conf_value "$ENCRYPTED" "$PASSPHRASE"'];

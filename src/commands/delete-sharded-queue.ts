@@ -1,7 +1,8 @@
-import { BaseCommand } from '../cli/base-command.js';
-import { flag, vhost } from '../cli/flags/input.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { flag, naming, vhost } from '../cli/flags/input.js';
 import { shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operations.js';
 import { ifExists } from '../cli/flags/scripts.js';
+import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { checkOptions } from '../operations/options/operation-flags.js';
 import { parseShardingInput } from '../operations/sharded-queue/input.js';
@@ -9,7 +10,10 @@ import { parseShardingInput } from '../operations/sharded-queue/input.js';
 export default class DeleteShardedQueue extends BaseCommand<typeof DeleteShardedQueue> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Deletes a sharded queue after its consumers have emptied it';
-  static override args = shardedQueueArguments;
+  static override needs: Needs = { via: 'cluster', tag: 'administrator', lines: [httpTo('one node', 'administrator')] };
+  static override risky = true;
+  static override guide = 'docs/sharded-queues.md';
+  static override args = { ...shardedQueueArguments, name: naming('exchange', shardedQueueArguments.name) };
   static override flags = {
     vhost,
     'allow-message-loss': flag('delete the shards even if they hold messages'),

@@ -8,7 +8,7 @@ import {
   sameArguments,
   unbind,
 } from '../api/topology.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { rabbitctlOnly, withDefault } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import {
@@ -27,6 +27,9 @@ import { nothing, type Result } from '../format/result.js';
 export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Deletes a binding, or all bindings whose routing keys match a pattern';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override risky = true;
+  static override dryRunAnswersOk = true;
   static override readonly formatter = 'table';
   static override showsDryRun = true;
   static override flags = {

@@ -1,8 +1,8 @@
 import { isFound, mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { deleteExchange, getExchange, listExchangeNames } from '../api/topology.js';
 import { whoAmI } from '../api/users.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
+import { naming, optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { idempotently, pattern } from '../cli/flags/topology.js';
 import { type DeletionTarget, deleteMatches } from '../cli/support/delete-matches.js';
@@ -14,9 +14,12 @@ import { nothing, type Result } from '../format/result.js';
 export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Deletes an exchange with its bindings, or all exchanges that match a pattern';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override risky = true;
+  static override dryRunAnswersOk = true;
   static override readonly formatter = 'table';
   static override showsDryRun = true;
-  static override args = { name: optional(text('name of the exchange')) };
+  static override args = { name: naming('exchange', optional(text('name of the exchange'))) };
   static override flags = {
     vhost,
     pattern: rabbitctlOnly({

@@ -1,5 +1,5 @@
 import { deleteMember } from '../api/queues.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { hasFeature } from '../cluster/capabilities.js';
@@ -11,6 +11,9 @@ export default class DeleteMember extends BaseCommand<typeof DeleteMember> {
   static override readonly section = 'replication';
   static override summary = 'Removes the member of a quorum queue from a node';
   static override readonly tool = 'rabbitmq-queues';
+  static override needs: Needs = { via: 'http', tag: 'administrator', readsFirst: true };
+  static override hasData = false;
+  static override risky = true;
   static override args = { queue: text('name of the quorum queue'), node: text('node to remove the member from') };
   static override flags = { vhost, ...ifExists('queue') };
   static override examples = ['rabbitctl delete_member -p shop orders rabbit@mq3'];

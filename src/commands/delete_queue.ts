@@ -1,7 +1,7 @@
 import { commandToType } from '../advice.js';
 import { countReadyMessages, deleteQueue, getQueue } from '../api/queues.js';
 import { hasLineBreak, mapNotFound } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { fallbackReason } from '../cli/node-tool.js';
@@ -18,6 +18,8 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   static override readonly section = 'queues';
   static override summary = 'Deletes a queue with its messages';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override risky = true;
   static override args = { queue_name: text('name of the queue') };
   static override flags = {
     vhost,

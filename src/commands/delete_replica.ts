@@ -6,6 +6,8 @@ export default class DeleteReplica extends NodeToolCommand<typeof DeleteReplica>
   static override readonly section = 'replication';
   static override summary = 'Removes a replica of a stream';
   static override readonly tool = 'rabbitmq-streams';
+  static override hasData = false;
+  static override risky = true;
   static override args = { stream: text('stream'), node: text('node to remove the replica from') };
   static override flags = { vhost, ...ifExists('queue') };
   static override examples = ['rabbitctl delete_replica events rabbit@mq3'];

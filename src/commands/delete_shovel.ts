@@ -2,7 +2,7 @@ import { LoginRefused } from '../api/errors.js';
 import { listShovels } from '../api/links.js';
 import { deleteParameter } from '../api/parameters.js';
 import { isFound } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
@@ -13,6 +13,9 @@ export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
   static override readonly section = 'plugin';
   static override summary = 'Deletes a dynamic shovel';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'policymaker', plugin: 'rabbitmq_shovel' };
+  static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override args = { name: text('name of the shovel') };
   static override flags = {

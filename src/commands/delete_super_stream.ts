@@ -1,12 +1,15 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
+import { type Needs, NodeToolCommand } from '../cli/base-command.js';
+import { naming, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 
 export default class DeleteSuperStream extends NodeToolCommand<typeof DeleteSuperStream> {
   static override readonly section = 'plugin';
   static override summary = 'Deletes a super stream and its partitions';
   static override readonly tool = 'rabbitmq-streams';
-  static override args = { name: text('super stream') };
+  static override needs: Needs = { via: 'node-tool', plugin: 'rabbitmq_stream' };
+  static override hasData = false;
+  static override risky = true;
+  static override args = { name: naming('exchange', text('super stream')) };
   static override flags = { vhost, ...ifExists('superStream') };
   static override examples = ['rabbitctl delete_super_stream orders'];
 }

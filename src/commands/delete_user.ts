@@ -1,5 +1,5 @@
 import { deleteUser, isProtectedUser } from '../api/users.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { hasFeature } from '../cluster/capabilities.js';
@@ -10,6 +10,9 @@ export default class DeleteUser extends BaseCommand<typeof DeleteUser> {
   static override readonly section = 'user_management';
   static override summary = 'Removes a user from the internal database';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override risky = true;
   static override mayEndLogin = true;
   static override args = { username: text('name of the user') };
   static override flags = ifExists('user');

@@ -3,7 +3,7 @@ import { ApiRefused } from '../api/errors.js';
 import { listNodes } from '../api/nodes.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { deleteVhost } from '../api/vhosts.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { CheckFailed, CliError, DataError, Interrupted } from '../errors.js';
@@ -13,6 +13,9 @@ export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
   static override readonly section = 'virtual_hosts';
   static override summary = 'Deletes a virtual host with everything in it';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override risky = true;
   static override args = { vhost: text('name of the virtual host') };
   static override flags = ifExists('vhost');
   static override examples = ['rabbitctl delete_vhost shop'];

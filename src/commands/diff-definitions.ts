@@ -2,8 +2,9 @@ import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ObjectKind } from '../api/definitions.js';
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
+import { httpTo } from '../cli/support/access.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { compareDefinitions, differencesJson, differencesText } from '../cluster/definitions/differences.js';
 import { jsonPieces, writePieces } from '../cluster/definitions/lazy-list.js';
@@ -30,6 +31,13 @@ const kinds: Readonly<Record<ObjectKind, true>> = {
 export default class DiffDefinitions extends BaseCommand<typeof DiffDefinitions> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Compares definitions of files, clusters or nodes; exit code 0 if equal, 1 if different';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: ['for files: nothing', `for each cluster: ${httpTo('one node', 'administrator')}`],
+  };
+  static override takesRetry = true;
+  static override guide = 'docs/definitions.md';
   static override args = {
     first: text('a file, a backup directory, a cluster from the config file, or a node'),
     second: optional(text('like FIRST; defaults to the cluster selected by -C or -n')),

@@ -4,6 +4,8 @@ export default class DisableAuthAttemptSourceTracking extends NodeToolCommand<ty
   static override readonly section = 'configuration';
   static override summary = 'Stops tracking the source of login attempts';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

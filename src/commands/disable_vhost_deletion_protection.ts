@@ -1,6 +1,6 @@
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { protectVhost } from '../api/vhosts.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
@@ -10,6 +10,9 @@ export default class DisableVhostDeletionProtection extends BaseCommand<typeof D
   static override readonly section = 'virtual_hosts';
   static override summary = 'Removes deletion protection from a virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override risky = true;
   static override args = { vhost: text('name of the virtual host') };
   static override examples = ['rabbitctl disable_vhost_deletion_protection shop'];
 

@@ -1,4 +1,4 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { words } from '../cli/flags/input.js';
 import type { Result } from '../format/result.js';
 
@@ -6,6 +6,12 @@ export default class Doctor extends BaseCommand<typeof Doctor> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Diagnoses why nodes are unreachable or cannot join: names, ports, TLS, login, SSH, service, cookie, disk, log';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'monitoring',
+    lines: ['HTTP, SSH and sudo, where available: it reports which of them fail'],
+  };
+  static override guide = 'docs/doctor.md';
   static override args = { nodes: words('nodes, such as mq3 or rabbit@mq3; defaults to all cluster nodes') };
   // Per request, and short because the command looks for hanging nodes.
   static override timeout = 10;

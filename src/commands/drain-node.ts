@@ -1,11 +1,18 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { drainNodeFlags, nodeArguments } from '../cli/flags/operations.js';
+import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateNodeInput } from '../operations/options/node-arguments.js';
 
 export default class DrainNode extends BaseCommand<typeof DrainNode> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Drains a node if the cluster can spare it, waits until it is empty, and leaves it drained';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [httpTo('every node', 'administrator'), rootSshTo('the node to drain')],
+  };
+  static override guide = 'docs/cluster-operations.md';
   static override args = nodeArguments;
   static override flags = drainNodeFlags;
   static override stopsGracefully = true;

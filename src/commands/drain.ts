@@ -4,6 +4,7 @@ export default class Drain extends NodeToolCommand<typeof Drain> {
   static override readonly section = 'upgrade';
   static override summary = 'Puts the node in maintenance mode: closes listeners and connections, moves leaders away';
   static override readonly tool = 'rabbitmq-upgrade';
+  static override hasData = false;
   static override readonly target = 'node';
   static override examples = ['rabbitctl -n rabbit@mq1 drain'];
 }

@@ -4,6 +4,7 @@ export default class EnableAuthAttemptSourceTracking extends NodeToolCommand<typ
   static override readonly section = 'configuration';
   static override summary = 'Starts tracking the source of login attempts';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

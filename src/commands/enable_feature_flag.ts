@@ -1,6 +1,6 @@
 import { enableFeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
 import type { ManagementApi } from '../api/management-api.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text } from '../cli/flags/input.js';
 import { withPartialProgress } from '../cluster/explain-errors.js';
 import { DataError } from '../errors.js';
@@ -10,6 +10,8 @@ export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureF
   static override readonly section = 'feature_flags';
   static override summary = 'Enables a feature flag, or all stable ones; this cannot be undone';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override args = { feature_flag: text('name of the feature flag, or all') };
   static override flags = {
     'opt-in': flag('enable the flag even if it is experimental', 'o'),

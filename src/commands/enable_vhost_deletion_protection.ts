@@ -1,6 +1,6 @@
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { protectVhost } from '../api/vhosts.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
@@ -10,6 +10,8 @@ export default class EnableVhostDeletionProtection extends BaseCommand<typeof En
   static override readonly section = 'virtual_hosts';
   static override summary = 'Protects a virtual host from deletion';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override args = { vhost: text('name of the virtual host') };
   static override examples = ['rabbitctl enable_vhost_deletion_protection shop'];
 

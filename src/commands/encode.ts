@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, text } from '../cli/flags/input.js';
 import {
   bannerVersion,
@@ -15,6 +15,7 @@ export default class Encode extends BaseCommand<typeof Encode> {
   static override readonly section = 'configuration';
   static override summary = 'Encrypts an Erlang term for advanced.config';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'local' };
   static override args = { value: optional(text('an Erlang term')), passphrase };
   static override flags = encryptionFlags;
   static override examples = ['rabbitctl encode \'"text"\' "$PASSPHRASE"'];

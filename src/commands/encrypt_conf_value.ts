@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, text } from '../cli/flags/input.js';
 import { checkEncryptInput, encryptArgument, encryptionFlags, passphrase } from '../cli/support/encryption-input.js';
 import { okValue } from '../cli/support/ok-value.js';
@@ -8,6 +8,7 @@ export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValu
   static override readonly section = 'configuration';
   static override summary = 'Encrypts a value for rabbitmq.conf';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'local' };
   static override readonly formatter = 'encrypted_conf_value';
   static override args = { value: optional(text('an Erlang term: a word, or "text" in quotes')), passphrase };
   static override flags = encryptionFlags;

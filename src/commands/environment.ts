@@ -1,5 +1,5 @@
 import { getEffectiveConfiguration } from '../api/nodes.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { NotFound, NotOverHttp } from '../errors.js';
 import { parseErlang } from '../format/erlang/parse.js';
@@ -10,6 +10,7 @@ export default class Environment extends BaseCommand<typeof Environment> {
   static override readonly section = 'configuration';
   static override summary = 'Shows the configuration of every application of the node, as Erlang terms';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

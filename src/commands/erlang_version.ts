@@ -1,6 +1,6 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { getOverview } from '../api/overview.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag } from '../cli/flags/input.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
@@ -9,6 +9,7 @@ export default class ErlangVersion extends BaseCommand<typeof ErlangVersion> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = "Shows the node's Erlang/OTP version";
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

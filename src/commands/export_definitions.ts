@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { exportDefinitions } from '../api/definitions.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { oneOf, parsedOption, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { selectionFlags, someOf } from '../cli/flags/queues.js';
 import { decodeBase64Output, redirectToFile, writeFileAtomically } from '../cli/support/definitions-file.js';
@@ -27,6 +27,7 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   static override readonly section = 'definitions';
   static override summary = 'Exports the definitions of the whole cluster to a file, or to stdout';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override repeatable = true;
   static override args = { file: text('file to write on this machine; - is stdout') };
   static override flags = {
@@ -47,7 +48,9 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   ];
 
   override validate(): void {
-    const { transform, format, drop, 'target-version': version } = this.flags;
+    const { transform, format, drop, output, 'target-version': version } = this.flags;
+    if (output !== undefined && format === 'erlang' && this.args.file === '-')
+      throw new UsageError('--output cannot be combined with --format erlang', { hint: 'Omit one of them.' });
     if (transform === undefined && (drop ?? version) !== undefined)
       throw new UsageError('--target-version and --drop need --transform');
     if (transform !== undefined && format === 'erlang') throw new UsageError('--transform needs --format json');

@@ -1,5 +1,5 @@
 import { type FederationLink, formatLastChanged, listFederationLinks } from '../api/links.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag } from '../cli/flags/input.js';
 import { mapsAreSorted, mapsAsRows } from '../cli/support/rows-over-http.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
@@ -13,6 +13,8 @@ export default class FederationStatus extends BaseCommand<typeof FederationStatu
   static override readonly section = 'plugin';
   static override summary = 'Shows the federation links of the node';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'monitoring', plugin: 'rabbitmq_federation' };
+  static override readonly partialAnswer = 'with-one-url';
   static override readonly target = 'node';
   static override allNodes = true;
   static override repeatable = true;

@@ -5,6 +5,7 @@ export default class ForceCheckpoint extends NodeToolCommand<typeof ForceCheckpo
   static override readonly section = 'replication';
   static override summary = 'Makes quorum queues write a checkpoint';
   static override readonly tool = 'rabbitmq-queues';
+  static override risky = true;
   static override readonly target = 'node';
   static override flags = {
     'vhost-pattern': option('regular expression for virtual host names'),

@@ -4,6 +4,8 @@ export default class ForceGc extends NodeToolCommand<typeof ForceGc> {
   static override readonly section = 'operations';
   static override summary = 'Forces garbage collection in every process of the node';
   static override readonly tool = 'rabbitmqctl';
+  static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

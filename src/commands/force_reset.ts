@@ -4,6 +4,8 @@ export default class ForceReset extends NodeToolCommand<typeof ForceReset> {
   static override readonly section = 'cluster_management';
   static override summary = 'Resets a stopped node to its initial state without notifying its cluster';
   static override readonly tool = 'rabbitmqctl';
+  static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override examples = ['rabbitctl -n rabbit@mq2 force_reset'];
 }

@@ -6,6 +6,8 @@ export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClus
   static override readonly section = 'cluster_management';
   static override summary = 'Removes a stopped node from the cluster';
   static override readonly tool = 'rabbitmqctl';
+  static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override args = { member: text('node to remove') };
   static override flags = {

@@ -2,7 +2,7 @@ import { commandToType } from '../advice.js';
 import { ackModes, getMessages, type Message } from '../api/messages.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { asRecord } from '../api/shapes.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { byteSize, integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { findDeliveryLimit } from '../cluster/definitions/quorum/delivery-limit.js';
 import { CliError, DataError, TimedOut, Unavailable, UsageError } from '../errors.js';
@@ -13,6 +13,7 @@ import type { Result } from '../format/result.js';
 export default class GetMessages extends BaseCommand<typeof GetMessages> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Fetches messages from the head of a queue and, by default, requeues them';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override readonly formatter = 'table';
   static override args = { queue: text('name of the queue') };
   static override flags = {

@@ -1,6 +1,6 @@
 import { growOnNode, noSuchMember } from '../api/queues.js';
 import { mapNotFound } from '../api/refusals.js';
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, text } from '../cli/flags/input.js';
 import { checkMembership, checkStrategy, membership } from '../cli/flags/queues.js';
 import { runWithUnknownOutcome } from '../cli/support/unknown-outcome.js';
@@ -12,6 +12,7 @@ export default class Grow extends BaseCommand<typeof Grow> {
   static override readonly section = 'cluster_management';
   static override summary = 'Adds a member on a node to all quorum queues, or to those with an even member count';
   static override readonly tool = 'rabbitmq-queues';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override readonly formatter = 'table';
   static override args = { node: text('node to add the members on'), strategy: text('all or even') };
   static override flags = {

@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { option, optional, secret, text } from '../cli/flags/input.js';
 import { hashPassword } from '../cluster/password-hash.js';
 import { DataError } from '../errors.js';
@@ -8,6 +8,7 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
   static override readonly section = 'other';
   static override summary = 'Hashes a password, for add_user --pre-hashed-password and definition files';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'local' };
   static override args = {
     cleartext_password: secret(optional(text('password; if omitted, read from stdin or a prompt'))),
   };

@@ -1,4 +1,4 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import {
   duration,
   flag,
@@ -11,6 +11,7 @@ import {
   type Values,
   vhost,
 } from '../cli/flags/input.js';
+import { httpTo } from '../cli/support/access.js';
 import {
   findThresholdProblem,
   parseThreshold,
@@ -46,6 +47,16 @@ export default class Health extends BaseCommand<typeof Health> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Reports problems across the cluster and how to fix them; exit code 0, 1 (warning) or 2 (critical)';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'monitoring',
+    lines: [
+      `${httpTo('every node', 'monitoring')}; administrator shows more`,
+      'SSH to every node, with sudo, for clocks and for checks that old versions lack over HTTP; otherwise these are skipped',
+    ],
+  };
+  static override takesRetry = true;
+  static override guide = 'docs/health.md';
   static override flags = {
     nagios: rabbitctlOnly(flag('print one line in Nagios plugin format')),
     skip: rabbitctlOnly(option('checks to skip, separated by commas')),

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { noSuchVhost } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { deserialiseError, openDefinitions } from '../cli/support/definitions-file.js';
 import { hasFeature } from '../cluster/capabilities.js';
@@ -28,6 +28,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
   static override readonly section = 'definitions';
   static override summary = 'Imports definitions from a file, or from stdin';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override mayEndLogin = true;
   static override args = { file: optional(text('local file, optionally gzipped; stdin if - or omitted')) };
   static override flags = {

@@ -1,6 +1,6 @@
 import { lstat, readFile, readlink, realpath, rename, rm, stat, symlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { programPath, tools } from '../cli/program.js';
 import { ConfigError, DataError, UsageError } from '../errors.js';
@@ -10,6 +10,9 @@ export default class InstallLinks extends BaseCommand<typeof InstallLinks> {
   static override readonly section = 'help';
   static override summary =
     "Creates links named after RabbitMQ's CLI tools, so that they work on this machine as on a node";
+  static override needs: Needs = { via: 'local' };
+  static override hasData = false;
+  static override guide = 'docs/completion.md';
   static override args = {
     dir: { ...text('directory for the links; put it on the PATH before any installed RabbitMQ tools') },
   };

@@ -1,5 +1,5 @@
 import { getOverview } from '../api/overview.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { fallBackIfDisconnected } from '../cluster/fallback.js';
 import { type Result, value } from '../format/result.js';
 
@@ -7,6 +7,7 @@ export default class IsRunning extends BaseCommand<typeof IsRunning> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Reports whether RabbitMQ is fully booted on the node; exits with 0 either way';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
 import { getOverview } from '../api/overview.js';
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text } from '../cli/flags/input.js';
 import { withFailureHint } from '../cli/node-tool.js';
 import { hasFeature } from '../cluster/capabilities.js';
@@ -14,6 +14,8 @@ export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
   static override readonly section = 'cluster_management';
   static override summary = 'Joins the node to the cluster of the given member';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'node-tool' };
+  static override hasData = false;
   static override readonly target = 'node';
   static override args = { member: text('existing cluster member (node) to join') };
   static override flags = {

@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, verbose } from '../cli/flags/input.js';
 import { evaluateOnAnyNode } from '../cli/support/evaluate.js';
 import { pickColumns } from '../cli/support/rows-over-http.js';
@@ -28,6 +28,9 @@ export default class ListAmqp10Connections extends BaseCommand<typeof ListAmqp10
   static override readonly section = 'plugin';
   static override summary = 'Lists AMQP 1.0 connections on RabbitMQ 3; on 4.0 or later use list_connections';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'node-tool', plugin: 'rabbitmq_amqp1_0' };
+  static override readonly partialAnswer = 'with-one-url';
+  static override paged = true;
   static override repeatable = true;
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(columns), ['pid']) };

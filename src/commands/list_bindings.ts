@@ -1,6 +1,6 @@
 import { prefetchOrEmpty } from '../api/refusals.js';
 import { bindingItems } from '../api/topology.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
@@ -13,9 +13,10 @@ export default class ListBindings extends ListCommand<typeof ListBindings> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists all bindings of a virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(bindingColumns), Object.keys(bindingColumns)) };
-  static override flags = { vhost, ...groupShards, ...allVhosts };
+  static override flags = { vhost, ...groupShards, ...allVhosts('bindings') };
   static override examples = ['rabbitctl list_bindings -p shop source_name destination_name routing_key'];
 
   override validate(): void {

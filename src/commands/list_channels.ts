@@ -1,5 +1,5 @@
 import { channelItems } from '../api/connections.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { channelColumns, defaultChannelColumns } from '../cluster/columns/clients.js';
@@ -11,6 +11,9 @@ export default class ListChannels extends ListCommand<typeof ListChannels> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists all channels in the cluster';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override wideColumns =
+    'name user vhost consumer_count prefetch_count messages_unacknowledged messages_unconfirmed confirm';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(channelColumns), defaultChannelColumns) };
   static override examples = ['rabbitctl list_channels name user consumer_count messages_unacknowledged'];

@@ -1,5 +1,5 @@
 import { type Connection, connectionItems } from '../api/connections.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { connectionColumns, defaultConnectionColumns } from '../cluster/columns/clients.js';
@@ -12,6 +12,8 @@ export default class ListConnections extends ListCommand<typeof ListConnections>
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists all AMQP connections in the cluster';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override wideColumns = 'user vhost peer_host peer_port state protocol ssl channels recv_oct send_oct';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(connectionColumns), defaultConnectionColumns) };
   static override examples = ['rabbitctl list_connections name user vhost state channels'];

@@ -1,6 +1,6 @@
 import { queueConsumerItems } from '../api/connections.js';
 import { prefetchOrEmpty } from '../api/refusals.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
@@ -14,9 +14,10 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists the consumers of a virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(consumerColumns), defaultConsumerColumns) };
-  static override flags = { vhost, ...groupShards, ...allVhosts };
+  static override flags = { vhost, ...groupShards, ...allVhosts('consumers') };
   static override examples = ['rabbitctl list_consumers -p shop queue_name consumer_tag active'];
 
   override validate(): void {

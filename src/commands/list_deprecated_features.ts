@@ -1,5 +1,5 @@
 import { type DeprecatedFeature, listDeprecatedFeatures, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, flag } from '../cli/flags/input.js';
 import { pickColumns, refuseColumns } from '../cli/support/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
@@ -20,6 +20,7 @@ export default class ListDeprecatedFeatures extends ListCommand<typeof ListDepre
   static override readonly section = 'feature_flags';
   static override summary = 'Lists deprecated features, or those that are in use';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(columns), []) };
   static override flags = { used: flag('only features in use') };

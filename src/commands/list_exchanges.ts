@@ -1,6 +1,6 @@
 import { prefetchOrEmpty } from '../api/refusals.js';
 import { exchangeItems } from '../api/topology.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
@@ -11,9 +11,11 @@ export default class ListExchanges extends ListCommand<typeof ListExchanges> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists exchanges';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override wideColumns = 'name type durable auto_delete internal policy arguments';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(exchangeColumns), ['name', 'type']) };
-  static override flags = { vhost, ...allVhosts };
+  static override flags = { vhost, ...allVhosts('exchanges') };
   static override examples = ['rabbitctl list_exchanges -p shop name type durable policy'];
 
   override validate(): void {

@@ -1,5 +1,5 @@
 import { type FeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
 import { pickColumns } from '../cli/support/rows-over-http.js';
 import { Atom, type Term } from '../format/erlang/term.js';
@@ -18,6 +18,8 @@ export default class ListFeatureFlags extends ListCommand<typeof ListFeatureFlag
   static override readonly section = 'feature_flags';
   static override summary = 'Lists feature flags and their states';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override wideColumns = 'name state stability provided_by desc';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(columns), ['name', 'state']) };
   static override examples = ['rabbitctl list_feature_flags'];

@@ -1,6 +1,6 @@
 import { printJson } from '../api/json.js';
 import { listGlobalParameters } from '../api/parameters.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { Atom } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
 
@@ -8,6 +8,7 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
   static override readonly section = 'parameters';
   static override summary = 'Lists global runtime parameters';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'policymaker' };
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl list_global_parameters'];
 

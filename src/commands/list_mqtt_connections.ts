@@ -1,4 +1,4 @@
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, verbose } from '../cli/flags/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { listPluginConnections } from '../cluster/client-connections.js';
@@ -9,6 +9,7 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
   static override readonly section = 'plugin';
   static override summary = 'Lists MQTT connections';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'monitoring', plugin: 'rabbitmq_mqtt' };
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(mqttColumns), ['client_id', 'conn_name']) };
   static override flags = { verbose };

@@ -1,6 +1,6 @@
 import { listAuthAttempts } from '../api/nodes.js';
 import { mapNotFound } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag } from '../cli/flags/input.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
@@ -12,6 +12,9 @@ export default class ListNodeAuthAttemptStats extends BaseCommand<typeof ListNod
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists the counts of login attempts and failures on a node';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'monitoring' };
+  static override readonly partialAnswer = 'with-one-url';
+  static override paged = true;
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

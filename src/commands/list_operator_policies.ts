@@ -1,6 +1,6 @@
 import { listPolicies } from '../api/policies.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { policyRows } from '../cluster/policies.js';
@@ -10,8 +10,9 @@ export default class ListOperatorPolicies extends ListCommand<typeof ListOperato
   static override readonly section = 'policies';
   static override summary = 'Lists the operator policies of a virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override readonly formatter = 'table';
-  static override flags = { vhost, ...allVhosts };
+  static override flags = { vhost, ...allVhosts('operator policies') };
   static override examples = ['rabbitctl list_operator_policies'];
 
   override banner(): Banner {

@@ -1,7 +1,7 @@
 import { printJson } from '../api/json.js';
 import { listParameters } from '../api/parameters.js';
 import { checkVhost } from '../api/vhosts.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import type { Result } from '../format/result.js';
@@ -10,8 +10,9 @@ export default class ListParameters extends ListCommand<typeof ListParameters> {
   static override readonly section = 'parameters';
   static override summary = 'Lists the runtime parameters of a virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'policymaker' };
   static override readonly formatter = 'table';
-  static override flags = { vhost, ...allVhosts };
+  static override flags = { vhost, ...allVhosts('parameters') };
   static override examples = ['rabbitctl list_parameters'];
 
   override banner(): Banner {

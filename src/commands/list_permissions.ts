@@ -1,6 +1,6 @@
 import { listVhostPermissions } from '../api/permissions.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import type { Result } from '../format/result.js';
@@ -9,8 +9,9 @@ export default class ListPermissions extends ListCommand<typeof ListPermissions>
   static override readonly section = 'access_control';
   static override summary = 'Lists the permissions of users in a virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override readonly formatter = 'table';
-  static override flags = { vhost, ...allVhosts };
+  static override flags = { vhost, ...allVhosts('permissions') };
   static override examples = ['rabbitctl list_permissions'];
 
   override banner(): Banner {

@@ -1,6 +1,6 @@
 import { listPolicies } from '../api/policies.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { policyRows } from '../cluster/policies.js';
@@ -10,8 +10,9 @@ export default class ListPolicies extends ListCommand<typeof ListPolicies> {
   static override readonly section = 'policies';
   static override summary = 'Lists the policies of a virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override readonly formatter = 'table';
-  static override flags = { vhost, ...allVhosts };
+  static override flags = { vhost, ...allVhosts('policies') };
   static override examples = ['rabbitctl list_policies'];
 
   override banner(): Banner {

@@ -1,8 +1,8 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { listPolicies, type Policy } from '../api/policies.js';
 import { getQueue, type Queue } from '../api/queues.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { option, text, vhost } from '../cli/flags/input.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
+import { naming, option, text, vhost } from '../cli/flags/input.js';
 import { noSuchQueue } from '../cluster/explain-errors.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { policiesThatMatch, policyJson, policyTermRows } from '../cluster/policies.js';
@@ -13,9 +13,12 @@ export default class ListPoliciesThatMatch extends BaseCommand<typeof ListPolici
   static override readonly section = 'policies';
   static override summary = 'Lists every policy that matches a queue or an exchange, highest priority first';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override readonly partialAnswer = 'with-one-url';
+  static override paged = true;
   static override repeatable = true;
   static override readonly formatter = 'pretty_table';
-  static override args = { name: text('name of the queue or exchange') };
+  static override args = { name: naming('queue', text('name of the queue or exchange')) };
   static override flags = { vhost, 'object-type': option('queue or exchange; default queue') };
   static override examples = ['rabbitctl list_policies_that_match -p shop orders'];
 

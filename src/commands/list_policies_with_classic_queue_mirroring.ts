@@ -1,4 +1,4 @@
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { listMirroringPolicies } from '../cluster/mirroring.js';
 import { mirroringPolicyRows } from '../cluster/policies.js';
 import type { Result } from '../format/result.js';
@@ -9,6 +9,7 @@ export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists the policies that mirror classic queues (3.13; removed in 4.0)';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl list_policies_with_classic_queue_mirroring'];
 

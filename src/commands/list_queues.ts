@@ -1,6 +1,6 @@
 import { listNodes } from '../api/nodes.js';
 import type { Queue } from '../api/queues.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, flag, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
@@ -24,6 +24,9 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists queues and their properties';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override wideColumns =
+    'name type state durable messages messages_ready messages_unacknowledged consumers memory policy arguments';
   static override readonly formatter = 'table';
   static override timeout = 60;
   static override args = { columns: columnsOf(Object.keys(queueColumns), ['name', 'messages']) };
@@ -33,7 +36,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
     offline: flag('only queues whose leader runs on a node that is down'),
     local: flag('only queues whose leader runs on the target node'),
     ...groupShards,
-    ...allVhosts,
+    ...allVhosts('queues'),
   };
   static override examples = [
     'rabbitctl list_queues -p shop name messages consumers',

@@ -1,4 +1,4 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, verbose, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { pickColumns } from '../cli/support/rows-over-http.js';
@@ -12,10 +12,13 @@ export default class ListStreamConsumerGroups extends BaseCommand<typeof ListStr
   static override readonly section = 'plugin';
   static override summary = 'Lists the single active consumer groups of streams';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'node-tool', plugin: 'rabbitmq_stream' };
+  static override readonly partialAnswer = 'with-one-url';
+  static override paged = true;
   static override repeatable = true;
   static override readonly formatter = 'pretty_table';
   static override args = { columns: columnsOf(Object.keys(columns), Object.keys(columns)) };
-  static override flags = { vhost, verbose, ...allVhosts };
+  static override flags = { vhost, verbose, ...allVhosts('stream consumer groups') };
   static override examples = ['rabbitctl list_stream_consumer_groups'];
 
   override validate(): void {

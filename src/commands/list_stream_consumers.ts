@@ -1,4 +1,4 @@
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, verbose, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../cli/support/rows-over-http.js';
@@ -12,9 +12,10 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   static override readonly section = 'plugin';
   static override summary = 'Lists stream protocol consumers';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management', plugin: 'rabbitmq_stream' };
   static override readonly formatter = 'pretty_table';
   static override args = { columns: columnsOf(allColumns, allColumns.slice(2)) };
-  static override flags = { vhost, verbose, ...allVhosts };
+  static override flags = { vhost, verbose, ...allVhosts('stream consumers') };
   static override examples = ['rabbitctl list_stream_consumers'];
 
   override validate(): void {

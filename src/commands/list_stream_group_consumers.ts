@@ -1,4 +1,4 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, option, verbose, vhost } from '../cli/flags/input.js';
 import { checkConsumer } from '../cli/flags/queues.js';
 import { pickColumns } from '../cli/support/rows-over-http.js';
@@ -12,6 +12,9 @@ export default class ListStreamGroupConsumers extends BaseCommand<typeof ListStr
   static override readonly section = 'plugin';
   static override summary = 'Lists the consumers in a single active consumer group';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'node-tool', plugin: 'rabbitmq_stream' };
+  static override readonly partialAnswer = 'with-one-url';
+  static override paged = true;
   static override repeatable = true;
   static override args = { columns: columnsOf(Object.keys(columns), Object.keys(columns)) };
   static override flags = {

@@ -1,6 +1,6 @@
 import { mapNotFound } from '../api/refusals.js';
 import { getStreamTracking } from '../api/streams.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/flags/input.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import { Atom } from '../format/erlang/term.js';
@@ -10,6 +10,7 @@ export default class ListStreamTracking extends ListCommand<typeof ListStreamTra
   static override readonly section = 'plugin';
   static override summary = 'Lists the tracking data of a stream: consumer offsets and last publishing IDs';
   static override readonly tool = 'rabbitmq-streams';
+  static override needs: Needs = { via: 'http', tag: 'management', plugin: 'rabbitmq_stream' };
   static override readonly formatter = 'pretty_table';
   static override args = { stream: text('name of the stream') };
   static override flags = {

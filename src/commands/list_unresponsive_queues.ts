@@ -1,4 +1,4 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, flag, seconds, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { pickColumns } from '../cli/support/rows-over-http.js';
@@ -14,6 +14,9 @@ export default class ListUnresponsiveQueues extends BaseCommand<typeof ListUnres
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists queues that do not answer within a time limit';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'node-tool' };
+  static override readonly partialAnswer = 'with-one-url';
+  static override paged = true;
   static override repeatable = true;
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(columns), ['name']) };
@@ -21,7 +24,7 @@ export default class ListUnresponsiveQueues extends BaseCommand<typeof ListUnres
     vhost,
     'queue-timeout': seconds('seconds to wait for each queue', undefined),
     local: flag('only queues whose leader runs on the target node'),
-    ...allVhosts,
+    ...allVhosts('unresponsive queues'),
   };
   static override examples = ['rabbitctl list_unresponsive_queues'];
 

@@ -2,7 +2,7 @@ import { printJson } from '../api/json.js';
 import { listUserLimits } from '../api/limits.js';
 import { mapNotFound, noSuchUser } from '../api/refusals.js';
 import { getUser } from '../api/users.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, withDefault } from '../cli/flags/input.js';
 import { explainUnsupportedUserLimits } from '../cluster/explain-errors.js';
 import { type Result, value } from '../format/result.js';
@@ -11,6 +11,7 @@ export default class ListUserLimits extends ListCommand<typeof ListUserLimits> {
   static override readonly section = 'user_management';
   static override summary = 'Lists the limits of a user, or of all users with limits';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override readonly formatter = 'table';
   static override flags = {
     user: withDefault(option('name of the user'), 'guest'),

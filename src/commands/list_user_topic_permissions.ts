@@ -1,6 +1,6 @@
 import { listUserTopicPermissions } from '../api/permissions.js';
 import { mapNotFound, noSuchUser } from '../api/refusals.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { flag, text } from '../cli/flags/input.js';
 import type { Result } from '../format/result.js';
 
@@ -8,6 +8,7 @@ export default class ListUserTopicPermissions extends ListCommand<typeof ListUse
   static override readonly section = 'access_control';
   static override summary = 'Lists the topic permissions of a user in all virtual hosts';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override readonly formatter = 'table';
   static override args = { username: text('name of the user') };
   // rabbitmqctl prints no header row by default here.

@@ -1,5 +1,5 @@
 import { listUsers, tagsOf } from '../api/users.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { Atom } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
 
@@ -7,6 +7,7 @@ export default class ListUsers extends ListCommand<typeof ListUsers> {
   static override readonly section = 'user_management';
   static override summary = 'Lists users and their tags';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl list_users'];
 

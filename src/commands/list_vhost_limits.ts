@@ -1,7 +1,7 @@
 import { printJson } from '../api/json.js';
 import { listVhostLimits } from '../api/limits.js';
 import { checkVhost } from '../api/vhosts.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { flag, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { okValue } from '../cli/support/ok-value.js';
@@ -12,8 +12,9 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits>
   static override readonly section = 'virtual_hosts';
   static override summary = 'Lists the limits of a virtual host, or of all virtual hosts with limits';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override readonly formatter = 'table';
-  static override flags = { vhost, global: flag('all virtual hosts that have limits'), ...allVhosts };
+  static override flags = { vhost, global: flag('all virtual hosts that have limits'), ...allVhosts('vhost limits') };
   static override examples = ['rabbitctl list_vhost_limits'];
 
   override banner(): Banner {

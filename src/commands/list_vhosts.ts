@@ -1,6 +1,6 @@
 import { tagsOf } from '../api/users.js';
 import { listVhosts, type Vhost } from '../api/vhosts.js';
-import { type Banner, ListCommand } from '../cli/base-command.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
 import { handleMissingColumns, pickColumns, refuseColumns } from '../cli/support/rows-over-http.js';
 import { type Feature, hasFeature } from '../cluster/capabilities.js';
@@ -33,6 +33,8 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts> {
   static override readonly section = 'access_control';
   static override summary = 'Lists virtual hosts';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override wideColumns = 'name description tags tracing cluster_state';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(columns), ['name']) };
   static override examples = ['rabbitctl list_vhosts'];

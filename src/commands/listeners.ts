@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { listenerJson, listenerLine, localListeners } from '../cluster/status/listeners.js';
 import { Atom } from '../format/erlang/term.js';
 import { type Result, value } from '../format/result.js';
@@ -7,6 +7,7 @@ export default class Listeners extends BaseCommand<typeof Listeners> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists the listeners of the node: interface, port, protocol and purpose';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'monitoring' };
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

@@ -1,5 +1,5 @@
 import { listNodes } from '../api/nodes.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag } from '../cli/flags/input.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
@@ -8,6 +8,7 @@ export default class LogLocation extends BaseCommand<typeof LogLocation> {
   static override readonly section = 'configuration';
   static override summary = 'Shows where the node writes its logs';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'monitoring' };
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

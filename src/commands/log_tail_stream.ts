@@ -7,13 +7,13 @@ export default class LogTailStream extends NodeToolCommand<typeof LogTailStream>
   static override readonly section = 'observability_and_health_checks';
   static override summary = "Streams the node's log until Ctrl-C";
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override endless = true;
   static override readonly target = 'node';
   static override allNodes = true;
   static override flags = { duration: seconds('seconds to stream for', undefined, 'd') };
   static override examples = ['rabbitctl -n rabbit@mq2 log_tail_stream --duration 60'];
 
-  // A timeout from the environment or the config file does not apply to an endless command.
   override async run(): Promise<Result> {
-    return hideInLog(this.nodeTool({ endless: true }));
+    return hideInLog(this.nodeTool());
   }
 }

@@ -1,6 +1,6 @@
 import { getNodeWithMemory } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { oneOf } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { bytesPerUnit, formatDecimal, type MemoryUnit, memoryCategories } from '../cluster/status/node-status.js';
@@ -12,6 +12,7 @@ export default class MemoryBreakdown extends BaseCommand<typeof MemoryBreakdown>
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Shows the memory usage of the node by category';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'monitoring' };
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

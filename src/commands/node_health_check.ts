@@ -1,7 +1,7 @@
 import { ApiRefused } from '../api/errors.js';
 import { path } from '../api/management-api.js';
 import { expectObject } from '../api/shapes.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { CheckFailed } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
@@ -13,6 +13,8 @@ export default class NodeHealthCheck extends BaseCommand<typeof NodeHealthCheck>
   static override readonly section = 'deprecated';
   static override summary = 'Up to 3.12: runs a broad health check of the node; does nothing since 3.13';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

@@ -1,5 +1,5 @@
 import { commandToType } from '../advice.js';
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { optionalFlag, rabbitctlOnly, verbatim } from '../cli/flags/input.js';
 import { onManyNodes } from '../cli/many-nodes.js';
 import { passThroughTool } from '../cli/node-tool.js';
@@ -18,9 +18,12 @@ const tools = [
 export default class OnNode extends BaseCommand<typeof OnNode> {
   static override readonly section = 'whole_cluster';
   static override summary = "Runs one of RabbitMQ's CLI tools on a node, or on every node";
+  static override needs: Needs = { via: 'cluster', tag: 'monitoring', lines: ['SSH to the node, with sudo'] };
+  static override takesOutput = false;
+  static override guide = 'docs/ssh.md';
   static override readonly target = 'node';
   static override allNodes = true;
-  static override args = { command: verbatim(`${tools.join(', ')}, then its arguments`) };
+  static override args = { command: verbatim(`${tools.join(', ')}, then its arguments`, tools) };
   static override flags = {
     terminal: rabbitctlOnly(optionalFlag('give the tool a terminal; the default if rabbitctl runs in one')),
   };

@@ -1,4 +1,5 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { createCommandTable } from '../cli/command-table.js';
 import { oneOf, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
@@ -7,6 +8,8 @@ import { nearest } from '../nearest.js';
 export default class OutputSchema extends BaseCommand<typeof OutputSchema> {
   static override readonly section = 'help';
   static override summary = "Prints the JSON Schema of a command's --output json";
+  static override needs: Needs = { via: 'local' };
+  static override guide = 'docs/json.md';
   static override args = {
     command: text('name of the command'),
     subcommand: optional(text('second word of a command such as plugins list')),
@@ -32,7 +35,8 @@ export default class OutputSchema extends BaseCommand<typeof OutputSchema> {
         hint: guess === undefined ? 'Name a command, such as list_queues.' : `Did you mean '${guess}'?`,
       });
     }
-    const schema = (await import('../output/catalogue.js')).outputSchema(name, flags.part);
+    const command = await createCommandTable(this.config).load(name);
+    const schema = (await import('../output/catalogue.js')).outputSchema(command, flags.part);
     return value(outputFormat === 'json' ? schema : JSON.stringify(schema, null, 2));
   }
 }

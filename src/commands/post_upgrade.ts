@@ -1,5 +1,5 @@
 import { rebalanceLeaders } from '../api/queues.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { runWithUnknownOutcome } from '../cli/support/unknown-outcome.js';
 import type { Result } from '../format/result.js';
 
@@ -7,6 +7,7 @@ export default class PostUpgrade extends BaseCommand<typeof PostUpgrade> {
   static override readonly section = 'upgrade';
   static override summary = 'Runs post-upgrade tasks: rebalances queue leaders';
   static override readonly tool = 'rabbitmq-upgrade';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override readonly target = 'node';
   static override examples = ['rabbitctl -n rabbit@mq1 post_upgrade'];
 

@@ -4,7 +4,7 @@ import type { ManagementApi } from '../api/management-api.js';
 import { publish } from '../api/messages.js';
 import { getEffectiveConfiguration } from '../api/nodes.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { option, rabbitctlOnly, vhost } from '../cli/flags/input.js';
 import { jsonOption } from '../cli/flags/topology.js';
 import { isServerError } from '../cluster/fallback.js';
@@ -93,6 +93,8 @@ const stringProperties: ReadonlySet<string> = new Set([
 export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Publishes a message; fails if it is not routed to any queue';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
   static override flags = {
     vhost,
     exchange: rabbitctlOnly(option('exchange to publish to; if omitted, the default exchange (routes by queue name)')),

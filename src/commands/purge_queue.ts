@@ -1,6 +1,6 @@
 import { purgeQueue } from '../api/queues.js';
 import { isFound, withRefusalExitCode } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { noSuchQueue, requireQueueGone } from '../cluster/explain-errors.js';
@@ -11,6 +11,9 @@ export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {
   static override readonly section = 'queues';
   static override summary = 'Removes all ready messages from a queue';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
+  static override risky = true;
   static override args = { queue: text('name of the queue') };
   static override flags = { vhost, ...ifExists('queue') };
   static override examples = ['rabbitctl purge_queue -p shop orders'];

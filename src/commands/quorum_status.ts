@@ -1,5 +1,5 @@
 import { quorumStatus } from '../api/queues.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { explainQuorumRefusal } from '../cluster/explain-errors.js';
@@ -11,6 +11,7 @@ export default class QuorumStatus extends BaseCommand<typeof QuorumStatus> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Shows the replication status of each member of a quorum queue';
   static override readonly tool = 'rabbitmq-queues';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override repeatable = true;
   static override readonly formatter = 'pretty_table';
   static override args = { queue: text('name of the quorum queue') };

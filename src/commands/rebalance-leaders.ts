@@ -1,5 +1,6 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { argument, oneOf, option, optional, rabbitctlOnly, seconds } from '../cli/flags/input.js';
+import { httpTo } from '../cli/support/access.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -7,6 +8,15 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
   static override readonly section = 'whole_cluster';
   static override summary =
     'Rebalances queue and stream leaders: shows the plan, asks for confirmation, and reports what moved';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [
+      httpTo('one node', 'administrator'),
+      'with --type or a pattern: SSH to a node, with sudo, to run rabbitmq-queues',
+    ],
+  };
+  static override guide = 'docs/rebalance-leaders.md';
   static override args = {
     action: optional(
       argument(

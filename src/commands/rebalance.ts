@@ -1,5 +1,5 @@
 import { rebalanceLeaders } from '../api/queues.js';
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { option, text } from '../cli/flags/input.js';
 import { runWithUnknownOutcome } from '../cli/support/unknown-outcome.js';
 import { DataError, NotOverHttp } from '../errors.js';
@@ -12,6 +12,7 @@ export default class Rebalance extends BaseCommand<typeof Rebalance> {
   static override readonly section = 'cluster_management';
   static override summary = 'Spreads the leaders of replicated queues evenly over the nodes';
   static override readonly tool = 'rabbitmq-queues';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override readonly formatter = 'pretty_table';
   static override args = { type: text('all, quorum, stream (4.x) or classic (3.x)') };
   static override flags = {

@@ -1,9 +1,11 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { type Needs, NodeToolCommand } from '../cli/base-command.js';
 
 export default class RefreshTrustStore extends NodeToolCommand<typeof RefreshTrustStore> {
   static override readonly section = 'plugin';
   static override summary = 'Reloads the trust store';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'node-tool', plugin: 'rabbitmq_trust_store' };
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

@@ -1,5 +1,6 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { nodeArguments, removeNodeFlags } from '../cli/flags/operations.js';
+import { exceptDeadNode, httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateNodeInput } from '../operations/options/node-arguments.js';
 
@@ -7,6 +8,13 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Removes a running or dead member from the cluster without losing data or leaving anything behind';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [httpTo('every remaining node', 'administrator'), rootSshTo('every node'), exceptDeadNode],
+  };
+  static override risky = true;
+  static override guide = 'docs/cluster-operations.md';
   static override args = nodeArguments;
   static override flags = removeNodeFlags;
   static override stopsGracefully = true;

@@ -1,5 +1,5 @@
 import { commandToType } from '../advice.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { listMirroringPolicies, stopMirroring } from '../cluster/mirroring.js';
 import { UsageError } from '../errors.js';
@@ -11,6 +11,9 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
   static override readonly section = 'operations';
   static override summary = 'Removes classic queue mirroring keys from all policies (3.13; removed in 4.0)';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override hasData = false;
+  static override risky = true;
   static override examples = ['rabbitctl remove_classic_queue_mirroring_from_policies'];
 
   override banner(): Banner {

@@ -5,6 +5,7 @@ export default class RenameClusterNode extends NodeToolCommand<typeof RenameClus
   static override readonly section = 'deprecated';
   static override summary = 'Up to 3.12: renames members; does nothing since 3.13';
   static override readonly tool = 'rabbitmqctl';
+  static override hasData = false;
   static override readonly target = 'node';
   static override args = {
     oldnode1: text('current node name'),

@@ -1,5 +1,6 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { replaceArguments, replaceNodeFlags } from '../cli/flags/operations.js';
+import { exceptDeadNode, httpTo, openPorts, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateNodeInput } from '../operations/options/node-arguments.js';
 
@@ -7,6 +8,18 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Replaces a running or dead member with a new node, which gets all replicas before the old one leaves';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [
+      httpTo('every remaining node', 'administrator'),
+      rootSshTo('the members and the new node'),
+      exceptDeadNode,
+      'the same RabbitMQ version installed and running on the new node',
+      openPorts,
+    ],
+  };
+  static override guide = 'docs/cluster-operations.md';
   static override args = replaceArguments;
   static override flags = replaceNodeFlags;
   static override stopsGracefully = true;

@@ -4,6 +4,8 @@ export default class Reset extends NodeToolCommand<typeof Reset> {
   static override readonly section = 'node_management';
   static override summary = 'Makes a stopped node leave its cluster and deletes all of its data and configuration';
   static override readonly tool = 'rabbitmqctl';
+  static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override examples = ['rabbitctl -n rabbit@mq2 reset'];
 }

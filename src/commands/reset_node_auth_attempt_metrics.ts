@@ -1,6 +1,6 @@
 import { resetAuthAttempts } from '../api/nodes.js';
 import { mapMissingRoute } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -8,6 +8,9 @@ export default class ResetNodeAuthAttemptMetrics extends BaseCommand<typeof Rese
   static override readonly section = 'configuration';
   static override summary = 'Resets the login attempt counters of a node';
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 reset_node_auth_attempt_metrics'];

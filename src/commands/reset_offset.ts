@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { type Needs, NodeToolCommand } from '../cli/base-command.js';
 import { option, vhost } from '../cli/flags/input.js';
 import { checkConsumer } from '../cli/flags/queues.js';
 
@@ -6,6 +6,9 @@ export default class ResetOffset extends NodeToolCommand<typeof ResetOffset> {
   static override readonly section = 'plugin';
   static override summary = 'Resets the stored offset of a stream consumer';
   static override readonly tool = 'rabbitmq-streams';
+  static override needs: Needs = { via: 'node-tool', plugin: 'rabbitmq_stream' };
+  static override hasData = false;
+  static override risky = true;
   static override flags = { vhost, stream: option('stream'), reference: option('name of the consumer') };
   static override examples = ['rabbitctl reset_offset --stream events --reference billing'];
 

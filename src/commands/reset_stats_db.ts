@@ -1,5 +1,5 @@
 import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag } from '../cli/flags/input.js';
 import { noOutput, nothing, type Result } from '../format/result.js';
 
@@ -7,6 +7,9 @@ export default class ResetStatsDb extends BaseCommand<typeof ResetStatsDb> {
   static override readonly section = 'plugin';
   static override summary = 'Resets the statistics of the management plugin on one or all nodes';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator', plugin: 'rabbitmq_management_agent' };
+  static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

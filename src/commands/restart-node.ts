@@ -1,5 +1,6 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { nodeArguments, restartNodeFlags } from '../cli/flags/operations.js';
+import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateNodeInput } from '../operations/options/node-arguments.js';
 
@@ -7,6 +8,13 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Restarts one node: drains, stops and starts it, then waits until its replicas have caught up';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [httpTo('every node', 'administrator'), rootSshTo('every node')],
+  };
+  static override risky = true;
+  static override guide = 'docs/cluster-operations.md';
   static override args = nodeArguments;
   static override flags = restartNodeFlags;
   static override stopsGracefully = true;

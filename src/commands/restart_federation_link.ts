@@ -1,6 +1,6 @@
 import { listFederationLinks, restartFederationLink } from '../api/links.js';
 import { mapMissingRoute } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
@@ -10,6 +10,9 @@ export default class RestartFederationLink extends BaseCommand<typeof RestartFed
   static override readonly section = 'plugin';
   static override summary = 'Restarts a federation link of the node';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator', readsFirst: true, plugin: 'rabbitmq_federation' };
+  static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override args = { link_id: text('id of the link, as federation_status shows it') };
   static override examples = ['rabbitctl -n rabbit@mq1 restart_federation_link 8e1f7a2b'];

@@ -1,6 +1,6 @@
 import { listShovels, restartShovel } from '../api/links.js';
 import { mapMissingRoute } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
@@ -11,6 +11,9 @@ export default class RestartShovel extends BaseCommand<typeof RestartShovel> {
   static override readonly section = 'plugin';
   static override summary = 'Restarts a dynamic shovel on the node; since 3.10, on any node';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator', readsFirst: true, plugin: 'rabbitmq_shovel' };
+  static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override args = { name: text('name of the shovel') };
   static override flags = { vhost };

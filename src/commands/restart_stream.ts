@@ -5,6 +5,8 @@ export default class RestartStream extends NodeToolCommand<typeof RestartStream>
   static override readonly section = 'replication';
   static override summary = 'Restarts a stream';
   static override readonly tool = 'rabbitmq-streams';
+  static override hasData = false;
+  static override risky = true;
   static override args = { stream: text('stream') };
   static override flags = { vhost, 'preferred-leader-node': option('preferred leader after the restart') };
   static override examples = ['rabbitctl restart_stream events'];

@@ -1,6 +1,6 @@
 import { mapNotFound } from '../api/refusals.js';
 import { getVhost, startVhost } from '../api/vhosts.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { Unavailable } from '../errors.js';
 import { type Result, value } from '../format/result.js';
@@ -9,6 +9,9 @@ export default class RestartVhost extends BaseCommand<typeof RestartVhost> {
   static override readonly section = 'virtual_hosts';
   static override summary = 'Restarts a virtual host on a node where it has failed';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override flags = { vhost };
   static override examples = ['rabbitctl -n rabbit@mq1 restart_vhost -p shop'];

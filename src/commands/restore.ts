@@ -1,5 +1,6 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { restoreArguments, restoreFlags } from '../cli/flags/operations.js';
+import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateBackupInput } from '../operations/backup/options.js';
 
@@ -7,6 +8,17 @@ export default class Restore extends BaseCommand<typeof Restore> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Restores a backup: definitions and configuration files to a running cluster, data to a stopped one';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [
+      `with --definitions and --configuration: ${httpTo('every node', 'administrator')}`,
+      `with --configuration and --data: ${rootSshTo('every node')}`,
+      'with --data: the same RabbitMQ series installed and stopped on every node',
+    ],
+  };
+  static override risky = true;
+  static override guide = 'docs/backup.md';
   static override args = restoreArguments;
   static override flags = restoreFlags;
   static override stopsGracefully = true;

@@ -4,6 +4,7 @@ export default class ResumeListeners extends NodeToolCommand<typeof ResumeListen
   static override readonly section = 'operations';
   static override summary = 'Lets clients connect to the node again';
   static override readonly tool = 'rabbitmqctl';
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

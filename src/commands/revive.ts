@@ -4,6 +4,7 @@ export default class Revive extends NodeToolCommand<typeof Revive> {
   static override readonly section = 'upgrade';
   static override summary = 'Takes the node out of maintenance mode';
   static override readonly tool = 'rabbitmq-upgrade';
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

@@ -1,11 +1,18 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
+import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { runOptionsOf, validateOperationInput } from '../operations/options/operation-flags.js';
 
 export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Restarts every node of a cluster, one by one: plan, run, status, resume, abort, history';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [httpTo('every node', 'administrator'), rootSshTo('every node')],
+  };
+  static override guide = 'docs/rolling-upgrade.md';
   static override args = rollingArguments;
   static override flags = rollingFlags;
   static override stopsGracefully = true;

@@ -1,5 +1,6 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { rollingArguments, rollingFlags, upgradeFlags } from '../cli/flags/rolling.js';
+import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { runOptionsOf, validateOperationInput } from '../operations/options/operation-flags.js';
 
@@ -8,6 +9,16 @@ const { to, erlang, ...otherUpgradeFlags } = upgradeFlags;
 export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Upgrades a cluster node by node: plan, run, status, resume, abort, history';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [
+      httpTo('every node', 'administrator'),
+      rootSshTo('every node'),
+      'apt or dnf on the nodes, with repositories that have the version; or custom commands (--install-command)',
+    ],
+  };
+  static override guide = 'docs/rolling-upgrade.md';
   static override args = rollingArguments;
   static override flags = { to, erlang, ...rollingFlags, ...otherUpgradeFlags };
   static override stopsGracefully = true;

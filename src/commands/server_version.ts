@@ -1,10 +1,11 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { type Result, value } from '../format/result.js';
 
 export default class ServerVersion extends BaseCommand<typeof ServerVersion> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = "Shows the node's RabbitMQ version";
   static override readonly tool = 'rabbitmq-diagnostics';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 server_version'];

@@ -6,6 +6,7 @@ export default class SetChannelInterceptorPriorities extends NodeToolCommand<typ
   static override readonly section = 'configuration';
   static override summary = 'Sets the order of channel interceptors, until the node restarts';
   static override readonly tool = 'rabbitmqctl';
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

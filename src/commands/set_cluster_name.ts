@@ -1,5 +1,5 @@
 import { putClusterName } from '../api/overview.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -7,6 +7,8 @@ export default class SetClusterName extends BaseCommand<typeof SetClusterName> {
   static override readonly section = 'configuration';
   static override summary = 'Sets the cluster name';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override args = { name: text('name of the cluster') };
   static override examples = ['rabbitctl set_cluster_name prod'];
 

@@ -14,6 +14,7 @@ export default class SetDiskFreeLimit extends NodeToolCommand<typeof SetDiskFree
   static override readonly section = 'configuration';
   static override summary = 'Sets how much free disk space the node needs, until it restarts';
   static override readonly tool = 'rabbitmqctl';
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

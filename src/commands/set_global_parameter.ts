@@ -1,6 +1,6 @@
 import { putGlobalParameter } from '../api/parameters.js';
 import { withRefusalExitCode } from '../api/refusals.js';
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { json, text } from '../cli/flags/input.js';
 import { hideInToolOutput, parseParameterValue } from '../cluster/links.js';
 import { nothing, type Result } from '../format/result.js';
@@ -10,6 +10,8 @@ export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalPara
   static override readonly section = 'parameters';
   static override summary = 'Sets a global runtime parameter';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'policymaker' };
+  static override hasData = false;
   static override args = { name: text('name of the parameter'), value: json('its value, as JSON') };
   static override examples = ['rabbitctl set_global_parameter cluster_tags \'{"region":"eu-west"}\''];
 

@@ -8,6 +8,7 @@ export default class SetLogLevel extends NodeToolCommand<typeof SetLogLevel> {
   static override readonly section = 'configuration';
   static override summary = 'Sets the log level of the node, until it restarts';
   static override readonly tool = 'rabbitmqctl';
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

@@ -1,6 +1,7 @@
 import { parsePolicy, putPolicy } from '../api/policies.js';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
+import { naming } from '../cli/flags/input.js';
 import { policyArguments, policyBanner, policyOptions } from '../cli/flags/topology.js';
 import { withQuorumQueueHint } from '../cluster/mirroring.js';
 import { nothing, type Result } from '../format/result.js';
@@ -9,7 +10,9 @@ export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPol
   static override readonly section = 'policies';
   static override summary = 'Sets or updates an operator policy, which limits what policies and clients may ask for';
   static override readonly tool = 'rabbitmqctl';
-  static override args = policyArguments;
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
+  static override args = { ...policyArguments, name: naming('operator-policy', policyArguments.name) };
   static override flags = policyOptions;
   static override showsDryRun = true;
   static override examples = [

@@ -1,6 +1,6 @@
 import { putParameter } from '../api/parameters.js';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { json, jsonText, text, vhost } from '../cli/flags/input.js';
 import { fallbackReason } from '../cli/node-tool.js';
 import { erlangBinary, evaluateOnAnyNode } from '../cli/support/evaluate.js';
@@ -15,6 +15,8 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
   static override readonly section = 'parameters';
   static override summary = 'Sets a runtime parameter of a virtual host: a shovel, a federation upstream, limits …';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'policymaker' };
+  static override hasData = false;
   static override args = {
     component_name: text('component: shovel, federation-upstream, …'),
     name: text('name of the parameter'),

@@ -1,5 +1,5 @@
 import { explainRejectedPermission, putPermission } from '../api/permissions.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -7,6 +7,8 @@ export default class SetPermissions extends BaseCommand<typeof SetPermissions> {
   static override readonly section = 'access_control';
   static override summary = 'Sets what a user may configure, write and read in a virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override args = {
     username: text('name of the user'),
     configure: text('regular expression for resources the user may declare and delete'),

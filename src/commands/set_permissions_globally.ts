@@ -2,7 +2,7 @@ import { explainRejectedPermission, putPermission } from '../api/permissions.js'
 import { isFound, mapNotFound, noSuchUser } from '../api/refusals.js';
 import { getUser } from '../api/users.js';
 import { getVhost, listVhosts } from '../api/vhosts.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { withPartialProgress } from '../cluster/explain-errors.js';
 import { DataError, NotOverHttp, Unavailable } from '../errors.js';
@@ -12,6 +12,8 @@ export default class SetPermissionsGlobally extends BaseCommand<typeof SetPermis
   static override readonly section = 'access_control';
   static override summary = 'Sets what a user may configure, write and read in every existing virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override args = {
     username: text('name of the user'),
     configure: text('regular expression for resources the user may declare and delete'),

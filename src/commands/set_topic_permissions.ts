@@ -1,5 +1,5 @@
 import { explainRejectedPermission, putTopicPermission } from '../api/permissions.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -7,6 +7,8 @@ export default class SetTopicPermissions extends BaseCommand<typeof SetTopicPerm
   static override readonly section = 'access_control';
   static override summary = 'Sets the routing keys that a user may publish and bind with on a topic exchange';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override args = {
     username: text('name of the user'),
     exchange: text('name of the topic exchange'),

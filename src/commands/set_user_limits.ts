@@ -2,7 +2,7 @@ import { parseObjectArgument } from '../api/json.js';
 import { type LimitValues, putUserLimit } from '../api/limits.js';
 import { mapNotFound, noSuchUser, withRefusalExitCode } from '../api/refusals.js';
 import { getUser } from '../api/users.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { json, text } from '../cli/flags/input.js';
 import { explainUnsupportedUserLimits } from '../cluster/explain-errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -11,6 +11,8 @@ export default class SetUserLimits extends BaseCommand<typeof SetUserLimits> {
   static override readonly section = 'user_management';
   static override summary = 'Sets limits of a user; other limits are unchanged';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override args = {
     username: text('name of the user'),
     definition: json('limits, as JSON: max-connections, max-channels'),

@@ -1,6 +1,6 @@
 import { noSuchUser } from '../api/refusals.js';
 import { changeUser, existingPasswordFields } from '../api/users.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, words } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
@@ -13,6 +13,8 @@ export default class SetUserTags extends BaseCommand<typeof SetUserTags> {
   static override readonly section = 'user_management';
   static override summary = 'Replaces the tags of a user; keeps the password';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override mayEndLogin = true;
   static override args = {
     username: text('name of the user'),

@@ -2,7 +2,7 @@ import { parseObjectArgument } from '../api/json.js';
 import { putVhostLimits } from '../api/limits.js';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
 import { getVhost } from '../api/vhosts.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { json, vhost } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -10,6 +10,8 @@ export default class SetVhostLimits extends BaseCommand<typeof SetVhostLimits> {
   static override readonly section = 'virtual_hosts';
   static override summary = 'Replaces the limits of a virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override args = { definition: json('limits, as JSON: max-connections, max-queues') };
   static override flags = { vhost };
   static override examples = ['rabbitctl set_vhost_limits -p shop \'{"max-queues":100}\''];

@@ -1,5 +1,5 @@
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, words } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { changeVhost } from '../cluster/vhosts.js';
@@ -10,6 +10,8 @@ export default class SetVhostTags extends BaseCommand<typeof SetVhostTags> {
   static override readonly section = 'virtual_hosts';
   static override summary = 'Replaces the tags of a virtual host';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override args = { vhost: text('name of the virtual host'), tag: words('tags') };
   static override examples = ['rabbitctl set_vhost_tags shop production eu-west'];
 

@@ -17,6 +17,7 @@ export default class SetVmMemoryHighWatermark extends NodeToolCommand<typeof Set
   static override readonly section = 'configuration';
   static override summary = 'Sets how much memory the node may use, until it restarts';
   static override readonly tool = 'rabbitmqctl';
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   static override modifiesNode = true;

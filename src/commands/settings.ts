@@ -1,4 +1,4 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { option, rabbitctlOnly } from '../cli/flags/input.js';
 import type { PasswordSource, Setting, TokenSource } from '../config/layer.js';
 import type { NodeSettings } from '../config/node-settings.js';
@@ -9,8 +9,11 @@ import { hideLogin } from '../hide-secrets.js';
 export default class Settings extends BaseCommand<typeof Settings> {
   static override readonly section = 'help';
   static override summary = 'Shows each setting and where it came from; --import converts a rabbitmqadmin.conf';
+  static override needs: Needs = { via: 'local' };
+  static override guide = 'docs/configuration.md';
   static override readonly formatter = 'table';
   static override returnsRows = true;
+  static override paged = true;
   static override flags = {
     import: rabbitctlOnly(option('rabbitmqadmin.conf (v1 or v2) to print as a rabbitctl config file')),
   };

@@ -1,5 +1,5 @@
 import { formatLastChanged, listShovels, type Shovel } from '../api/links.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { mapsAsRows } from '../cli/support/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
@@ -11,6 +11,8 @@ export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {
   static override readonly section = 'plugin';
   static override summary = 'Shows the shovels running on the node; since 3.13.2, on all nodes';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'monitoring', plugin: 'rabbitmq_shovel' };
+  static override readonly partialAnswer = 'with-one-url';
   static override readonly target = 'node';
   static override allNodes = true;
   static override repeatable = true;

@@ -1,6 +1,6 @@
 import { noSuchMember, shrinkOnNode } from '../api/queues.js';
 import { mapNotFound } from '../api/refusals.js';
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text } from '../cli/flags/input.js';
 import { runWithUnknownOutcome } from '../cli/support/unknown-outcome.js';
 import { hasFeature } from '../cluster/capabilities.js';
@@ -11,6 +11,8 @@ export default class Shrink extends BaseCommand<typeof Shrink> {
   static override readonly section = 'cluster_management';
   static override summary = 'Removes all quorum queue members from a node';
   static override readonly tool = 'rabbitmq-queues';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override risky = true;
   static override readonly formatter = 'table';
   static override args = { node: text('node to remove the members from') };
   static override flags = { 'errors-only': flag('list only failures') };

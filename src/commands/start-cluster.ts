@@ -1,11 +1,18 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { startFlags, stopArguments } from '../cli/flags/operations.js';
+import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { stopOptionsOf, validateStopInput } from '../operations/options/operation-flags.js';
 
 export default class StartCluster extends BaseCommand<typeof StartCluster> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Starts a stopped cluster using only SSH: in reverse stop order, or all nodes in parallel';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [rootSshTo('every node'), `once the nodes are up, ${httpTo('every node', 'administrator')}`],
+  };
+  static override guide = 'docs/cluster-operations.md';
   static override args = stopArguments;
   static override flags = startFlags;
   static override stopsGracefully = true;

@@ -1,4 +1,4 @@
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { oneOf } from '../cli/flags/input.js';
 import {
   bytesPerUnit,
@@ -14,6 +14,7 @@ export default class Status extends BaseCommand<typeof Status> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Shows the runtime, plugins, files, memory, alarms and listeners of a node';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'monitoring' };
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

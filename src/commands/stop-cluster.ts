@@ -1,11 +1,19 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { stopArguments, stopFlags } from '../cli/flags/operations.js';
+import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { stopOptionsOf, validateStopInput } from '../operations/options/operation-flags.js';
 
 export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Stops all nodes one by one and records the order on every machine for start-cluster';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [httpTo('every node', 'administrator'), rootSshTo('every node')],
+  };
+  static override risky = true;
+  static override guide = 'docs/cluster-operations.md';
   static override args = stopArguments;
   static override flags = stopFlags;
   static override stopsGracefully = true;

@@ -1,11 +1,19 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, rabbitctlOnly, seconds, text } from '../cli/flags/input.js';
 import { customCommandFlags } from '../cli/flags/operations.js';
+import { rootSshTo, runDetection } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 
 export default class StopNode extends BaseCommand<typeof StopNode> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Stops the broker of one node, clustered or not; other brokers on its machine keep running';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [rootSshTo('the node to stop'), runDetection],
+  };
+  static override risky = true;
+  static override guide = 'docs/cluster-operations.md';
   static override args = { node: text('node name, such as rabbit@mq2') };
   static override flags = {
     wait: rabbitctlOnly(seconds('seconds to wait for the node to stop', 600)),

@@ -5,6 +5,8 @@ export default class Stop extends NodeToolCommand<typeof Stop> {
   static override readonly section = 'node_management';
   static override summary = 'Stops RabbitMQ and the runtime of the node';
   static override readonly tool = 'rabbitmqctl';
+  static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override args = { pidfile: optional(text('wait for the process in this PID file to exit')) };
   static override flags = { idempotent: flag('succeed if the node is not running') };

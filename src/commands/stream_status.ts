@@ -1,4 +1,4 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/flags/input.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
@@ -7,6 +7,7 @@ export default class StreamStatus extends BaseCommand<typeof StreamStatus> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Shows the status of each replica of a stream, or its tracked offsets';
   static override readonly tool = 'rabbitmq-streams';
+  static override needs: Needs = { via: 'node-tool' };
   static override repeatable = true;
   static override readonly formatter = 'pretty_table';
   static override args = { stream: text('name of the stream') };

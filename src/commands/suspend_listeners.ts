@@ -4,6 +4,8 @@ export default class SuspendListeners extends NodeToolCommand<typeof SuspendList
   static override readonly section = 'operations';
   static override summary = 'Stops the node from accepting new client connections';
   static override readonly tool = 'rabbitmqctl';
+  static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override examples = ['rabbitctl -n rabbit@mq1 suspend_listeners'];
 }

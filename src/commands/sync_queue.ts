@@ -1,6 +1,6 @@
 import { getQueue, synchroniseQueue } from '../api/queues.js';
 import { mapNotFound } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { noSuchQueue } from '../cluster/explain-errors.js';
@@ -12,6 +12,8 @@ export default class SyncQueue extends BaseCommand<typeof SyncQueue> {
   static override readonly section = 'replication';
   static override summary = 'Starts to synchronise the mirrors of a classic queue (up to 3.x)';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override args = { queue: text('name of the queue') };
   static override flags = { vhost };
   static override examples = ['rabbitctl sync_queue orders'];

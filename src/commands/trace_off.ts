@@ -1,5 +1,5 @@
 import { isFound } from '../api/refusals.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { okValue } from '../cli/support/ok-value.js';
 import { changeVhost } from '../cluster/vhosts.js';
@@ -9,6 +9,8 @@ export default class TraceOff extends BaseCommand<typeof TraceOff> {
   static override readonly section = 'virtual_hosts';
   static override summary = 'Stops publishing a copy of each message of a virtual host to amq.rabbitmq.trace';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override flags = { vhost };
   static override examples = ['rabbitctl trace_off'];
 

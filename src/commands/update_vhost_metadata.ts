@@ -1,6 +1,6 @@
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { protectVhost } from '../api/vhosts.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { option, optionalFlag, text } from '../cli/flags/input.js';
 import { checkQueueType, defaultQueueType } from '../cli/flags/queues.js';
 import { hasFeature } from '../cluster/capabilities.js';
@@ -13,6 +13,8 @@ export default class UpdateVhostMetadata extends BaseCommand<typeof UpdateVhostM
   static override summary =
     'Changes description, tags, default queue type or protection of a virtual host; the rest is unchanged';
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override hasData = false;
   static override args = { vhost: text('name of the virtual host') };
   static override flags = {
     description: option('free text', 'd'),

@@ -1,5 +1,5 @@
 import { getOverview } from '../api/overview.js';
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, rabbitctlOnly } from '../cli/flags/input.js';
 import { onManyNodes } from '../cli/many-nodes.js';
 import { type ClientVersion, clientVersion } from '../cli/program.js';
@@ -10,6 +10,7 @@ export default class Version extends BaseCommand<typeof Version> {
   static override readonly section = 'help';
   static override summary = "Shows the node's RabbitMQ version; with --client, rabbitctl's version, commit and build";
   static override readonly tool = 'rabbitmqctl';
+  static override needs: Needs = { via: 'http', tag: 'management' };
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
-import { BaseCommand } from '../cli/base-command.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { duration, type OptionFlag, option, parsedOption, rabbitctlOnly } from '../cli/flags/input.js';
+import { httpTo } from '../cli/support/access.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -44,6 +45,8 @@ export default class Watch extends BaseCommand<typeof Watch> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Shows a cluster live: nodes, rates, longest queues, alarms, events; if piped, one JSON line per interval';
+  static override needs: Needs = { via: 'cluster', tag: 'monitoring', lines: [httpTo('the nodes', 'monitoring')] };
+  static override guide = 'docs/watch.md';
   static override flags = {
     interval: duration('time between updates: 5, 500ms, 1m; default 2 seconds', 2000),
     for: duration('stop after this duration: 90s, 15m, 1h', undefined),

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { NodeToolCommand } from '../../src/cli/base-command.js';
 import { commands } from '../surface/snapshot.js';
 import { broker } from './broker.js';
 import { commandLinesIn } from './example-words.js';
@@ -6,16 +7,35 @@ import { nodeTool } from './own-tool.js';
 import { run } from './world.js';
 
 // test/hosts/every-tag.test.ts tests HTTP access for each tag. These commands never need a tag.
-it.each(commands.filter(({ definition }) => definition.nodeToolOnly === true))(
+it.each(commands.filter(({ definition }) => definition.prototype instanceof NodeToolCommand))(
   '$name: advises any user to remove --api-only, without an HTTP request',
   async ({ name, definition }) => {
     const node = await broker();
     const tool = nodeTool(node.url);
-    const example = definition.examples.find((line) => line.includes(name)) ?? '';
-    const words = (commandLinesIn(example)[0] ?? []).map((word) => word.replace(/rabbit@\w+/, 'rabbit@mq1'));
+    const words = firstExample(name, definition.examples);
     const { code, stderr } = await run(['--config', tool.config, '--api-only', ...words], { input: '{}' });
     expect({ words, code, stderr }).toEqual({ words, code: 69, stderr: expect.stringContaining('--api-only') });
     expect(stderr).toMatch(/Remove --api-only/);
     expect({ calls: tool.calls(), requests: node.requests() }).toEqual({ calls: [], requests: [] });
   },
 );
+
+const withTool = commands.filter(({ definition }) => definition.tool !== undefined);
+
+it('a command that declares HTTP sends a request before it asks for the node tool', async () => {
+  const node = await broker();
+  const { config } = nodeTool(node.url);
+  const withoutRequest: string[] = [];
+  for (const { name, definition } of withTool.filter(({ definition }) => definition.needs.via === 'http')) {
+    const before = node.seen.length;
+    const words = firstExample(name, definition.examples);
+    const { stderr } = await run(['--config', config, '--api-only', ...words], { input: '{}' });
+    if (node.seen.length === before && stderr.includes('--api-only')) withoutRequest.push(name);
+  }
+  expect(withoutRequest).toEqual([]);
+}, 120_000);
+
+function firstExample(name: string, examples: readonly string[]): readonly string[] {
+  const example = examples.find((line) => line.includes(name)) ?? '';
+  return (commandLinesIn(example)[0] ?? []).map((word) => word.replace(/rabbit@\w+/, 'rabbit@mq1'));
+}

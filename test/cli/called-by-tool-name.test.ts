@@ -88,7 +88,16 @@ describe('called by the name of a tool', () => {
     expect(await load('rabbitmq-queues')).toBe('rabbitmq-queues');
     expect(await load('rabbitmq-streams')).toBe('rabbitmq-streams');
     expect(
-      toolsWithCommand({ name: 'grow', summary: '', section: '', tool: 'rabbitmq-queues', valueOptions: [] }),
+      toolsWithCommand({
+        name: 'grow',
+        summary: '',
+        section: '',
+        tool: 'rabbitmq-queues',
+        risky: false,
+        inEveryTool: false,
+        shortSwitches: [],
+        valueOptions: [],
+      }),
     ).toEqual(['rabbitmq-queues']);
   });
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { NodeToolCommand } from '../../src/cli/base-command.js';
 import { splitCommandLine } from '../../src/cli/bridge.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { instanceOf } from '../commands/fakes.js';
@@ -33,5 +34,7 @@ it('a command that only calls the node tool extends NodeToolCommand', () => {
   const onlyCalls = /^async run\(\) \{\s*return this\.nodeTool\(\);\s*\}$/;
   const found = commands.filter(({ definition }) => onlyCalls.test(String(definition.prototype.run)));
   expect(found.length).toBeGreaterThan(50);
-  expect(found.filter(({ definition }) => !definition.nodeToolOnly).map(({ name }) => name)).toEqual([]);
+  expect(
+    found.filter(({ definition }) => !(definition.prototype instanceof NodeToolCommand)).map(({ name }) => name),
+  ).toEqual([]);
 });

@@ -1,28 +1,20 @@
 import { expect, it } from 'vitest';
 import { LoginRefused, TagNeeded } from '../../src/api/errors.js';
-import type { CommandClass } from '../../src/cli/command.js';
 import { reportFailure, withRequiredTag } from '../../src/cli/failure.js';
 import { UsageError } from '../../src/errors.js';
+import { definitionOf } from '../surface/snapshot.js';
 
-const queues = { section: 'queues' } as unknown as CommandClass;
-const wholeCluster = { section: 'whole_cluster' } as unknown as CommandClass;
 const refused = (tag: string, username?: string) => new TagNeeded('not so', { tag, username });
 
 it.each([
-  ['add_member', queues, 'monitoring', 'ops', 'administrator\nlog in as a user with that tag'],
-  [
-    'rolling-restart',
-    wholeCluster,
-    'policymaker and permissions',
-    undefined,
-    'administrator: a scope such as rabbitmq.tag:',
-  ],
-  ['health', wholeCluster, 'management', 'ops', 'monitoring\n'],
-  ['list_queues', queues, 'management', 'ops', 'management\n'],
+  ['add_member', 'monitoring', 'ops', 'administrator\nlog in as a user with that tag'],
+  ['rolling-restart', 'policymaker and permissions', undefined, 'administrator: a scope such as rabbitmq.tag:'],
+  ['health', 'management', 'ops', 'monitoring\n'],
+  ['list_queues', 'management', 'ops', 'management\n'],
   // Some versions require a higher tag.
-  ['cluster_status', queues, 'administrator', 'ops', 'administrator\n'],
-])('%s: names the tag that the whole command needs', async (name, definition, tag, username, hint) => {
-  const explained = await withRequiredTag(refused(tag, username), name, definition);
+  ['cluster_status', 'administrator', 'ops', 'administrator\n'],
+])('%s: names the tag that the whole command needs', (name, tag, username, hint) => {
+  const explained = withRequiredTag(refused(tag, username), definitionOf(name).needs);
   expect(explained).toMatchObject({
     message: 'not so',
     exitCode: 77,
@@ -32,7 +24,7 @@ it.each([
 
 it('leaves a refused login unchanged', async () => {
   const error = new LoginRefused('no', { credentialsGiven: true, hint: 'the password is wrong' });
-  expect(await withRequiredTag(error, 'rolling-restart', wholeCluster)).toBe(error);
+  expect(withRequiredTag(error, definitionOf('rolling-restart').needs)).toBe(error);
 });
 
 it.each([

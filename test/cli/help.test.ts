@@ -109,7 +109,7 @@ describe('called by the name of a tool', () => {
 });
 
 describe('the guide', () => {
-  const pages = [...new Set(commands.map(({ name, definition }) => guideOf(name, definition.section)))].filter(
+  const pages = [...new Set(commands.map(({ definition }) => guideOf(definition)))].filter(
     (guide) => !guide.startsWith('https:'),
   );
 

@@ -2,6 +2,8 @@ import { expect, it } from 'vitest';
 import { explainMissingCommand } from '../../src/cli/node-tool.js';
 import type { Node } from '../../src/cluster/cluster.js';
 import { Unavailable } from '../../src/errors.js';
+import { nodeTool } from './own-tool.js';
+import { run } from './world.js';
 
 const node = (version: () => Promise<unknown>) => ({ name: 'rabbit@mq1', version }) as Node;
 const on = (rabbitmq: string) => node(async () => ({ rabbitmq, erlang: '27' }));
@@ -27,4 +29,14 @@ it('names the versions that have the command if HTTP does not report the version
       node(async () => Promise.reject(new Error('a defect'))),
     ),
   ).rejects.toThrow('a defect');
+});
+
+it.each([
+  ['log_tail_stream', false],
+  ['consume_event_stream', false],
+  ['log_tail', true],
+])('%s gets the timeout of the environment: %s', async (name, getsTimeout) => {
+  const tool = nodeTool('http://127.0.0.1:1');
+  await run(['--config', tool.config, '-n', 'rabbit@mq1', name], { env: { RABBITCTL_TIMEOUT: '7' } });
+  expect(tool.calls().map(({ words }) => words.includes('--timeout'))).toEqual([getsTimeout]);
 });

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../src/cli/base-command.js';
-import type { CommandClass } from '../../src/cli/command.js';
+import type { CommandClass, Needs } from '../../src/cli/command.js';
 import { nothing } from '../../src/format/result.js';
 // oclif's parser takes its exit codes from the Config that was loaded last.
 import './world.js';
@@ -7,6 +7,7 @@ import './world.js';
 /** A command that does nothing, with these statics. */
 export function sampleCommand(statics: Partial<CommandClass>): CommandClass {
   class Sample extends BaseCommand {
+    static override needs: Needs = { via: 'local' };
     run = async () => nothing;
   }
   return Object.assign(Sample, statics);

@@ -2,7 +2,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { CommandClass } from '../../src/cli/command.js';
-import consumeEventStream from '../../src/commands/consume_event_stream.js';
 import observer from '../../src/commands/observer.js';
 import postUpgrade from '../../src/commands/post_upgrade.js';
 import remoteShell from '../../src/commands/remote_shell.js';
@@ -27,11 +26,8 @@ it.each([
   ['observer', observer],
   ['remote_shell', remoteShell],
 ])('%s gets the terminal, if any, and no time limit', async (_, command) => {
-  expect((await runCommand(command)).passed).toEqual([{ endless: true, terminal: false }]);
-});
-
-it('consume_event_stream has no time limit unless one is given', async () => {
-  expect((await runCommand(consumeEventStream)).passed).toEqual([{ endless: true }]);
+  expect((await runCommand(command)).passed).toEqual([{ terminal: false }]);
+  expect(command.endless).toBe(true);
 });
 
 it('uses the node tool if HTTP has only part of the answer', async () => {

@@ -6,7 +6,6 @@ import clusterStatus from '../../src/commands/cluster_status.js';
 import forceReset from '../../src/commands/force_reset.js';
 import forgetClusterNode from '../../src/commands/forget_cluster_node.js';
 import logTail from '../../src/commands/log_tail.js';
-import logTailStream from '../../src/commands/log_tail_stream.js';
 import onNode from '../../src/commands/on-node.js';
 import ping from '../../src/commands/ping.js';
 import reset from '../../src/commands/reset.js';
@@ -28,11 +27,6 @@ it.each([
 ])('%s runs the node tool and sends no HTTP request', async (_, command) => {
   const { seen, passed } = await runCommand(command, { args: { member: 'rabbit@mq2' } });
   expect([seen, passed]).toEqual([[], [undefined]]);
-});
-
-it('log_tail_stream runs the node tool without a time limit', async () => {
-  const { seen, passed } = await runCommand(logTailStream);
-  expect([seen, passed]).toEqual([[], [{ endless: true }]]);
 });
 
 describe('check_alarms', () => {

@@ -2,7 +2,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { compareVersions } from '../../src/cluster/capabilities.js';
-import { wideColumns } from '../../src/output/catalogue.js';
 import { run, table } from '../cli/world.js';
 import type { Lab } from '../lab/lab.js';
 import { until } from '../lab/until.js';
@@ -11,6 +10,7 @@ import { parseValid } from '../output/schemas.js';
 import { blankFirstHost } from '../parity/fixtures.js';
 import { onFirstHost } from '../parity/plugins-of-host.js';
 import { recorded } from '../parity/recorded.js';
+import { commands } from '../surface/snapshot.js';
 import { runsTier } from '../tiers.js';
 import { writeConfig } from './config-file.js';
 import { Operator } from './operator.js';
@@ -103,9 +103,10 @@ function describeOutput(lab: () => Lab, version: string): void {
     expect(await answer('list_connections pid')).toEqual([{ pid: stdout.trim() }]);
   });
 
-  test.each(Object.keys(wideColumns))('%s -o wide needs only HTTP', async (name) => {
+  const wide = commands.filter(({ definition }) => definition.wideColumns !== undefined);
+  test.each(wide)('$name -o wide needs only HTTP', async ({ name, definition }) => {
     const { stdout, stderr } = await rabbitctl(name, '-o', 'wide');
-    expect([stdout.split('\n')[0]?.trim().split(/ +/).join(' '), stderr]).toEqual([wideColumns[name], '']);
+    expect([stdout.split('\n')[0]?.trim().split(/ +/).join(' '), stderr]).toEqual([definition.wideColumns, '']);
   });
 
   test('--all-nodes names the node', async () => {

@@ -1,7 +1,7 @@
-import { requiredTag } from '../../src/cli/help/requirements.js';
 import { compareVersions } from '../../src/cluster/capabilities.js';
 import { hasCommand } from '../../src/cluster/command-versions.js';
 import type { Finished } from '../lab/child-process.js';
+import { commands } from '../surface/snapshot.js';
 import type { Line, Lines } from './tagged-commands.js';
 import type { TaggedHost } from './tagged-host.js';
 import { type Tag, tags } from './tagged-users.js';
@@ -39,11 +39,16 @@ function expected(version: string, line: string, how: Line): Expected {
   const own = typeof tag === 'object' ? tag[version] : tag;
   const isOverHttp = compareVersions(version, overHttp) >= 0 && compareVersions(version, overHttpUntil) < 0;
   return {
-    needed: own ?? (requiredTag(line.split(' ')[0] ?? '').split(' ')[0] as Tag),
+    needed: own ?? declaredTag(line),
     other,
     result,
     byTool: !isOverHttp,
   };
+}
+
+function declaredTag(line: string): Tag {
+  const needs = commands.find(({ name }) => name === line.split(' ')[0])?.definition.needs;
+  return needs?.via === 'http' ? needs.tag : 'management';
 }
 
 function faultOf({ code, stderr }: Finished, tag: Tag, expected: Expected): string | undefined {

@@ -10,11 +10,17 @@ import { broker } from '../cli/broker.js';
 import { nodeTool } from '../cli/own-tool.js';
 import { run, table } from '../cli/world.js';
 import { pausedRun, wholeRun } from '../operations/progress/recorded-run.js';
+import { definitionOf } from '../surface/snapshot.js';
 import { parseValid } from './schemas.js';
 
 async function printed(command: string, format: OutputFormat, result: Result) {
   const output = { stdout: '', stderr: '' };
-  const request = { format, answer: answerOf(command, { args: {}, flags: {} }), columns: [], tableHeaders: true };
+  const request = {
+    format,
+    answer: answerOf(definitionOf(command), { args: {}, flags: {} }),
+    columns: [],
+    tableHeaders: true,
+  };
   const ended = await formatOutput(result, request)
     .start((stream, chunk) => {
       output[stream] += Buffer.from(chunk).toString();

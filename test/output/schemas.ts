@@ -5,6 +5,7 @@ import { parseInput } from '../../src/cli/parse.js';
 import { answerOf, outputSchema, type SchemaPart } from '../../src/output/catalogue.js';
 import { formatOutput } from '../../src/output/print-output.js';
 import { table } from '../cli/world.js';
+import { definitionOf } from '../surface/snapshot.js';
 
 export const ajv = new Ajv({ strict: true, allErrors: true });
 const compiled = new Map<string, ValidateFunction>();
@@ -13,7 +14,7 @@ const compiled = new Map<string, ValidateFunction>();
 export function parseValid(text: string, command: string, part: SchemaPart = 'answer') {
   const data = JSON.parse(text);
   const key = `${command}/${part}`;
-  const validate = compiled.get(key) ?? ajv.compile(outputSchema(command, part));
+  const validate = compiled.get(key) ?? ajv.compile(outputSchema(definitionOf(command), part));
   compiled.set(key, validate);
   validate(data);
   expect(validate.errors).toBeNull();
@@ -23,7 +24,7 @@ export function parseValid(text: string, command: string, part: SchemaPart = 'an
 /** Converts a command's --json output as `-o json` does. Expects the result to match the schema and keep every key. */
 export async function expectRegularOutput(argv: readonly string[], stdout: string, code: number): Promise<void> {
   const { name = '', argv: words } = splitCommandLine(argv, table);
-  const answer = answerOf(name, await parseInput(await table.load(name), name, words));
+  const answer = answerOf(definitionOf(name), await parseInput(definitionOf(name), name, words));
   const printed = { stdout: '', stderr: '' };
   const recorded = formatOutput(
     { kind: 'passed', start: async (sink) => Promise.resolve(sink('stdout', Buffer.from(stdout))).then(() => code) },

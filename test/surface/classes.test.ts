@@ -1,18 +1,29 @@
 import { readdirSync } from 'node:fs';
 import { Command } from '@oclif/core';
 import { expect, it } from 'vitest';
-import { table } from './snapshot.js';
+import type { CommandClass } from '../../src/cli/command.js';
+import { commands, table } from './snapshot.js';
 import { root } from './source-imports.js';
 
 const files = readdirSync(`${root}/src/commands`, { recursive: true, encoding: 'utf8' }).filter((file) =>
   file.includes('.'),
 );
 
-it.each(files)('%s exports an oclif command with a summary and examples', async (file) => {
-  const { default: command } = await import(`${root}/src/commands/${file}`);
-  expect(command.prototype).toBeInstanceOf(Command);
-  expect(command.summary).toMatch(/\w/);
-  expect(command.examples.length).toBeGreaterThan(0);
+/** The commands that lack something. */
+const lacking = (has: (command: CommandClass) => boolean) =>
+  commands.filter(({ definition }) => !has(definition)).map(({ name }) => name);
+
+it('every command is an oclif command with a summary and examples', () => {
+  expect(lacking((command) => command.prototype instanceof Command)).toEqual([]);
+  expect(lacking(({ summary, examples }) => /\w/.test(summary ?? '') && examples?.length > 0)).toEqual([]);
+});
+
+it('every command declares what it needs', () => {
+  expect(lacking(({ needs }) => needs !== undefined)).toEqual([]);
+});
+
+it('a command that needs a node tool names it', () => {
+  expect(lacking(({ needs, tool }) => needs?.via !== 'node-tool' || tool !== undefined)).toEqual([]);
 });
 
 it('the manifest has one command for each file', () => {

@@ -1,3 +1,4 @@
+import type { CommandClass } from '../../src/cli/command.js';
 import { createCommandTable } from '../../src/cli/command-table.js';
 import type { Argument, Flag } from '../../src/cli/flags/input.js';
 import { RabbitHelp } from '../../src/cli/help/help.js';
@@ -19,6 +20,12 @@ export const commands = await Promise.all(
     };
   }),
 );
+
+export function definitionOf(name: string): CommandClass {
+  const found = commands.find((command) => command.name === name);
+  if (found === undefined) throw new Error(`there is no command ${name}`);
+  return found.definition;
+}
 
 /** Sections with their commands. */
 export function tree(): string {

@@ -32,7 +32,7 @@ export async function complete(
   if (tool !== undefined) return completeCommandName('', typed, commandsOfTool(tool, table));
   if (!table.names.includes(name)) return completeCommandName(`${name} `, typed, table);
   const command = await table.load(name);
-  return completeInCommand(name, command, argv, typed, proc);
+  return completeInCommand(command, argv, typed, proc);
 }
 
 function completeBeforeCommand(
@@ -61,7 +61,6 @@ function completeCommandName(prefix: string, typed: string, table: CommandTable)
 }
 
 function completeInCommand(
-  name: string,
   command: CommandClass,
   argv: readonly string[],
   typed: string,
@@ -79,7 +78,7 @@ function completeInCommand(
   const last = args.at(-1);
   const next = args[parsed.words.length] ?? (last?.[1].multiple === true ? last : undefined);
   if (next === undefined) return noCandidates;
-  const source = sourceOfArgument(name, next[0], next[1], parsed.words);
+  const source = sourceOfArgument(next[0], next[1], parsed.words);
   return findCandidates(source, typed, { parsed, proc, taken: next[1].multiple === true ? parsed.words : [] });
 }
 

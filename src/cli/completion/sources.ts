@@ -32,22 +32,12 @@ export function sourceOfFlag(
   return flagSources[name] ?? nowhere;
 }
 
-/** Returns the source for an argument: its declared choices, or else one chosen by its name and command. */
-export function sourceOfArgument(
-  command: string,
-  name: string,
-  { choices }: Argument,
-  before: readonly string[],
-): CompletionSource {
-  if (choices !== undefined) return { from: 'words', words: choices };
-  // `on-node -- rabbitmqctl …`: the node tool's arguments are not completed.
-  if (command === 'on-node') return before.length === 0 ? tools : nowhere;
-  return (name === 'name' ? nameSourcesByCommand[command] : argumentSources[name]) ?? nowhere;
+/** Returns the source for an argument that follows `before`: what it declares, or else one chosen by its name. */
+export function sourceOfArgument(name: string, spec: Argument, before: readonly string[]): CompletionSource {
+  if (spec.verbatim === true && before.length > 0) return nowhere;
+  if (spec.choices !== undefined) return { from: 'words', words: spec.choices };
+  return spec.names === undefined ? (argumentSources[name] ?? nowhere) : names(spec.names);
 }
-
-const tools = words(
-  'rabbitmqctl rabbitmq-diagnostics rabbitmq-queues rabbitmq-streams rabbitmq-upgrade rabbitmq-plugins',
-);
 
 const flagSources: Readonly<Record<string, CompletionSource>> = {
   node: names('node'),
@@ -145,16 +135,4 @@ const argumentSources: Readonly<Record<string, CompletionSource>> = {
   second: { from: 'files', or: 'cluster' },
   directory: { from: 'directories' },
   dir: { from: 'directories' },
-};
-
-/** Sources for the `name` argument, whose meaning depends on the command. Names of new objects cannot be completed. */
-const nameSourcesByCommand: Readonly<Record<string, CompletionSource>> = {
-  clear_policy: names('policy'),
-  set_policy: names('policy'),
-  clear_operator_policy: names('operator-policy'),
-  set_operator_policy: names('operator-policy'),
-  delete_exchange: names('exchange'),
-  'delete-sharded-queue': names('exchange'),
-  delete_super_stream: names('exchange'),
-  list_policies_that_match: names('queue'),
 };

@@ -1,5 +1,6 @@
 import { Args, type Command, Flags, type Interfaces } from '@oclif/core';
 import { commandHere } from '../../advice.js';
+import type { NameKind } from '../../cluster/live-names.js';
 import { DataError, type ErrorFacts, UsageError } from '../../errors.js';
 import { likelyMeaning, parseDuration, parseSize, plainVersion, rounded } from '../../quantities.js';
 
@@ -13,6 +14,8 @@ type Letter = Interfaces.AlphabetLowercase | Interfaces.AlphabetUppercase;
 export type Argument = Command.Arg & {
   /** Values that completion offers. oclif's `options` would also refuse other values, with its own text and exit code. */
   readonly choices?: readonly string[];
+  /** The kind of objects whose names completion offers, if the name of the argument does not say it. */
+  readonly names?: NameKind;
   /** Option parsing stops at this argument. */
   readonly verbatim?: boolean;
   /** Never shown and never forwarded in argv: the node tool reads it from stdin. */
@@ -62,15 +65,17 @@ export const optional = <T>(arg: Arg<T>) => ({ ...arg, required: false }) as Arg
 
 export const secret = <A extends Argument>(arg: A): A => ({ ...arg, secret: true });
 
+export const naming = <A extends Argument>(kind: NameKind, arg: A): A => ({ ...arg, names: kind });
+
 /** Each argument becomes a list, and `parseInput` joins the lists. */
 const list = Args.custom<readonly string[]>({ multiple: true, parse: async (word) => [word] });
 
 /** All remaining arguments, perhaps none. */
 export const words = (description: string): Arg<readonly string[]> => list({ description, default: [] });
 
-/** All remaining arguments, including options. */
-export const verbatim = (description: string): Arg<readonly string[]> =>
-  list({ description, default: [], verbatim: true });
+/** All remaining arguments, including options. `choices` are for the first one. */
+export const verbatim = (description: string, choices?: readonly string[]): Arg<readonly string[]> =>
+  list({ description, default: [], verbatim: true, choices });
 
 /** Column names, as separate arguments (`list_queues name messages`) or comma-separated. */
 export const columnsOf = (all: readonly string[], defaults: readonly string[]): Arg<readonly string[]> =>

@@ -45,7 +45,12 @@ export const ifNotExists = (object?: keyof typeof present) => ({
   },
 });
 
-/** For lists of one virtual host. */
-export const allVhosts = {
-  'all-vhosts': rabbitctlOnly(flag('list every virtual host, with a column vhost')),
-} as const;
+export type AllVhostsFlag = Flag & { readonly banner?: string };
+
+/** For a list of one virtual host's `objects`. */
+export const allVhosts = (objects: string) => ({
+  'all-vhosts': {
+    ...rabbitctlOnly(flag('list every virtual host, with a column vhost')),
+    banner: `Listing ${objects} for all vhosts ...`,
+  },
+});

@@ -199,7 +199,7 @@ export function helpPage(name: string, command: CommandClass): HelpPage {
     examples: command.examples.map((line) =>
       line.replaceAll(/\brabbitctl /g, `${programName()} `).replace(` ${name}`, ` ${displayedCommandName(name)}`),
     ),
-    guide: guideOf(name, command.section),
+    guide: guideOf(command),
   };
 }
 

@@ -109,8 +109,8 @@ export const sections = {
 export type Section = keyof typeof sections;
 
 /** Returns a command's guide: RabbitMQ's, or a rabbitctl page shipped in the packages (`files` in package.json). */
-export function guideOf(name: string, section: Section): string {
-  return rabbitctlPages[name] ?? `https://www.rabbitmq.com/docs/${guides[section]}`;
+export function guideOf({ guide, section }: { readonly guide?: string; readonly section: Section }): string {
+  return guide ?? `https://www.rabbitmq.com/docs/${guides[section]}`;
 }
 
 const guides: Readonly<Record<Section, string>> = {
@@ -136,56 +136,6 @@ const guides: Readonly<Record<Section, string>> = {
   other: 'passwords',
   deprecated: 'cli',
   whole_cluster: 'clustering',
-};
-
-const operations = 'docs/cluster-operations.md';
-const backups = 'docs/backup.md';
-const generated = 'docs/generate.md';
-
-const rabbitctlPages: Readonly<Record<string, string>> = {
-  'rolling-upgrade': 'docs/rolling-upgrade.md',
-  'rolling-restart': 'docs/rolling-upgrade.md',
-  'restart-node': operations,
-  'drain-node': operations,
-  'start-node': operations,
-  'stop-node': operations,
-  'add-node': operations,
-  'remove-node': operations,
-  'create-cluster': operations,
-  'replace-node': operations,
-  'start-cluster': operations,
-  'stop-cluster': operations,
-  backup: backups,
-  restore: backups,
-  'diff-definitions': 'docs/definitions.md',
-  'rebalance-leaders': 'docs/rebalance-leaders.md',
-  'migrate-queues run': 'docs/migrate-queues.md',
-  'migrate-queues finish': 'docs/migrate-queues.md',
-  'migrate-queues resume': 'docs/migrate-queues.md',
-  'migrate-queues abort': 'docs/migrate-queues.md',
-  'migrate-queues status': 'docs/migrate-queues.md',
-  'migrate-queues history': 'docs/migrate-queues.md',
-  watch: 'docs/watch.md',
-  'generate client-uris': generated,
-  'generate compose': generated,
-  'generate kubernetes': generated,
-  'generate haproxy': generated,
-  'migrate-queues plan': 'docs/quorum-conversion.md',
-  'generate nginx': generated,
-  'generate prometheus': generated,
-  'generate systemd-override': generated,
-  health: 'docs/health.md',
-  'check-config': 'docs/trial.md',
-  declare_shovel: 'docs/shovels-and-federation.md',
-  declare_upstream: 'docs/shovels-and-federation.md',
-  'declare-sharded-queue': 'docs/sharded-queues.md',
-  'delete-sharded-queue': 'docs/sharded-queues.md',
-  doctor: 'docs/doctor.md',
-  'on-node': 'docs/ssh.md',
-  completion: 'docs/completion.md',
-  'install-links': 'docs/completion.md',
-  'output-schema': 'docs/json.md',
-  settings: 'docs/configuration.md',
 };
 
 /** Returns where to open a guide: a URL unchanged, the path of an installed rabbitctl page, or else the page's name. */

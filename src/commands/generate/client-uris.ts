@@ -1,5 +1,6 @@
-import { BaseCommand } from '../../cli/base-command.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { oneOf, option, optionalFlag, rabbitctlOnly, vhost } from '../../cli/flags/input.js';
+import { httpTo } from '../../cli/support/access.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { DataError } from '../../errors.js';
 import { type Result, value } from '../../format/result.js';
@@ -9,6 +10,9 @@ import { describeDownNodes, fileResult, formatEndpoint } from '../../generate/fi
 export default class GenerateClientUris extends BaseCommand<typeof GenerateClientUris> {
   static override readonly section = 'whole_cluster';
   static override summary = "Prints the AMQP addresses of all nodes, for a client's settings";
+  static override needs: Needs = { via: 'cluster', tag: 'monitoring', lines: [httpTo('the nodes', 'monitoring')] };
+  static override takesRetry = true;
+  static override guide = 'docs/generate.md';
   static override flags = {
     vhost,
     user: rabbitctlOnly(option('user name in the URIs; they never have a password')),

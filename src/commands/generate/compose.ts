@@ -1,4 +1,4 @@
-import { BaseCommand } from '../../cli/base-command.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { composeFlags } from '../../cli/flags/generate.js';
 import { text } from '../../cli/flags/input.js';
 import type { Result } from '../../format/result.js';
@@ -6,6 +6,12 @@ import type { Result } from '../../format/result.js';
 export default class GenerateCompose extends BaseCommand<typeof GenerateCompose> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Writes a Docker Compose project whose nodes form a new cluster automatically';
+  static override needs: Needs = {
+    via: 'cluster',
+    lines: ['a new or empty local directory', 'to start the result: Docker with Compose'],
+  };
+  static override takesRetry = true;
+  static override guide = 'docs/generate.md';
   static override args = { directory: text('new or empty directory for the project') };
   static override flags = composeFlags;
   static override examples = [

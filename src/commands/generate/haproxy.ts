@@ -1,10 +1,14 @@
-import { BaseCommand } from '../../cli/base-command.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { balancerFlags } from '../../cli/flags/generate.js';
+import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
 
 export default class GenerateHaproxy extends BaseCommand<typeof GenerateHaproxy> {
   static override readonly section = 'whole_cluster';
   static override summary = "Prints an HAProxy configuration for the cluster's nodes and listeners";
+  static override needs: Needs = { via: 'cluster', tag: 'monitoring', lines: [httpTo('the nodes', 'monitoring')] };
+  static override takesRetry = true;
+  static override guide = 'docs/generate.md';
   static override flags = balancerFlags;
   static override examples = [
     'rabbitctl -C prod generate haproxy > haproxy.cfg',

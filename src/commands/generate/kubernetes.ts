@@ -1,4 +1,4 @@
-import { BaseCommand } from '../../cli/base-command.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { kubernetesFlags } from '../../cli/flags/generate.js';
 import { DataError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
@@ -16,6 +16,12 @@ import {
 export default class GenerateKubernetes extends BaseCommand<typeof GenerateKubernetes> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Prints a RabbitmqCluster resource for the RabbitMQ Cluster Operator';
+  static override needs: Needs = {
+    via: 'cluster',
+    lines: ['to apply the result: Kubernetes with the RabbitMQ Cluster Operator'],
+  };
+  static override takesRetry = true;
+  static override guide = 'docs/generate.md';
   static override flags = kubernetesFlags;
   static override examples = [
     'rabbitctl generate kubernetes > rabbitmq.yaml',

@@ -1,6 +1,7 @@
 import { commandToType } from '../../advice.js';
-import { BaseCommand } from '../../cli/base-command.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { duration, flag, option, rabbitctlOnly, withDefault } from '../../cli/flags/input.js';
+import { httpTo } from '../../cli/support/access.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { DataError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
@@ -13,6 +14,9 @@ const setting = (description: string, value: string) =>
 export default class GeneratePrometheus extends BaseCommand<typeof GeneratePrometheus> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Prints a Prometheus configuration that scrapes every node';
+  static override needs: Needs = { via: 'cluster', tag: 'monitoring', lines: [httpTo('the nodes', 'monitoring')] };
+  static override takesRetry = true;
+  static override guide = 'docs/generate.md';
   static override flags = {
     job: setting('name of the job', 'rabbitmq'),
     interval: duration('scrape interval: 30s, 1m; default 15s', 15_000),

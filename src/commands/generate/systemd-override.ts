@@ -1,5 +1,5 @@
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
-import { BaseCommand } from '../../cli/base-command.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import {
   flag,
   oneOf,
@@ -9,6 +9,7 @@ import {
   rabbitctlOnly,
   withDefault,
 } from '../../cli/flags/input.js';
+import { httpTo } from '../../cli/support/access.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { UsageError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
@@ -30,6 +31,9 @@ const timeOption = (description: string, seconds: number) =>
 export default class GenerateSystemdOverride extends BaseCommand<typeof GenerateSystemdOverride> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Prints a systemd drop-in with limits for rabbitmq-server.service, based on current usage';
+  static override needs: Needs = { via: 'cluster', tag: 'monitoring', lines: [httpTo('the nodes', 'monitoring')] };
+  static override takesRetry = true;
+  static override guide = 'docs/generate.md';
   static override flags = {
     'file-descriptors': numberOption(
       'LimitNOFILE; default twice what the busiest node has open, at least 65536',

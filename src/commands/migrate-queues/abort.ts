@@ -1,12 +1,22 @@
-import { BaseCommand } from '../../cli/base-command.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { option, rabbitctlOnly } from '../../cli/flags/input.js';
 import { migrationFlags, openMigrationFlags } from '../../cli/flags/operations.js';
+import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
 import { timeoutsOf } from '../../operations/options/operation-flags.js';
 
 export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueuesAbort> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Ends a migration early: returns the messages and lets clients in';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [
+      httpTo('every node', 'administrator'),
+      'the plugin rabbitmq_shovel; for a new virtual host, rabbitmq_federation too',
+    ],
+  };
+  static override guide = 'docs/migrate-queues.md';
   static override flags = {
     vhost: rabbitctlOnly(
       option('virtual host of a migration that lost its lock, or the source virtual host of run --into', 'p'),

@@ -1,12 +1,22 @@
-import { BaseCommand } from '../../cli/base-command.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { vhost } from '../../cli/flags/input.js';
 import { migrationFlags } from '../../cli/flags/operations.js';
+import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
 import { timeoutsOf } from '../../operations/options/operation-flags.js';
 
 export default class MigrateQueuesFinish extends BaseCommand<typeof MigrateQueuesFinish> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Closes the old virtual host after run --into, and moves its remaining messages';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [
+      httpTo('every node', 'administrator'),
+      'the plugin rabbitmq_shovel; for a new virtual host, rabbitmq_federation too',
+    ],
+  };
+  static override guide = 'docs/migrate-queues.md';
   static override flags = { vhost, ...migrationFlags };
   static override stopsGracefully = true;
   // Per request.

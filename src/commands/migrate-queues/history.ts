@@ -1,10 +1,12 @@
-import { BaseCommand } from '../../cli/base-command.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { optional, text } from '../../cli/flags/input.js';
 import type { Result } from '../../format/result.js';
 
 export default class MigrateQueuesHistory extends BaseCommand<typeof MigrateQueuesHistory> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Lists the runs that this machine recorded, or the steps of one run';
+  static override needs: Needs = { via: 'cluster', lines: ['the journals on this machine'] };
+  static override guide = 'docs/migrate-queues.md';
   static override args = { run: optional(text('a run id')) };
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl -C prod migrate-queues history'];

@@ -1,11 +1,22 @@
-import { BaseCommand } from '../../cli/base-command.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { flag, rabbitctlOnly } from '../../cli/flags/input.js';
 import { checkSelection, selectionFlags } from '../../cli/flags/queues.js';
+import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
 
 export default class MigrateQueuesPlan extends BaseCommand<typeof MigrateQueuesPlan> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Shows how mirrored and classic queues would become quorum queues, and what is in the way';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [
+      httpTo('every node', 'administrator'),
+      'before 3.10.13: SSH to every node, with sudo, to read its settings; otherwise that check is skipped',
+      'with --measure: the plugin rabbitmq_shovel',
+    ],
+  };
+  static override guide = 'docs/quorum-conversion.md';
   static override stopsGracefully = true;
   static override flags = {
     ...selectionFlags,

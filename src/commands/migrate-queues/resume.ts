@@ -1,11 +1,21 @@
-import { BaseCommand } from '../../cli/base-command.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { openMigrationFlags } from '../../cli/flags/operations.js';
+import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
 import { timeoutsOf } from '../../operations/options/operation-flags.js';
 
 export default class MigrateQueuesResume extends BaseCommand<typeof MigrateQueuesResume> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Continues a paused or killed migration';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [
+      httpTo('every node', 'administrator'),
+      'the plugin rabbitmq_shovel; for a new virtual host, rabbitmq_federation too',
+    ],
+  };
+  static override guide = 'docs/migrate-queues.md';
   static override flags = openMigrationFlags;
   static override stopsGracefully = true;
   // Per request.

@@ -1,9 +1,16 @@
-import { BaseCommand } from '../../cli/base-command.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.js';
+import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
 
 export default class MigrateQueuesStatus extends BaseCommand<typeof MigrateQueuesStatus> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Shows the open migrations, and the queues that hold their messages';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [httpTo('every node', 'administrator')],
+  };
+  static override guide = 'docs/migrate-queues.md';
   // Per request.
   static override timeout = 60;
   static override examples = ['rabbitctl -C prod migrate-queues status'];

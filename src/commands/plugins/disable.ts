@@ -6,6 +6,7 @@ export default class PluginsDisable extends NodeToolCommand<typeof PluginsDisabl
   static override readonly section = 'plugin_management';
   static override summary = 'Disables plugins on the node, and the plugins that depend on them';
   static override readonly tool = 'rabbitmq-plugins';
+  static override risky = true;
   static override readonly toolFormatter = 'plugins';
   static override readonly target = 'node';
   static override allNodes = true;

@@ -6,6 +6,7 @@ export default class PluginsIsEnabled extends NodeToolCommand<typeof PluginsIsEn
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails when one of the plugins is not enabled on the node';
   static override readonly tool = 'rabbitmq-plugins';
+  static override hasData = false;
   static override readonly target = 'node';
   static override allNodes = true;
   static override args = { plugin1: text('name of a plugin'), plugins: words('more plugin names') };

@@ -6,6 +6,7 @@ export default class PluginsList extends NodeToolCommand<typeof PluginsList> {
   static override readonly section = 'plugin_management';
   static override summary = 'Lists the plugins, and which of them are enabled';
   static override readonly tool = 'rabbitmq-plugins';
+  static override paged = true;
   static override readonly toolFormatter = 'plugins';
   static override readonly target = 'node';
   static override allNodes = true;

@@ -5,6 +5,7 @@ export default class QueuesTransferLeadership extends NodeToolCommand<typeof Que
   static override readonly section = 'replication';
   static override summary = 'Moves the leader of a queue to another node; since 4.2.9, in 4.3 since 4.3.3';
   static override readonly tool = 'rabbitmq-queues';
+  static override hasData = false;
   static override args = { queue: text('queue'), node: text('node for the new leader') };
   static override flags = { vhost };
   static override examples = ['rabbitctl queues transfer_leadership orders rabbit@mq3'];

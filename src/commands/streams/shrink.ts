@@ -5,6 +5,7 @@ export default class StreamsShrink extends NodeToolCommand<typeof StreamsShrink>
   static override readonly section = 'cluster_management';
   static override summary = 'Removes all stream replicas from a node; since 4.2.3';
   static override readonly tool = 'rabbitmq-streams';
+  static override risky = true;
   static override readonly formatter = 'table';
   static override args = { node: text('node to remove the replicas from') };
   static override flags = { 'errors-only': flag('list only failures') };

@@ -1,0 +1,16 @@
+import type { Tag } from '../command.js';
+
+// The lines that whole-cluster commands share in their `needs`.
+
+export const httpTo = (nodes: string, tag: Tag): string =>
+  `HTTP to ${nodes}: rabbitmq_management, a user with the tag ${tag}`;
+
+/** Stopping and starting services and writing files need root or passwordless sudo. */
+export const rootSshTo = (nodes: string): string => `SSH to ${nodes}, as root or with passwordless sudo`;
+
+export const openPorts = 'ports 4369 and 25672 open between all nodes, both ways';
+
+/** Follows the lines for HTTP and SSH. */
+export const exceptDeadNode = 'neither for a dead node, with --allow-unreached-node';
+
+export const runDetection = `if the cluster is running, to detect an operation in progress: ${httpTo('one node', 'administrator')}`;
