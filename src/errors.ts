@@ -58,6 +58,15 @@ export class DataError extends CliError {
 /** HTTP 404. Commands convert it to rabbitmqctl's error. */
 export class NotFound extends DataError {}
 
+/** The object that the command removes does not exist, in rabbitctl's own words. --if-exists accepts this. */
+export class NothingToRemove extends DataError {}
+
+/** The object that the command creates exists with other settings, in rabbitctl's own words. --if-not-exists accepts this. */
+export class AlreadyExists extends DataError {}
+
+/** HTTP 400 without a reason. */
+export class UnexplainedRefusal extends DataError {}
+
 export class NoSuchUser extends CliError {
   readonly defaultExitCode = 67;
 }

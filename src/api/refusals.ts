@@ -146,12 +146,11 @@ export async function explainUnencodableError<T>(
     if (!crashed || names.every((name) => /^[\x00-\x7f]*$/.test(name))) throw cause;
     const reason = await explain();
     if (reason === undefined) throw cause;
-    throw new DataError(reason, {
-      hint: 'The server cannot report its reason if a name has non-ASCII characters.',
-      cause,
-    });
+    throw new DataError(reason, { hint: unencodableHint, cause });
   }
 }
+
+export const unencodableHint = 'The server cannot report its reason if a name has non-ASCII characters.';
 
 /**
  * Throws DataError for a name with line breaks. The server strips them before deleting (rabbit_channel.erl

@@ -1,5 +1,5 @@
 import { commandOnMachine } from '../advice.js';
-import { DataError, NotFound, NotOverHttp, NotPermitted } from '../errors.js';
+import { DataError, NotFound, NotOverHttp, NotPermitted, UnexplainedRefusal } from '../errors.js';
 import { hideSecrets } from '../hide-secrets.js';
 import {
   AccessRefused,
@@ -91,6 +91,7 @@ export function explainRefusal(refusal: RefusedRequest): Error {
   if (/^403 ACCESS_REFUSED .* refused for user /s.test(reason ?? '')) {
     return accessRefused(`${where} refused ${request}: ${reason}`, refusal.username);
   }
+  if (status === 400 && reason === undefined) return new UnexplainedRefusal(`${where} refused ${request}: HTTP 400`);
   return new DataError(reason ?? `${where} refused ${request}: HTTP ${status}`, {
     ...(status === 413 || /size limit/i.test(reason ?? '')
       ? { hint: 'the limit is management.http.max_body_size' }

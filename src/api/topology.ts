@@ -1,3 +1,4 @@
+import { AlreadyExists } from '../errors.js';
 import { collectItems, type Items } from '../items.js';
 import { printJson } from './json.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
@@ -8,6 +9,7 @@ import {
   mapNotFound,
   noSuchVhost,
   type RequiredPermission,
+  unencodableHint,
   withPermissionHint,
 } from './refusals.js';
 import { columnList, expectList, streamItems } from './shapes.js';
@@ -81,7 +83,8 @@ async function declare(
   const put = withPermissionHint(mapNotFound(api.request('PUT', place, { body }), noSuchVhost(vhost)), vhost, rights);
   await explainUnencodableError(put, [vhost, name], async () => {
     const exists = await isFound(api.request('GET', place));
-    return `${what} "${name}" ${exists ? 'already exists with different properties' : 'was refused'}`;
+    if (!exists) return `${what} "${name}" was refused`;
+    throw new AlreadyExists(`${what} "${name}" already exists with different properties`, { hint: unencodableHint });
   });
 }
 

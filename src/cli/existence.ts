@@ -18,7 +18,7 @@ export async function acceptingRefusals(invocation: Invocation, run: () => Promi
   try {
     return await run();
   } catch (error) {
-    const isOverHttp = isRefusal(error) && option.accepts(error.message);
+    const isOverHttp = option.acceptsError(error) || (isRefusal(error) && option.accepts(error.message));
     if (!isOverHttp && !(error instanceof AcceptedRefusal)) throw error;
     if (isOverHttp) {
       const { requireVisibility } = await import('../cluster/visibility.js');
@@ -58,7 +58,11 @@ function givenOption({ command, input }: Invocation) {
   const name = ['if-exists', 'if-not-exists'].find((option) => input.flags[option] === true);
   if (name === undefined) return undefined;
   const flag: ExistenceFlag | undefined = command.flags[name];
-  return { name, accepts: (reason: string) => flag?.accepts?.some((pattern) => pattern.test(reason)) === true };
+  return {
+    name,
+    accepts: (reason: string) => flag?.accepts?.some((pattern) => pattern.test(reason)) === true,
+    acceptsError: (error: unknown) => flag?.acceptsError !== undefined && error instanceof flag.acceptsError,
+  };
 }
 
 const isRefusal = (error: unknown): error is Error =>

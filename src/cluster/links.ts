@@ -5,7 +5,7 @@ import { getParameter, putParameter } from '../api/parameters.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { asRecord } from '../api/shapes.js';
 import { sameArguments } from '../api/topology.js';
-import { CheckFailed, CliError, DataError } from '../errors.js';
+import { AlreadyExists, CheckFailed, CliError, DataError } from '../errors.js';
 import type { PassThroughResult } from '../format/result.js';
 import { hideArgumentDump, hideInBrokerOutput, hideInJson } from '../hide-secrets.js';
 
@@ -38,7 +38,7 @@ export async function declareLink(api: ManagementApi, link: Link, replace: boole
     );
     if (changed.length === 0) return false;
     if (!replace)
-      throw new DataError(`${kind} "${name}" already exists with different settings: ${changed.join(', ')}`, {
+      throw new AlreadyExists(`${kind} "${name}" already exists with different settings: ${changed.join(', ')}`, {
         hint: 'Add --replace to replace it. Nothing was changed.',
       });
   }

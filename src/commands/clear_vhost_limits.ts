@@ -3,7 +3,7 @@ import { mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { DataError } from '../errors.js';
+import { NothingToRemove } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearVhostLimits extends BaseCommand<typeof ClearVhostLimits> {
@@ -13,7 +13,7 @@ export default class ClearVhostLimits extends BaseCommand<typeof ClearVhostLimit
   static override needs: Needs = { via: 'http', tag: 'policymaker' };
   static override hasData = false;
   static override risky = true;
-  static override flags = { vhost, ...ifExists('limits') };
+  static override flags = { vhost, ...ifExists('parameter') };
   static override examples = ['rabbitctl clear_vhost_limits -p shop'];
 
   override banner(): Banner {
@@ -23,7 +23,7 @@ export default class ClearVhostLimits extends BaseCommand<typeof ClearVhostLimit
   async run(): Promise<Result> {
     await mapNotFound(
       deleteVhostLimits(this.cluster.api, this.flags.vhost),
-      (cause) => new DataError(`virtual host "${this.flags.vhost}" has no limits`, { exitCode: 69, cause }),
+      (cause) => new NothingToRemove(`virtual host "${this.flags.vhost}" has no limits`, { exitCode: 69, cause }),
     );
     return nothing;
   }

@@ -3,7 +3,7 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { connectionCloser } from '../cluster/connection-closer.js';
-import { DataError, NotOverHttp } from '../errors.js';
+import { NothingToRemove, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class CloseConnection extends BaseCommand<typeof CloseConnection> {
@@ -17,7 +17,7 @@ export default class CloseConnection extends BaseCommand<typeof CloseConnection>
     connection_pid: text('pid, as list_connections prints it, or the name of the connection'),
     explanation: text('reason sent to the client'),
   };
-  static override flags = ifExists('connection');
+  static override flags = ifExists();
   static override examples = ['rabbitctl close_connection "10.0.0.1:51234 -> 10.0.0.2:5672" "please reconnect"'];
 
   override banner(): Banner {
@@ -31,7 +31,7 @@ export default class CloseConnection extends BaseCommand<typeof CloseConnection>
     const { rabbitmq } = await this.context.version();
     const close = connectionCloser(this.cluster.api, { rabbitmq, explanation, signal: this.context.signal });
     if (connection === '' || !(await close(connection)))
-      throw new DataError(`there is no connection "${connection}", and it is not a valid pid`, { exitCode: 69 });
+      throw new NothingToRemove(`there is no connection "${connection}", and it is not a valid pid`, { exitCode: 69 });
     return nothing;
   }
 }

@@ -20,7 +20,7 @@ import {
 } from '../cli/flags/topology.js';
 import { type DeletionTarget, deleteMatches } from '../cli/support/delete-matches.js';
 import { warnIfClosed } from '../cluster/visibility.js';
-import { DataError, UsageError } from '../errors.js';
+import { type DataError, NothingToRemove, UsageError } from '../errors.js';
 import { AmqpTable, type Properties } from '../format/erlang/term.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -43,7 +43,7 @@ export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
       description: 'regular expression for routing keys; --source and --destination narrow the match',
     }),
     idempotently,
-    ...ifExists('binding'),
+    ...ifExists(),
   };
   static override examples = [
     "rabbitctl delete_binding --source events --destination orders --routing-key 'order.#' --idempotently",
@@ -126,5 +126,5 @@ function noSuchBindingError(key: string, sameKey: readonly Binding[], existing: 
       ? `${sameKey.length === 1 ? 'a binding exists' : 'bindings exist'} with different arguments: ${sameKey.map((binding) => printJson(binding.arguments ?? {})).join(', ')}`
       : routingKeys &&
         `existing routing keys: ${routingKeys.slice(0, 10).join(', ')}${routingKeys.length > 10 ? ', …' : ''}`;
-  return new DataError(`There is no such binding with routing key "${key}"`, hint === undefined ? {} : { hint });
+  return new NothingToRemove(`There is no such binding with routing key "${key}"`, hint === undefined ? {} : { hint });
 }

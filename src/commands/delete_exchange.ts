@@ -8,7 +8,7 @@ import { idempotently, pattern } from '../cli/flags/topology.js';
 import { type DeletionTarget, deleteMatches } from '../cli/support/delete-matches.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { warnIfClosed } from '../cluster/visibility.js';
-import { DataError, UsageError } from '../errors.js';
+import { NothingToRemove, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
@@ -27,7 +27,7 @@ export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
       description: 'regular expression for exchange names; built-in exchanges never match',
     }),
     idempotently,
-    ...ifExists('exchange'),
+    ...ifExists(),
   };
   static override examples = [
     'rabbitctl delete_exchange events -p shop --idempotently',
@@ -83,5 +83,5 @@ async function deleteOne(
   if (flags.idempotently) return warnIfClosed(api, vhost, note);
   // Rule out a wrong path prefix, for which RabbitMQ returns the same 404.
   await whoAmI(api);
-  throw new DataError(`There is no exchange "${name}" in virtual host "${vhost}"`);
+  throw new NothingToRemove(`There is no exchange "${name}" in virtual host "${vhost}"`);
 }

@@ -1,39 +1,39 @@
+import { AlreadyExists, type DataError, NothingToRemove } from '../../errors.js';
 import { type Flag, flag, rabbitctlOnly } from './input.js';
 
-// Each pattern matches the start of a refusal: rabbitctl's own over HTTP, and that of the node tools in every version.
+// Each pattern matches the start of a refusal of the server, or of the node tools in every version, whose words rabbitctl
+// repeats over HTTP. A refusal in rabbitctl's own words has a class instead.
 
 const absent = {
   vhost: /^Virtual host '.*' does not exist|^\W*(error\W+)?no_such_vhost\b/s,
   user: /^User .* does not exist|^\W*(error\W+)?no_such_user\b/s,
   queue:
     /^(Queue not found|No such queue was found|queue '.*' was not found|Object \(.*\) was not found)|^\W*(error\W+)?not_found\b/s,
-  exchange: /^There is no exchange /,
-  binding: /^There is no such binding /,
   parameter: /^Parameter does not exist/,
-  limits: /^Parameter does not exist|^virtual host ".*" has no limits$/s,
   shovel: /^Shovel with the given name was not found/,
   superStream: /^\W*(error\W+)?stream_not_found\b/,
-  connection: /^there is no connection "/,
   node: /^\W*((error|failed_to_remove_node\W+[^\s,]+)\W+)*(not_a_cluster_node\b|The node selected is not in the cluster)/,
 } as const;
 
 const present = {
   user: /^User .* already exists|^\W*(error\W+)?user_already_exists\b/s,
-  declared:
-    /^(inequivalent arg |cannot obtain exclusive access |(queue|exchange) ".*" already exists with different properties)/s,
-  link: /^(shovel|upstream) ".*" already exists with different settings/s,
+  declared: /^(inequivalent arg |cannot obtain exclusive access )/,
   member: /^\W*(error\W+)?already_(a_)?member\b/,
   superStream: /^(\W*reference_already_exists\W+(c")?)?there is already an exchange named /,
 } as const;
 
 /** A switch that turns some refusals into success. */
-export type ExistenceFlag = Flag & { readonly accepts?: readonly RegExp[] };
+export type ExistenceFlag = Flag & {
+  readonly accepts?: readonly RegExp[];
+  readonly acceptsError?: typeof DataError;
+};
 
 /** --if-exists for a command that deletes. An object is also absent if its virtual host is. */
-export const ifExists = (object: keyof typeof absent) => ({
+export const ifExists = (object?: keyof typeof absent) => ({
   'if-exists': {
     ...rabbitctlOnly(flag('succeed if there is nothing to remove')),
-    accepts: [absent[object], absent.vhost],
+    accepts: [...(object === undefined ? [] : [absent[object]]), absent.vhost],
+    acceptsError: NothingToRemove,
   },
 });
 
@@ -41,7 +41,7 @@ export const ifExists = (object: keyof typeof absent) => ({
 export const ifNotExists = (object?: keyof typeof present) => ({
   'if-not-exists': {
     ...rabbitctlOnly(flag('succeed and change nothing if it already exists')),
-    accepts: object === undefined ? [] : [present[object]],
+    ...(object !== undefined && { accepts: [present[object]], acceptsError: AlreadyExists }),
   },
 });
 
