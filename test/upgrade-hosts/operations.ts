@@ -89,6 +89,9 @@ function operations(lab: () => Lab, release: string): void {
     await killedIn('import', ...all);
     expectDone(await command('create-cluster', 'resume'));
     await expectMembers(one, two, three);
+    // A node that writes its metadata to deleted files loses it at the next restart.
+    const deleted = 'ls -l /proc/$(pgrep -o beam.smp)/fd | grep "/coordination/.*(deleted)"';
+    for (const host of [two, three]) expect((await host.run(['sh', '-c', deleted])).stdout).toBe('');
     const cookies = await Promise.all([one, two, three].map((host) => host.run(['sh', '-c', cookieFacts])));
     expect(new Set(cookies.map(({ stdout }) => stdout)).size).toBe(1);
     expect(cookies[0]?.stdout).toContain('rabbitmq 400');
@@ -103,7 +106,6 @@ function operations(lab: () => Lab, release: string): void {
     });
   });
 
-  // A reset of Khepri's leader can end in the same state.
   test.runIf(release === '4.2.5')('remove-node: removes a reachable member that has lost its data', async () => {
     const [one, two, three, four] = hosts;
     await toolSays(four, 'join_cluster', one.node);

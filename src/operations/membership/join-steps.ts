@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { commandToType } from '../../advice.js';
+import { listFeatureFlags } from '../../api/feature-flags.js';
 import { joinNames, queueNames } from '../../checks/finding.js';
 import { inspectMachine, readNodeData } from '../../checks/survey/joining-and-leaving.js';
 import { isApplicationRunning, viewFrom } from '../../checks/views.js';
@@ -61,9 +62,16 @@ const reset: Step<JoinFacts> = {
     if ((await readJoinFacts(context)).isMember) {
       throw new Paused('reset', `${member.name} became a member in the meantime`, { node: member.name });
     }
-    await runStepTool(context, member, 'rabbitmqctl', 'reset');
+    // With Khepri, join_cluster resets the node. After a separate reset, 4.2.5 deletes the files of its open metadata
+    // store during the join, and comes back from its next restart as an empty node outside the cluster.
+    if (!(await usesKhepri(context))) await runStepTool(context, member, 'rabbitmqctl', 'reset');
   },
 };
+
+async function usesKhepri({ member, engine }: NodeContext): Promise<boolean> {
+  const flags = await engine.fromPeers(member, (peer) => listFeatureFlags(peer.node.api));
+  return flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
+}
 
 /**
  * Throws Paused if a client has declared a queue since planning. A node that this run installed has only the queues

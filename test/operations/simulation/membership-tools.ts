@@ -73,6 +73,7 @@ function join(
   after: (ms: number, effect: () => Partial<Output>) => Begun,
 ): Begun | Partial<Output> {
   if (!node.appStopped) return { code: 64, stderr: 'Error: this command requires the app to be stopped' };
+  if (world.shape.khepri) node.ownQueues = [];
   if (node.ownQueues.length > 0) world.violated(`${node.name} joins with data`);
   if (isMember) return { code: 69, stderr: 'Error: already_member' };
   if (node.mishaps.delete('join-fails')) return { code: 69, stderr: 'Error: inconsistent_cluster' };

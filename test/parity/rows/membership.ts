@@ -4,12 +4,16 @@ import { ctl, get, type Row, type Step, shell, type ToolStep } from '../row.js';
 const on = (host: number, ...run: string[]): ToolStep => ({ run, host });
 const running = ctl('eval', 'rabbit:is_running().');
 const members = on(1, 'cluster_status', '--formatter', 'json');
-const blank: readonly Step[] = [on(2, 'stop_app'), on(2, 'reset')];
+/** On 4.2, a reset leaves Ra running, and a join then deletes its open files (docs/data-safety.md). */
+const stopRa = 'lists:prefix("4.2.", rabbit_misc:version()) andalso [application:stop(A) || A <- [khepri, ra]].';
+export const afterReset = (host: number): Step => on(host, 'eval', stopRa);
+const blank: readonly Step[] = [on(2, 'stop_app'), on(2, 'reset'), afterReset(2)];
 /** Works from any state: Mnesia needs a forced reset for a forgotten member, and Khepri has none. */
 export const emptied: readonly Step[] = [
   { ...on(2, 'stop_app'), mayFail: true },
   { ...on(2, 'reset'), mayFail: true },
   { ...on(2, 'force_reset'), mayFail: true },
+  afterReset(2),
 ];
 /** Makes the second node a stopped member, even if its cluster has just forgotten it. */
 const rejoined: readonly Step[] = [
@@ -31,6 +35,7 @@ export const ensureJoined = shell(
   rabbitmqctl -q stop_app
   rabbitmqctl -q -n rabbit@HOST1 forget_cluster_node rabbit@HOST2 || :
   rabbitmqctl -q reset || rabbitmqctl -q force_reset
+  rabbitmqctl -q eval '${stopRa}'
   rabbitmqctl -q join_cluster rabbit@HOST1 && rabbitmqctl -q start_app`,
 );
 

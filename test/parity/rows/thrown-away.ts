@@ -1,5 +1,6 @@
 import type { Mask } from '../masks.js';
 import { type Row, type Step, shell, type ToolStep } from '../row.js';
+import { afterReset } from './membership.js';
 
 const on = (host: number, ...run: string[]): ToolStep => ({ run, host });
 /** Restarts the third node if needed, which restores the shared cookie that earlier rows changed. */
@@ -18,6 +19,7 @@ const joined: readonly Step[] = [
   { ...on(3, 'reset'), mayFail: true },
   { ...on(3, 'force_reset'), mayFail: true },
   upAgain,
+  afterReset(3),
   on(3, 'join_cluster', 'rabbit@HOST1'),
 ];
 const stoppedMember = [blankAgain, ...joined, on(3, 'start_app'), shell(3, 'systemctl stop rabbitmq-server')];
