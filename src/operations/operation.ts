@@ -22,7 +22,8 @@ import { historyColumns, historyRows, runReport, runReportJson, runReportText } 
 import { openRunsOf, type RecordedRun, runsOf, stateDirectory, unfinishedRun } from './records/journal.js';
 import { installsFirstNode, type Plan } from './records/plan.js';
 import { abortRun } from './runner/abort-run.js';
-import { changedOptionsOf, fixedOptionsIn, resumeRun } from './runner/resume-run.js';
+import { changedOptionsOf, fixedOptionsIn } from './runner/changed-options.js';
+import { resumeRun } from './runner/resume-run.js';
 import { showPlan, startRun } from './runner/start-run.js';
 import { showStatus } from './runner/status.js';
 

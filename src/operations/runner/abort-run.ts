@@ -11,8 +11,10 @@ import { isMachineFailure } from '../nodes/unreachable.js';
 import { exitCodeOf } from '../records/event.js';
 import type { NodePlan, Plan } from '../records/plan.js';
 import { release } from '../steps/after-nodes.js';
+import { nothingChanged } from './changed-options.js';
+import { lockMachine } from './lock-machine.js';
 import { procedureOf } from './procedures.js';
-import { confirmPrograms, findResumableRun, lockMachine, notePrograms, nothingChanged } from './resume-run.js';
+import { confirmPrograms, findResumableRun, notePrograms } from './resumable-run.js';
 
 /**
  * Aborts a run: returns half-done nodes to service as they were, leaves finished nodes alone and releases the lock.

@@ -20,8 +20,8 @@ import { nothingToDo, type Plan } from '../records/plan.js';
 import { checkReplacementIsNew } from '../replace-node/procedure.js';
 import { missingTrialWarnings, trialVerdicts } from '../trial/upgrade-trial.js';
 import { execute } from './execute.js';
+import { lockMachine } from './lock-machine.js';
 import { procedureOf } from './procedures.js';
-import { lockMachine } from './resume-run.js';
 
 /**
  * Plans a run, prints the plan, asks for confirmation and executes it. Changes nothing if there is a blocker or the

@@ -5,7 +5,7 @@ import { CliError } from '../../../src/errors.js';
 import type { RunConsole } from '../../../src/operations/engine/engine.js';
 import type { RunEvent } from '../../../src/operations/records/event.js';
 import { abortRun } from '../../../src/operations/runner/abort-run.js';
-import type { ChangedOptions } from '../../../src/operations/runner/resume-run.js';
+import type { ChangedOptions } from '../../../src/operations/runner/changed-options.js';
 import { resumeRun } from '../../../src/operations/runner/resume-run.js';
 import { startRun } from '../../../src/operations/runner/start-run.js';
 import { showStatus } from '../../../src/operations/runner/status.js';

@@ -1,0 +1,69 @@
+import { withoutQueues } from '../../checks/survey/baseline.js';
+import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
+import type { Engine } from '../engine/engine.js';
+import { type OperationFlags, overridesOf, timeoutsOf } from '../options/operation-flags.js';
+import type { RunEvent } from '../records/event.js';
+import type { Plan } from '../records/plan.js';
+
+/** The run options that `resume` and `abort` may change. */
+export type ChangedOptions = Pick<RunOptions, 'timeouts' | 'overrides'>;
+
+export const nothingChanged: ChangedOptions = { timeouts: {}, overrides: [] };
+
+/** Reads the changed options from the flags. Throws UsageError for an unknown state. */
+export const changedOptionsOf = (flags: Partial<OperationFlags>): ChangedOptions => ({
+  timeouts: timeoutsOf(flags['state-timeout'] ?? {}),
+  overrides: overridesOf(flags),
+});
+
+/** Options that are fixed when a run is planned, with their defaults. */
+const fixedOptions: Partial<OperationFlags> = {
+  ...{ install: false, 'install-version': undefined, erlang: undefined, ram: false },
+  ...{ to: undefined, nodes: undefined, canary: undefined, soak: undefined, 'backup-dir': undefined },
+  ...{ 'cold-backup': false, 'hook-before': undefined, 'hook-after': undefined, 'hook-on': 'local' },
+  ...{ packages: 'auto', 'install-command': undefined, 'stage-command': undefined, 'stop-command': undefined },
+  ...{ 'start-command': undefined, 'version-command': undefined, 'commands-on': 'node', hold: false },
+  ...{ 'parallel-stage': 5, 'feature-flags': 'ask', khepri: false, 'sync-mirrors': false, 'with-replicas': false },
+  ...{ trial: false, 'skip-trial': false, 'all-at-once': false, 'drain-queues': false },
+};
+
+/** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */
+export const fixedOptionsIn = (flags: Partial<OperationFlags>): readonly string[] =>
+  Object.entries(fixedOptions).flatMap(([name, defaultValue]) => {
+    const value = flags[name as keyof OperationFlags];
+    return value === undefined || value === defaultValue ? [] : [`--${name}`];
+  });
+
+/**
+ * Applies the option changes of earlier `resume` calls (from the journal) and of this call to the plan. Drops from the
+ * baseline the queues that the operator confirmed as deleted on purpose.
+ */
+export function withChangedOptions(plan: Plan, events: readonly RunEvent[], changed: ChangedOptions): Plan {
+  const { options } = plan;
+  const timeouts = events.map((event) => (event.event === 'note' ? event.timeouts : undefined));
+  const overrides = events.flatMap((event) =>
+    event.event === 'override' && event.queues === undefined ? [event.override as Override] : [],
+  );
+  const accepted = events.flatMap((event) => (event.event === 'override' ? (event.queues ?? []) : []));
+  const gone = accepted.map(({ vhost, name }) => `${vhost}\0${name}`);
+  return {
+    ...plan,
+    ...(plan.baseline !== undefined && { baseline: withoutQueues(plan.baseline, gone) }),
+    options: {
+      ...options,
+      timeouts: Object.assign({}, options.timeouts, ...timeouts, changed.timeouts) as RunOptions['timeouts'],
+      overrides: [...new Set([...options.overrides, ...overrides, ...changed.overrides])],
+    },
+  };
+}
+
+/** Journals the changed options for later calls of `resume`. */
+export function journalChangedOptions(engine: Engine, { timeouts, overrides }: ChangedOptions): void {
+  const limits = Object.entries(timeouts).map(([state, seconds]) => `${state}=${seconds}`);
+  if (limits.length > 0) {
+    engine.emit({ event: 'note', message: `--state-timeout ${limits.join(',')} was given to resume`, timeouts });
+  }
+  for (const override of overrides) {
+    engine.emit({ event: 'override', override, message: `--allow-${override} was given to resume` });
+  }
+}

@@ -1,0 +1,134 @@
+import { commandToType } from '../../advice.js';
+import { getGlobalParameter } from '../../api/parameters.js';
+import {
+  heartbeatIntervalMs,
+  isDeadHere,
+  type LockRecord,
+  lockParameter,
+  lockRecordOf,
+} from '../../cluster/runs/lock-record.js';
+import { commandOf, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { CheckFailed, Interrupted, Locked } from '../../errors.js';
+import { visible } from '../../format/visible.js';
+import { hideSecrets } from '../../hide-secrets.js';
+import { quoteWords } from '../../ssh/quote.js';
+import type { Engine, RunConsole } from '../engine/engine.js';
+import { readClusterLock, readStoredPlan } from '../lock/read-lock.js';
+import { lockedBy } from '../lock/run-lock.js';
+import {
+  newRunId,
+  type RecordedRun,
+  recordedRuns,
+  throwNoRun,
+  unfinishedRun,
+  withProgress,
+} from '../records/journal.js';
+import type { Plan } from '../records/plan.js';
+import { nothingChanged, withChangedOptions } from './changed-options.js';
+import { claimWithLock, claimWithoutLock } from './status.js';
+
+export interface ResumableRun {
+  readonly run: string;
+  /** Includes the progress known to this machine. */
+  readonly plan: Plan;
+  /** Describes the hooks and custom commands of a plan that does not come from the local journal. */
+  readonly programs?: readonly string[];
+}
+
+/**
+ * Returns the run to resume, after ensuring that no other process owns it. `adopted` is the plan of unfinished work that
+ * the cluster records without a lock; it gets a new run. Throws like `resumeRun`.
+ */
+export async function findResumableRun(
+  console: RunConsole,
+  kind: RunKind,
+  takeOver: boolean,
+  changed = nothingChanged,
+  adopted?: Plan,
+): Promise<ResumableRun> {
+  const { cluster, stateDirectory } = console;
+  const { names, held } = await readClusterLock(cluster, kind);
+  const updatePlan = (plan: Plan, recorded: RecordedRun | undefined, lock: LockRecord | undefined) =>
+    withChangedOptions(withProgress(plan, recorded, lock), recorded?.events ?? [], changed);
+  if (held === undefined) {
+    if (adopted !== undefined) return { run: newRunId(console.clock.now()), plan: adopted };
+    const recorded = unfinishedRun(stateDirectory, kind, { cluster: cluster.name, members: names });
+    if (recorded === undefined) return throwNoRun(kind, noRunHint(kind));
+    if (!takeOver && (await claimWithoutLock(console, recorded)) === 'gone') throw missingLockError(recorded);
+    return { run: recorded.run, plan: updatePlan(recorded.plan, recorded, undefined) };
+  }
+  if (held.kind !== kind) throw lockedBy(held);
+  const recorded = recordedRuns(stateDirectory).find(({ run }) => run === held.run);
+  if (!takeOver && claimWithLock(held, recorded) !== 'ours') throw lockedBy(held);
+  if (takeOver) await assertOwnerGone(console, held, names);
+  const plan = updatePlan(recorded?.plan ?? (await readStoredPlan(console.cluster, held)), recorded, held);
+  return { run: held.run, plan, ...(recorded === undefined && { programs: describePrograms(plan.options) }) };
+}
+
+function describePrograms({ hookBefore, hookAfter, commands }: RunOptions): readonly string[] {
+  const line = (option: string, argv: readonly string[] | undefined, where: string | undefined) =>
+    argv ? [visible(`--${option}, on ${where === 'local' ? 'this machine' : 'the nodes'}: ${quoteWords(argv)}`)] : [];
+  return [
+    ...line('hook-before', hookBefore?.argv, hookBefore?.where),
+    ...line('hook-after', hookAfter?.argv, hookAfter?.where),
+    ...(['stage', 'stop', 'install', 'start', 'version'] as const).flatMap((name) =>
+      line(`${name}-command`, commands?.[name], commands?.where === 'node' ? 'node' : 'local'),
+    ),
+  ];
+}
+
+/** Asks before a stored plan's programs run. Call it before inspecting a node, which runs the version command. */
+export async function confirmPrograms(console: RunConsole, { run, programs = [] }: ResumableRun): Promise<boolean> {
+  if (programs.length === 0) return true;
+  const lines = [`The stored plan of run ${visible(run)} has these programs:`, ...programs.map((line) => `  ${line}`)];
+  // Without a terminal the question becomes an error, which hides whatever looks like a secret.
+  const text = lines.join('\n');
+  if (!console.person && hideSecrets(text) !== text)
+    lines.push(
+      'Parts of these programs are hidden. Run this command on a terminal to read them before you allow them.',
+    );
+  if (await console.confirm([...lines, 'Allow them to run?'].join('\n'))) return true;
+  console.print('Nothing was changed: the run is still open.\n');
+  return false;
+}
+
+/** Shows and journals a stored plan's programs, even if the run skipped the question. */
+export function notePrograms(engine: Engine, { programs = [] }: ResumableRun): void {
+  for (const line of programs) engine.emit({ event: 'note', message: `the stored plan has ${line}` });
+}
+
+/** The hint when there is no run to resume. A new run detects the work already done. */
+const noRunHint = (kind: RunKind): string =>
+  mayBeStopped(kind)
+    ? `While a cluster is stopped, only the machine that started a run has a record of it. Start a new run: ${commandToType(kind)}`
+    : kind === 'restore'
+      ? 'To continue an interrupted restore with --data, repeat the command instead of using resume. The history subcommand lists past runs.'
+      : 'The history subcommand lists past runs.';
+
+/** The local journal is stale: the cluster may have changed a lot since that run. */
+function missingLockError({ run, plan }: RecordedRun): CheckFailed {
+  return new CheckFailed(`the lock of run ${run} is gone from the cluster`, {
+    hint: `Another account or machine ended the run, or the lock was removed. Start a new run. Only if you are certain that the run is unfinished: ${commandToType(commandOf[plan.options.kind], ['resume'], { 'take-over': true })}`,
+  });
+}
+
+/** Throws Locked if the owner's heartbeat counter still increases. This is independent of clock differences. */
+async function assertOwnerGone(
+  { cluster, clock, signal }: RunConsole,
+  held: LockRecord,
+  names: readonly string[],
+): Promise<void> {
+  if (held.paused || isDeadHere(held)) return;
+  await clock.sleep(heartbeatIntervalMs * 2.5, signal).catch((error: unknown) => {
+    throw signal.aborted ? new Interrupted('interrupted: nothing was changed', { cause: error }) : error;
+  });
+  const now =
+    held.kind === 'upgrade-all-at-once'
+      ? (await readClusterLock(cluster, held.kind)).held
+      : lockRecordOf(await getGlobalParameter(cluster.api, lockParameter), names);
+  if (now === undefined || now.beat === held.beat) return;
+  throw new Locked(`run ${held.run} is still active: ${held.owner.user} on ${held.owner.host} is running it`, {
+    hint: 'Stop that process first (it pauses at a resumable point), then take over.',
+  });
+}
