@@ -4,13 +4,12 @@ import { spawn } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { batchScheduling, largerPages } from './kernel-settings.mjs';
+import { batchScheduling } from './batch-scheduling.mjs';
 import { prepare, root } from './prepare.mjs';
 
 // Only a whole tier has a time budget to report.
 if (process.argv.length === 2) process.env.RABBITCTL_TESTS_STARTED ??= String(Date.now() / 1000);
 await prepare();
-process.once('exit', largerPages());
 batchScheduling();
 const child = spawn(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', ...process.argv.slice(2)], {
   cwd: root,

@@ -1,11 +1,12 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { pullPlug, unmountRoot } from './container.js';
+import { fitInotifyLimit } from './inotify-limit.js';
 import { allRecords, isLeftBehind, type LabRecord, readRecord } from './lab-record.js';
 import { withLock } from './lock.js';
-import { removeBridge, removeHostNetwork } from './network.js';
+import { countHosts, removeBridge, removeHostNetwork } from './network.js';
 import { labPlaces, labRoot } from './places.js';
-import type { Report } from './report.js';
+import { type Report, reportToStderr } from './report.js';
 
 /** Stops a lab's hosts and removes their networks and files. Does nothing if the lab is already down. */
 export async function takeDown(lab: LabRecord): Promise<void> {
@@ -17,6 +18,7 @@ export async function takeDown(lab: LabRecord): Promise<void> {
       await removeHostNetwork(name);
     }
     await removeBridge(lab.prefix);
+    await fitInotifyLimit(countHosts, reportToStderr);
     // Removes the record last, so that a second attempt can finish an interrupted cleanup.
     rmSync(labPlaces(lab.prefix).directory, { recursive: true });
   });

@@ -4,16 +4,16 @@ import { makeCertificates } from './certificates.js';
 import { boot, mountRoot } from './container.js';
 import { installMissing, labUnavailable } from './debian-packages.js';
 import { clearLeftBehind, takeDown } from './down.js';
+import { fitInotifyLimit } from './inotify-limit.js';
 import { makeLoginKey, writeLabFiles } from './lab-files.js';
 import { LabHost } from './lab-host.js';
 import { allRecords, type HostRecord, type LabRecord, readRecord, thisProcess, writeRecord } from './lab-record.js';
 import { withLock } from './lock.js';
-import { addBridge, addHostNetwork, bridgeExists, freeSubnet } from './network.js';
+import { addBridge, addHostNetwork, bridgeExists, countHosts, freeSubnet } from './network.js';
 import { labPlaces } from './places.js';
 import { disableBroker, provision } from './provision.js';
 import { type Report, reportToStderr, stopwatch } from './report.js';
 import { endWithThisProcess } from './watcher.js';
-import { raiseInotifyLimit } from './watches.js';
 
 export interface LabOptions {
   /** A Debian release (bullseye, bookworm, trixie, forky) or a repacked series (3.12, 3.13, 4.1, 4.2). */
@@ -71,7 +71,6 @@ export async function upLab(options: LabOptions): Promise<Lab> {
   const report = options.report ?? reportToStderr;
   await installMissing(['mmdebstrap', 'systemd-container', 'iproute2', 'openssh-client', 'openssl'], report);
   await clearLeftBehind(report);
-  raiseInotifyLimit(report);
   const base = await baseSystem(options.suite, report);
   const record = await claim(options, base);
   const stopWatching = endWithThisProcess('lab', record.prefix, record.id);
@@ -133,6 +132,7 @@ async function start(lab: LabRecord, report: Report, bare: boolean): Promise<voi
     await addHostNetwork(lab.prefix, host.name, host.address);
   }
   writeLabFiles(lab);
+  await fitInotifyLimit(countHosts, report);
   await Promise.all(
     lab.hosts.map(async (record) => {
       const seconds = stopwatch();

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { run, tryRun } from './child-process.js';
 
 /** Labs get 10.213.0.0/24, 10.213.1.0/24 and so on; this machine is .1 in each. */
@@ -44,6 +44,10 @@ export async function removeHostNetwork(host: string): Promise<void> {
   await removeLink(name);
   if (existsSync(`/run/netns/${name}`)) await run(['ip', 'netns', 'delete', name]);
 }
+
+/** Counts the hosts of all labs on this machine, in whichever directory. */
+export const countHosts = (): number =>
+  existsSync('/run/netns') ? readdirSync('/run/netns').filter((name) => name.startsWith(namespaceOf(''))).length : 0;
 
 export async function removeBridge(prefix: string): Promise<void> {
   await removeLink(bridgeOf(prefix));
