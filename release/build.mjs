@@ -1,7 +1,9 @@
 // npm run build: bundles src/ into dist/, which bin/run.js runs. `npm run check` checks the types.
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { billOfMaterials } from './bill-of-materials.mjs';
 import { buildInfo } from './build-info.mjs';
 import { bundle } from './bundle.mjs';
 import { entryOf } from './entry.mjs';
@@ -28,4 +30,5 @@ const files = await Promise.all([
   ),
 ]);
 writeFileSync(`${dist}/licences.txt`, licencesOf(root, files.flat()));
+writeFileSync(`${dist}/bom.cdx.json`, billOfMaterials(root, files.flat()));
 writeFileSync(`${dist}/build.json`, `${JSON.stringify(info)}\n`);

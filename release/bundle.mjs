@@ -39,7 +39,9 @@ export async function bundle(root, { entry, outfile, info, beside = [] }) {
     metafile: true,
     logLevel: 'error',
   });
-  return Object.keys(metafile.inputs);
+  // esbuild also reads files of which it keeps nothing.
+  const inputs = Object.values(metafile.outputs).flatMap((output) => Object.entries(output.inputs));
+  return inputs.filter(([, { bytesInOutput }]) => bytesInOutput > 0).map(([file]) => file);
 }
 
 /** The programs for the nodes, by their path below src/ (src/ssh/script.ts). */

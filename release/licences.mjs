@@ -3,9 +3,14 @@ import { resolve } from 'node:path';
 
 /** Returns the licence texts of the npm packages that the bundled `files` belong to. */
 export function licencesOf(root, files) {
-  const directories = new Set(files.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? []));
-  const parts = new Set([...directories].map((directory) => licenceOf(resolve(root, directory))).sort());
+  const parts = new Set(packagesOf(root, files).map(licenceOf).sort());
   return `Inside rabbitctl are parts of these packages.\n\n${[...parts].join(`\n${'-'.repeat(70)}\n\n`)}`;
+}
+
+/** Returns the directories of the npm packages that the bundled `files` belong to. */
+export function packagesOf(root, files) {
+  const directories = new Set(files.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? []));
+  return [...directories].map((directory) => resolve(root, directory));
 }
 
 function licenceOf(directory) {

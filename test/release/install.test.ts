@@ -32,6 +32,17 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the npm package', { timeout }, () =>
     for (const name of ['@oclif/core', 'ssh2', 'undici']) expect(licences).toContain(`\n${name} `);
   });
 
+  it('lists its bundled libraries in CycloneDX, with the locked versions', () => {
+    const read = (path: string) => JSON.parse(readFileSync(path, 'utf8'));
+    const { bomFormat, components } = read(join(fromTarball, 'rabbitctl/dist/bom.cdx.json'));
+    const { packages } = read(join(repository, 'package-lock.json'));
+    const purls: readonly string[] = components.map(({ purl }: { purl: string }) => purl);
+    expect(bomFormat).toBe('CycloneDX');
+    for (const name of ['@oclif/core', 'ssh2', 'undici', 'asn1'])
+      expect(purls).toContain(`pkg:npm/${name.replace('@', '%40')}@${packages[`node_modules/${name}`].version}`);
+    expect(purls.filter((purl) => /\/(vitest|esbuild|typescript|cpu-features)@/.test(purl))).toEqual([]);
+  });
+
   it('works when installed from a git URL', async () => {
     await smokeTest(await install('git', `git+file://${repository}`), process.execPath);
   });
