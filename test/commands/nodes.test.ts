@@ -6,6 +6,7 @@ import clusterStatus from '../../src/commands/cluster_status.js';
 import forceReset from '../../src/commands/force_reset.js';
 import forgetClusterNode from '../../src/commands/forget_cluster_node.js';
 import logTail from '../../src/commands/log_tail.js';
+import logTailStream from '../../src/commands/log_tail_stream.js';
 import onNode from '../../src/commands/on-node.js';
 import ping from '../../src/commands/ping.js';
 import reset from '../../src/commands/reset.js';
@@ -74,6 +75,11 @@ describe('check_alarms', () => {
 
 it('status uses the node tool unless that is forbidden', async () => {
   expect((await runCommand(status, { flags: { unit: 'gb' } })).error).toBeInstanceOf(NotOverHttp);
+});
+
+it('log_tail_stream runs the node tool without a time limit', async () => {
+  const { seen, passed } = await runCommand(logTailStream);
+  expect([seen, passed, logTailStream.endless]).toEqual([[], [undefined], true]);
 });
 
 it('cluster_status uses the node tool for the full Erlang term', async () => {
