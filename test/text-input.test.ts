@@ -1,23 +1,16 @@
 import { isUtf8 } from 'node:buffer';
 import { gzipSync } from 'node:zlib';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeChunks, decodeText, utf8Chunks } from '../src/text-input.js';
 import { decodeAsciiFormat, decodeLines, decodeLogLines, readText } from '../src/text-lines.js';
-import { type Random, random } from './operations/simulation/random.js';
+import { between, inChunks, position, seeded, textOf } from './properties.js';
 import { encodings, savedForms, utf16 } from './saved-text.js';
 
 const source = { name: 'a.txt' };
-const seeds = Array.from({ length: 100 }, (_, seed) => seed);
-const drawText = (draw: Random): string =>
-  `ab${Array.from({ length: draw.whole(0, 30) }, () => draw.pick([...'a "\nö€一ਊ🐇\ufffd'])).join('')}z`;
-
-function* cut(bytes: Buffer, draw: Random): Generator<Buffer> {
-  for (let start = 0; start < bytes.length; ) {
-    const end = start + draw.whole(0, 5);
-    yield bytes.subarray(start, end);
-    start = end;
-  }
-}
+const anyText = textOf([...'a "\nö€一ਊ🐇\ufffd'], 30).map((text) => `ab${text}z`);
+/** Chunks may be empty. */
+const chunkSizes = fc.tuple(fc.array(between(0, 5)), between(1, 5)).map(([first, last]) => [...first, last]);
 
 async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   const collected: T[] = [];
@@ -27,23 +20,30 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
 
 describe('text', () => {
   it.each(Object.entries(encodings))('in %s decodes the same whole and in random chunks', async (_, encode) => {
-    for (const draw of seeds.map(random)) {
-      const text = drawText(draw);
+    const property = fc.asyncProperty(anyText, chunkSizes, async (text, sizes) => {
       expect(decodeText(encode(text), source)).toBe(text);
-      expect(Buffer.concat(await all(utf8Chunks(cut(encode(text), draw), source))).toString()).toBe(text);
-    }
+      expect(Buffer.concat(await all(utf8Chunks(inChunks(encode(text), sizes), source))).toString()).toBe(text);
+    });
+    await fc.assert(property, seeded(100));
   });
 
   it('with a damaged byte is refused with the line number, unless it is still valid UTF-8', async () => {
-    for (const draw of seeds.map(random)) {
-      const bytes = Buffer.from(drawText(draw));
-      const at = draw.whole(2, bytes.length - 1);
-      bytes[at] = draw.whole(0x80, 0xff);
-      const read = all(decodeChunks(cut(bytes, draw), source));
-      const line = bytes.toString('latin1', 0, at).split('\n').length;
-      if (isUtf8(bytes)) expect((await read).join('')).toBe(bytes.toString());
-      else await expect(read).rejects.toThrow(`a.txt is not valid UTF-8 in line ${line}:`);
-    }
+    const property = fc.asyncProperty(
+      anyText,
+      chunkSizes,
+      position,
+      between(0x80, 0xff),
+      async (text, sizes, place, byte) => {
+        const bytes = Buffer.from(text);
+        const at = 2 + (place % (bytes.length - 2));
+        bytes[at] = byte;
+        const read = all(decodeChunks(inChunks(bytes, sizes), source));
+        const line = bytes.toString('latin1', 0, at).split('\n').length;
+        if (isUtf8(bytes)) expect((await read).join('')).toBe(bytes.toString());
+        else await expect(read).rejects.toThrow(`a.txt is not valid UTF-8 in line ${line}:`);
+      },
+    );
+    await fc.assert(property, seeded(100));
   });
 
   it.each([
@@ -69,12 +69,12 @@ describe('text', () => {
 
 describe('lines', () => {
   it.each(savedForms)('in %s decode the same in random chunks', async (_, save) => {
-    for (const draw of seeds.map(random)) {
-      const text = drawText(draw);
-      const bytes = save(draw.chance(0.5) ? text : `${text}\n`);
+    const property = fc.asyncProperty(anyText, chunkSizes, fc.boolean(), async (text, sizes, isOpen) => {
+      const bytes = save(isOpen ? text : `${text}\n`);
       for (const decode of [decodeLines, decodeLogLines])
-        expect(await all(decode(cut(bytes, draw), source))).toEqual(text.split('\n'));
-    }
+        expect(await all(decode(inChunks(bytes, sizes), source))).toEqual(text.split('\n'));
+    });
+    await fc.assert(property, seeded(100));
   });
 
   it.each(['half \xc3', '\0\0\0\0'])('of a log may be torn only at its end: %j', async (torn) => {

@@ -1,8 +1,10 @@
 import { execFileSync } from 'node:child_process';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { splitCommandLine } from '../../src/cli/bridge.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { programArgv } from '../program.js';
+import { seeded, textOf } from '../properties.js';
 import { broker } from './broker.js';
 import { run, table } from './world.js';
 
@@ -91,21 +93,22 @@ describe('rabbitmqctl syntax that oclif lacks', () => {
 
 it('any value and any argument reach the command and the node tool unchanged', async () => {
   const pieces = ['-', '--', '=', '_', 'n', 'q', 'no-', 'help', 'true', ' ', '\n', ',', '"', '5', 'é', '🐇'];
-  let seed = 21;
-  const below = (limit: number) => {
-    seed = (seed * 48_271) % 2_147_483_647;
-    return seed % limit;
-  };
-  const word = () => Array.from({ length: below(5) }, () => pieces[below(pieces.length)]).join('');
-  for (let round = 0; round < 1000; round++) {
-    const [vhost, name] = [word(), word()];
-    const option = `${['--vhost', '-p'][below(2)]}=${vhost}`;
-    // The tool reads a separate word that starts with a dash as an option, unless it is a number.
-    const forwarded = /^-(?!\d+$)/.test(vhost) ? [`--vhost=${vhost}`] : ['--vhost', vhost];
-    expect(await parse(['clear_policy', `--vhost=${word()}`, option, '--', name])).toMatchObject({
-      flags: { vhost },
-      args: { name },
-      forward: [...forwarded, ...(name.startsWith('-') ? ['--'] : []), name],
-    });
-  }
+  const word = textOf(pieces, 4);
+  const property = fc.asyncProperty(
+    word,
+    word,
+    word,
+    fc.constantFrom('--vhost', '-p'),
+    async (earlier, vhost, name, spelling) => {
+      const option = `${spelling}=${vhost}`;
+      // The tool reads a separate word that starts with a dash as an option, unless it is a number.
+      const forwarded = /^-(?!\d+$)/.test(vhost) ? [`--vhost=${vhost}`] : ['--vhost', vhost];
+      expect(await parse(['clear_policy', `--vhost=${earlier}`, option, '--', name])).toMatchObject({
+        flags: { vhost },
+        args: { name },
+        forward: [...forwarded, ...(name.startsWith('-') ? ['--'] : []), name],
+      });
+    },
+  );
+  await fc.assert(property, seeded(1000));
 });

@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
 import command, { parseQueueNames } from '../../src/commands/health.js';
@@ -5,7 +6,7 @@ import { ConfigError, NotFound, NotPermitted, UsageError } from '../../src/error
 import { unknownLine } from '../../src/health/report-text.js';
 import { failed, nodeOf, row } from '../checks/clusters.js';
 import { run } from '../cli/world.js';
-import { randomly } from '../hosts/random-argv.js';
+import { seeded, textOf } from '../properties.js';
 import { type Answers, type Given, runCommand } from './fakes.js';
 
 const name = 'rabbit@mq1';
@@ -170,13 +171,11 @@ test.each([
 });
 
 test('--queues can name any queues', () => {
-  const random = randomly(25);
-  const some = <T>(make: () => T) => Array.from({ length: 1 + Math.floor(random() * 5) }, make);
-  const letters = [...'a,\\ \nö🐇'];
-  for (let round = 0; round < 500; round++) {
-    const names = [...new Set(some(() => some(() => letters[Math.floor(random() * letters.length)]).join('')))];
+  const name = textOf([...'a,\\ \nö🐇'], 5, 1);
+  const property = fc.property(fc.uniqueArray(name, { minLength: 1, maxLength: 5 }), (names) => {
     expect(parseQueueNames(names.map((queue) => queue.replace(/[\\,]/g, '\\$&')).join())).toEqual(names);
-  }
+  });
+  fc.assert(property, seeded(500));
 });
 
 test.each([

@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { jsonText } from '../../src/cli/flags/input.js';
 import { parseUris, urisWithPasswords } from '../../src/cli/flags/links.js';
@@ -14,38 +15,39 @@ import { hideInJson } from '../../src/hide-secrets.js';
 import { deleteShardedQueue } from '../../src/operations/sharded-queue/delete.js';
 import { redactedLine } from '../../src/ssh/redact.js';
 import { run } from '../cli/world.js';
-import { random } from '../operations/simulation/random.js';
+import { between, position, seeded, textOf } from '../properties.js';
 import { fakeApi, instanceOf, runCommand } from './fakes.js';
 
-const rng = random(25);
 const pieces = [...'a1:@/?#%&"\\ ,$é€{}', '://', '.shard-1', '?password='];
-const texts = Array.from(
-  { length: 300 },
-  () => `SEC${Array.from({ length: rng.whole(0, 8) }, () => rng.pick(pieces)).join('')}RET`,
-);
+const passwords = textOf(pieces, 8).map((text) => `SEC${text}RET`);
 
 describe('for any password', () => {
   it('the banner hides it, also in JSON that is cut off', () => {
-    for (const text of texts) {
+    const property = fc.property(passwords, position, (text, cut) => {
       const json = JSON.stringify({ uri: [`amqp://u:${text}@h/v`], password: text, key: `amqps://h?password=${text}` });
-      for (const form of [json, json.replaceAll('/', '\\/'), json.slice(0, rng.whole(0, json.length))])
+      for (const form of [json, json.replaceAll('/', '\\/'), json.slice(0, cut % (json.length + 1))])
         expect(hideInJson(form)).not.toMatch(/SEC|RET/);
-    }
+    });
+    fc.assert(property, seeded(300));
   });
 
   it('a URI carries it unchanged', async () => {
-    for (const text of texts) {
+    const property = fc.asyncProperty(passwords, async (text) => {
       const end = { role: 'upstream', uris: parseUris('amqps://u@[::1]:5671/%2F', 'uri'), passwordFile: '-' } as const;
       const [uri] = await urisWithPasswords([end], async function* () {
         yield Buffer.from(`${text}\r\n`);
       });
       const { password, host } = new URL(String(uri));
       expect([decodeURIComponent(password), host]).toEqual([text, '[::1]:5671']);
-    }
+    });
+    await fc.assert(property, seeded(300));
   });
 
   it('an option refuses it', () => {
-    for (const text of texts) expect(() => parseUris(`amqp://u:${text}@h`, 'uri')).toThrow('--uri contains a password');
+    const property = fc.property(passwords, (text) => {
+      expect(() => parseUris(`amqp://u:${text}@h`, 'uri')).toThrow('--uri contains a password');
+    });
+    fc.assert(property, seeded(300));
   });
 });
 
@@ -183,8 +185,10 @@ describe('shards', () => {
   });
 
   it('any name can be read back', () => {
-    for (const [index, name] of texts.entries())
-      expect(parseShardName(shardName(name, index + 1))).toEqual({ name, number: index + 1 });
+    const property = fc.property(textOf(pieces, 8, 1), between(1, 300), (name, number) => {
+      expect(parseShardName(shardName(name, number))).toEqual({ name, number });
+    });
+    fc.assert(property, seeded(300));
   });
 
   it('a group shows a shard that is down, and no incomplete sum', () => {

@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseJson, printJson } from '../../src/api/json.js';
 import type { Cluster } from '../../src/cluster/cluster.js';
@@ -20,7 +21,7 @@ import {
   readMigrations,
 } from '../../src/operations/migrate-queues/plan/record.js';
 import { run } from '../cli/world.js';
-import { random } from '../operations/simulation/random.js';
+import { seeded, textOf } from '../properties.js';
 
 it.each(['run', 'finish', 'resume', 'abort'])('%s refuses an unknown state before connecting', async (name) => {
   const ran = await run(['migrate-queues', name, '--state-timeout', 'move-ou=5']);
@@ -34,10 +35,9 @@ it('selects queues only when a run starts', () => {
 });
 
 it('pauses a URI of any virtual host, and restores it exactly', () => {
-  const rng = random(7);
-  for (let round = 0; round < 500; round++) {
-    const vhost = Array.from({ length: rng.whole(1, 8) }, () => rng.pick([..."a/ %2F?@:'(ü注$&#"])).join('');
-    const uri = localUri(vhost) + rng.pick(['', '?heartbeat=5']);
+  const vhosts = textOf([..."a/ %2F?@:'(ü注$&#"], 8, 1);
+  const property = fc.property(vhosts, fc.constantFrom('', '?heartbeat=5'), (vhost, query) => {
+    const uri = localUri(vhost) + query;
     const paused = withPause(uri, vhost, true);
     expect(paused).not.toBe(uri);
     expect([localVhostOf(uri), withPause(paused, vhost, true), withPause([paused], vhost, false)]).toEqual([
@@ -46,7 +46,8 @@ it('pauses a URI of any virtual host, and restores it exactly', () => {
       [uri],
     ]);
     expect(withPause(uri, `${vhost}x`, true)).toBe(uri);
-  }
+  });
+  fc.assert(property, seeded(500));
 });
 
 it('leaves URIs with a host or a login alone', () => {

@@ -1,15 +1,14 @@
+import fc from 'fast-check';
 import { afterEach, expect, test } from 'vitest';
 import { commandOnMachine, commandToType } from '../../src/advice.js';
 import { folded, foldFor, paragraph, printedWidth } from '../../src/format/prose.js';
-import { randomly } from '../hosts/random-argv.js';
+import { between, listOf, seeded } from '../properties.js';
 
 afterEach(() => foldFor({}));
 
 test('folded text fits the terminal and keeps its words', () => {
-  const random = randomly(24);
   const choices = ['a', 'memory,', '注文キュー', '\x1b[31mcritical\x1b[39m', 'rabbit@mq1:'];
-  for (let columns = 20; columns <= 200; columns += 3) {
-    const words = Array.from({ length: 60 }, () => choices[Math.floor(random() * choices.length)]);
+  const property = fc.property(between(20, 200), listOf(choices, 120, 120), (columns, words) => {
     foldFor({ columns });
     for (const text of [folded(`    ${words.join(' ')}`), paragraph(words.join(' '))]) {
       const widest = Math.max(...text.split('\n').map(printedWidth));
@@ -17,7 +16,8 @@ test('folded text fits the terminal and keeps its words', () => {
       expect(widest).toBeGreaterThan(columns - 13);
       expect(text.trim().split(/\s+/)).toEqual(words);
     }
-  }
+  });
+  fc.assert(property, seeded(60));
 });
 
 test('in a pipe, lines stay whole', () => {

@@ -1,18 +1,17 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { printErlang } from '../../src/format/erlang/print.js';
 import * as json from '../../src/format/json.js';
 import { readList } from '../../src/format/read-list.js';
 import { proplist } from '../../src/format/table-cell.js';
-import { random } from '../operations/simulation/random.js';
+import { seeded, textOf } from '../properties.js';
 
 const columns = ['name', 'messages'];
 const pieces = ['', 'a', '"', ',', '","', '\n', '\r\n', '\t', '\\', '[', 'ü', '語', '0', '12'];
 
 it('reads back what each formatter prints', () => {
-  for (let seed = 1; seed <= 200; seed++) {
-    const draw = random(seed);
-    const name = () => Array.from({ length: seed % 6 }, () => draw.pick(pieces)).join('');
-    const rows = Array.from({ length: 1 + (seed % 4) }, () => [name(), draw.pick([0, 7, 2 ** 40])]);
+  const anyRow = fc.tuple(textOf(pieces, 5), fc.constantFrom(0, 7, 2 ** 40));
+  const property = fc.property(fc.array(anyRow, { minLength: 1, maxLength: 4 }), (rows) => {
     const printed = ({ formatRows }: Pick<typeof json, 'formatRows'>) => {
       const format = formatRows({ columns, streamed: true });
       return rows.map((row) => format.row(row)).join('') + format.end();
@@ -22,11 +21,12 @@ it('reads back what each formatter prints', () => {
       { otp: 27 },
     );
     for (const list of [readList(printed(json), 'json'), readList(terms, 'erlang')])
-      expect(list, `seed ${seed}`).toEqual({ columns, rows });
+      expect(list).toEqual({ columns, rows });
     const table = [columns, ...rows].map((row) => `${row.join('\t')}\n`).join('');
     if (!rows.some(([cell]) => /[\t\n]/.test(String(cell))))
-      expect(readList(table, 'table'), `seed ${seed}`).toEqual({ columns, rows });
-  }
+      expect(readList(table, 'table')).toEqual({ columns, rows });
+  });
+  fc.assert(property, seeded(200));
 });
 
 it('reads empty lists, groups, and lists after a log line', () => {

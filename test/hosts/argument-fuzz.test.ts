@@ -1,15 +1,34 @@
+import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Host } from '../../src/ssh/host.js';
 import { quoteWords } from '../../src/ssh/quote.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import type { Lab } from '../lab/lab.js';
 import { withLab } from '../lab/with-lab.js';
-import { randomArgv, randomly } from './random-argv.js';
+import { between, seeded } from '../properties.js';
 import { lastHosts } from './two-hosts.js';
 
 const runs = 10_000;
 /** Argument lists per remote command. One command for each list would take an hour. */
 const batch = 100;
+
+const letters = 'abcXYZ019._-/:@%+=, ';
+const pieces = [
+  ...["'", '"', '`', '$', '\\', '!', '#', '&', ';', '|', '<', '>', '(', ')', '{', '}', '[', ']', '*', '?', '~', '^'],
+  ...['\n', '\r', '\t', '\r\n', '$HOME', '$(id)', '`id`', '${x}', "'\\''", '\\\\', '--', '-n', '%s', '!!', '\u001b[2J'],
+  ...['é', '日本', '👩‍👩‍👧', '\u202e', '\ufeff', '&&', '||', '2>&1', '<<EOF', '$$', "$'\\n'"],
+];
+const codePoints = (min: number, max: number) => between(min, max).map((code) => String.fromCodePoint(code));
+const piece = fc.oneof(
+  fc.constantFrom(...pieces),
+  codePoints(1, 0x7f),
+  codePoints(0x80, 0xd7ff),
+  codePoints(0xe000, 0x10ffff),
+  { arbitrary: fc.constantFrom(...letters), weight: 2 },
+);
+// A newline followed by \u0001 separates two lists, so no word may contain that sequence.
+const anyWord = fc.string({ unit: piece, maxLength: 11, size: 'max' }).map((word) => word.replace(/\n\u0001+/g, '\n'));
+const anyArgv = fc.array(anyWord, { minLength: 1, maxLength: 6 });
 
 withLab('trixie', 'random arguments', (lab: () => Lab) => {
   let host: Host;
@@ -32,15 +51,10 @@ withLab('trixie', 'random arguments', (lab: () => Lab) => {
   }
 
   test(`${runs} argument lists pass through a shell on the host unchanged`, async () => {
-    const seed = Number(process.env.RABBITCTL_SEED ?? Date.now() % 1_000_000);
-    const random = randomly(seed);
+    const lists = fc.sample(anyArgv, seeded(runs));
     for (let done = 0; done < runs; done += batch) {
-      const lists = Array.from({ length: batch }, () => randomArgv(random));
-      const back = await echoOnHost(lists);
-      expect(back.length, `RABBITCTL_SEED=${seed}`).toBe(batch);
-      for (const [index, argv] of lists.entries()) {
-        expect(back[index], `RABBITCTL_SEED=${seed}`).toBe(argv.map((word) => `${word}\0`).join(''));
-      }
+      const sent = lists.slice(done, done + batch);
+      expect(await echoOnHost(sent)).toEqual(sent.map((argv) => argv.map((word) => `${word}\0`).join('')));
     }
   });
 

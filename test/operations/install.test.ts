@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Configured, planConfiguration } from '../../src/operations/install/configuration.js';
 import { environmentFile, type FileEntry } from '../../src/operations/install/files.js';
@@ -5,7 +6,7 @@ import { loginFindings } from '../../src/operations/install/first-node.js';
 import { type InstallTarget, planHostNames } from '../../src/operations/install/machine.js';
 import { adaptText, referencesIn, withNodeName } from '../../src/operations/install/settings-text.js';
 import { nodeOptionsOf } from '../../src/operations/options/node-arguments.js';
-import { random } from './simulation/random.js';
+import { between, listOf, seeded } from '../properties.js';
 
 const machine = (number: number, more: Partial<InstallTarget> = {}): InstallTarget => ({
   ...{ node: `rabbit@mq${number}`, hostname: `mq${number}`, isSupported: true, data: undefined, claim: undefined },
@@ -34,16 +35,19 @@ describe('the text of settings', () => {
   ];
 
   it('becomes the text that the same template gives for the joining node', () => {
-    const chance = random(7);
-    for (let round = 0; round < 300; round++) {
-      const [from, to] = [chance.whole(1, 20), chance.whole(22, 250)];
-      const template = Array.from({ length: chance.whole(1, 8) }, () => chance.pick(lines)).join(
-        chance.pick(['\n', '\r\n']),
-      );
-      const textOf = (number: number) => template.replaceAll('§', `${number}`).replaceAll('¤', `${from}`);
-      const others = chance.pick([[], [textOf(21)]]);
-      expect(adaptText(textOf(from), machine(from), machine(to), others).text).toBe(textOf(to));
-    }
+    const templates = fc.tuple(listOf(lines, 8, 1), fc.constantFrom('\n', '\r\n')).map(([all, end]) => all.join(end));
+    const property = fc.property(
+      between(1, 20),
+      between(22, 250),
+      templates,
+      fc.boolean(),
+      (from, to, template, hasOther) => {
+        const textOf = (number: number) => template.replaceAll('§', `${number}`).replaceAll('¤', `${from}`);
+        const others = hasOther ? [textOf(21)] : [];
+        expect(adaptText(textOf(from), machine(from), machine(to), others).text).toBe(textOf(to));
+      },
+    );
+    fc.assert(property, seeded(300));
   });
 
   const references = [
@@ -58,12 +62,11 @@ describe('the text of settings', () => {
   ];
 
   it('yields its paths with their roles, in any order of lines', () => {
-    const chance = random(8);
-    for (let round = 0; round < 300; round++) {
-      const rows = Array.from({ length: 4 }, () => chance.pick(references));
+    const property = fc.property(listOf(references, 4, 4), (rows) => {
       const found = referencesIn(rows.map(([line]) => line).join('\n'));
       expect(found.map(({ role, path }) => `${role} ${path}`)).toEqual(rows.flatMap((row) => row.slice(1)));
-    }
+    });
+    fc.assert(property, seeded(300));
   });
 
   it.each([

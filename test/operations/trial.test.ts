@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
 import { nextStep } from '../../src/operations/choose-upgrade-target.js';
@@ -11,14 +12,13 @@ import {
 import { judgeTrial, type TrialRecord } from '../../src/operations/trial/judge.js';
 import { runTrial } from '../../src/operations/trial/run-trial.js';
 import { trialVerdicts } from '../../src/operations/trial/upgrade-trial.js';
-import { random } from './simulation/random.js';
+import { seeded, textOf } from '../properties.js';
 
 describe('texts of a machine', () => {
   it('give back any value', () => {
-    const rng = random(23);
-    const text = () => Array.from({ length: rng.whole(0, 12) }, () => rng.pick([...'an ="\'\\$#\nö'])).join('');
-    for (let round = 0; round < 500; round++) {
-      const variables = { A: text(), B: text() };
+    const text = textOf([...'an ="\'\\$#\nö'], 12);
+    const property = fc.property(text, text, (A, B) => {
+      const variables = { A, B };
       const escaped = Object.entries(variables).map(([name, value]) => [name, value.replace(/["\\$]/g, '\\$&')]);
       const shown = escaped.map(([name, value]) => `"${name}=${value}"`.replaceAll('\n', '\\n'));
       expect(parseAssignments(shown.join(' '))).toEqual(variables);
@@ -26,7 +26,8 @@ describe('texts of a machine', () => {
       expect(Object.fromEntries(parseSections(`\n\n${printSections(variables)}`))).toEqual(variables);
       const line = Object.values(variables).map((value) => Buffer.from(value).toString('base64'));
       expect(parseReport(`${line.join(' ')}\ncut`)).toEqual([Object.values(variables)]);
-    }
+    });
+    fc.assert(property, seeded(500));
   });
 
   it('follow the quoting of systemd', () => {

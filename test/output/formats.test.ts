@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parse as parseYaml } from 'yaml';
 import { parseJson } from '../../src/api/json.js';
@@ -7,7 +8,7 @@ import { visibleLines } from '../../src/format/visible.js';
 import { type Data, type DataObject, toData } from '../../src/output/shapes/terms.js';
 import { parseOutput, pidNamer } from '../../src/output/tool-output.js';
 import { type OutputFormat, openWriter } from '../../src/output/writers.js';
-import { type Random, random } from '../operations/simulation/random.js';
+import { seeded } from '../properties.js';
 
 const words = [
   '',
@@ -27,17 +28,18 @@ const words = [
   '=',
 ];
 
-function randomData(rng: Random, depth: number): Data {
-  if (depth === 0 || rng.chance(0.5)) return rng.pick<Data>([...words, null, true, 104, -1.5]);
-  return rng.chance(0.5)
-    ? randomObject(rng, depth - 1)
-    : Array.from({ length: rng.whole(0, 3) }, () => randomData(rng, depth - 1));
+function anyData(depth: number): fc.Arbitrary<Data> {
+  const leaf = fc.constantFrom<Data>(...words, null, true, 104, -1.5);
+  if (depth === 0) return leaf;
+  return fc.oneof({ arbitrary: leaf, weight: 2 }, anyObject(depth - 1), fc.array(anyData(depth - 1), { maxLength: 3 }));
 }
 
-const randomObject = (rng: Random, depth: number): DataObject =>
-  Object.fromEntries(Array.from({ length: rng.whole(0, 4) }, () => [rng.pick(words), randomData(rng, depth)]));
+const anyObject = (depth: number): fc.Arbitrary<DataObject> =>
+  fc
+    .array(fc.tuple(fc.constantFrom(...words), anyData(depth)), { maxLength: 4 })
+    .map((entries) => Object.fromEntries(entries));
 
-const samples = Array.from({ length: 150 }, (_, seed) => ({ seed, ...randomObject(random(seed), 3) }));
+const samples = fc.sample(anyObject(3), seeded(150)).map((sample, index) => ({ index, ...sample }));
 
 async function written(format: OutputFormat, items: readonly Data[], asList = true): Promise<string> {
   const writer = await openWriter(format, asList, true);
@@ -73,7 +75,7 @@ it.each([
 it.each(['json', 'ndjson', 'yaml', 'markdown', 'wide'] as const)(
   '%s is safe for a terminal and keeps large integers',
   async (format) => {
-    const text = await written(format, [...samples, { seed: parseJson('9007199254740993') as bigint }]);
+    const text = await written(format, [...samples, { index: parseJson('9007199254740993') as bigint }]);
     expect(visibleLines(text)).toBe(text);
     expect(text).toContain('9007199254740993');
   },

@@ -1,58 +1,44 @@
 import { execFileSync } from 'node:child_process';
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { MarkedOutput, markedArgv, newMark } from '../../src/ssh/marks.js';
+import { between, inChunks, seeded } from '../properties.js';
 
-/** Filters these bytes in chunks whose sizes come from `size`. */
-function read(mark: string, sent: Buffer, size: () => number) {
+/** Filters these bytes in chunks of these sizes. */
+function read(mark: string, sent: Buffer, sizes: readonly number[]) {
   const output = new MarkedOutput(mark);
-  const own: Uint8Array[] = [];
-  for (let at = 0; at < sent.length; ) {
-    const end = at + Math.max(1, size());
-    own.push(output.take(sent.subarray(at, end)));
-    at = end;
-  }
+  const own = [...inChunks(sent, sizes)].map((chunk) => output.take(chunk));
   own.push(output.rest());
   return { output, own: Buffer.concat(own) };
 }
 
-/** Numbers from 0 to below `limit`, the same for the same seed (mulberry32). */
-function numbers(seed: number): (limit: number) => number {
-  let state = seed;
-  return (limit) => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) % limit;
-  };
-}
-
 it('finds the command’s own bytes amid any noise, for any chunking', () => {
-  const first = Number(process.env.RABBITCTL_SEED ?? 20_071);
-  for (let seed = first; seed < first + 3000; seed += 1) {
-    const draw = numbers(seed);
-    const mark = `rabbitctl-mark-${seed}x`;
-    /** Random bytes mixed with partial marks and with marks that lack their suffix. */
-    const bytes = () => {
-      const pieces = Array.from({ length: draw(6) }, () => [
-        Buffer.from(Array.from({ length: draw(40) }, () => draw(256))).map((byte) => (byte === 0x2e ? 0 : byte)),
-        Buffer.from(`${mark}.`.slice(0, draw(mark.length + 1))),
-        Buffer.from(`+ exec sh ${mark} tar 12 13\n${mark} 5 x\n${mark} 7\n`),
-      ]);
-      return Buffer.concat(pieces.map((kinds) => kinds[draw(kinds.length)] as Buffer));
-    };
-    const [before, own, after] = [bytes(), bytes(), bytes()];
-    const wasKilled = draw(4) === 0;
-    const end = wasKilled ? [] : [Buffer.from(`${mark}.`), after];
-    const sent = Buffer.concat([before, Buffer.from(`${mark} ${seed} 4711\n`), own, ...end]);
-    const largest = 1 + draw(2) * 5 + draw(2) * 60;
-    const found = read(mark, sent, () => draw(largest + 1));
-    expect(found.own.equals(own), `RABBITCTL_SEED=${seed}`).toBe(true);
-    expect(found.output.ids, `RABBITCTL_SEED=${seed}`).toEqual({ leader: seed, command: 4711 });
-    expect(found.output.noise, `RABBITCTL_SEED=${seed}`).toEqual({
-      before: before.toString(),
-      after: wasKilled ? '' : after.toString(),
-    });
-  }
+  const mark = 'rabbitctl-mark-20071x';
+  /** Any bytes, partial marks, and marks that lack their suffix. */
+  const piece = fc.oneof(
+    fc.uint8Array({ maxLength: 39 }).map((all) => all.map((byte) => (byte === 0x2e ? 0 : byte))),
+    between(0, mark.length).map((length) => Buffer.from(mark.slice(0, length))),
+    fc.constant(Buffer.from(`+ exec sh ${mark} tar 12 13\n${mark} 5 x\n${mark} 7\n`)),
+  );
+  const bytes = fc.array(piece, { maxLength: 5 }).map((pieces) => Buffer.concat(pieces));
+  const sizes = fc.constantFrom(1, 6, 66).chain((largest) => fc.array(between(1, largest), { minLength: 1 }));
+  // A killed command prints no second mark.
+  const ending = fc.option(bytes, { freq: 4, nil: undefined });
+  const property = fc.property(
+    bytes,
+    bytes,
+    ending,
+    between(1, 99_999),
+    sizes,
+    (before, own, after, leader, chunks) => {
+      const end = after === undefined ? [] : [Buffer.from(`${mark}.`), after];
+      const found = read(mark, Buffer.concat([before, Buffer.from(`${mark} ${leader} 4711\n`), own, ...end]), chunks);
+      expect(found.own.equals(own)).toBe(true);
+      expect(found.output.ids).toEqual({ leader, command: 4711 });
+      expect(found.output.noise).toEqual({ before: before.toString(), after: after?.toString() ?? '' });
+    },
+  );
+  fc.assert(property, seeded(3000));
 });
 
 it('holds back only what may be the beginning of the mark', () => {
@@ -77,7 +63,7 @@ it('keeps only the beginning of endless noise', () => {
 it('looks for the same marks that the shell writes', () => {
   const mark = newMark();
   const [program = '', ...words] = markedArgv(['printf', '%s', 'no end of line'], mark);
-  const { output, own } = read(mark, execFileSync(program, words), () => 7);
+  const { output, own } = read(mark, execFileSync(program, words), [7]);
   expect(own.toString()).toBe('no end of line');
   expect(output.ids).toEqual({ leader: expect.any(Number), command: expect.any(Number) });
 });

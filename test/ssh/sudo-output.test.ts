@@ -1,7 +1,8 @@
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ExecOptions, Host } from '../../src/ssh/host.js';
 import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.js';
-import { random as seeded } from '../operations/simulation/random.js';
+import { listOf, seeded, textOf } from '../properties.js';
 
 const mark = 'rabbitctl-sudo-mark-12-34';
 
@@ -32,25 +33,33 @@ it.each(['', 'rabbit', 'rabbitctl-sudo', 'Köln\0\n\nrabbitctl'])(
 const sampleLine = (sample: string) => `rabbitctl-sudo-sample-${Buffer.from(sample).toString('base64')}\n`;
 
 it('removes the text of a sample with other numbers and ids, for any output and chunking', async () => {
-  const first = Number(process.env.RABBITCTL_SEED ?? 1);
-  for (let seed = first; seed < first + 2000; seed++) {
-    const random = seeded(seed);
-    const words = (choices: readonly string[]) => [0, 1, 2].map(() => random.pick(choices)).join('');
-    const text = () => words(['', '', 'pid # (a.*b)\n', 'Köln ', '\n', 'from 10.0.#.1 port\n', '[\\$]']);
-    const [before, after] = [text(), text()];
-    const around = (own: string) => {
-      const fill = (pam: string) => pam.replaceAll('#', () => random.pick(['7', '42', '4194304', 'f3a9-c0de']));
-      return fill(before) + own + fill(after);
-    };
-    const own = words(['', '12', '\0', '日本\n', 'KILL\n', before, after, 'x'.repeat(100)]);
-    const probe = /(^|\n)$/.test(before) ? random.pick(['KILL\n', '4.0.5\n']) : 'KILL\n';
-    const stdout = sampleLine(around(probe)) + around(own);
-    const chunks: Uint8Array[] = [];
-    const host = printing(stdout, random.pick([1, 2, 7, 64, 9999]));
-    await runPastSudo(host, [], { onOutput: (_, chunk) => void chunks.push(chunk) });
-    const whole = await runPastSudo(host, [], {});
-    expect([Buffer.concat(chunks).toString(), whole.stdout], `seed ${seed}`).toEqual([own, own]);
-  }
+  const text = textOf(['', '', 'pid # (a.*b)\n', 'Köln ', '\n', 'from 10.0.#.1 port\n', '[\\$]'], 3, 3);
+  const ids = ['7', '42', '4194304', 'f3a9-c0de'];
+  const property = fc.asyncProperty(
+    text,
+    text,
+    listOf([0, 1, 2, 3, 4, 5, 6, 7], 3, 3),
+    listOf(ids, 12, 12),
+    fc.constantFrom('KILL\n', '4.0.5\n'),
+    fc.constantFrom(1, 2, 7, 64, 9999),
+    async (before, after, chosen, values, answer, size) => {
+      let used = 0;
+      const around = (own: string) => {
+        const fill = (pam: string) => pam.replaceAll('#', () => values[used++] ?? '');
+        return fill(before) + own + fill(after);
+      };
+      const pieces = ['', '12', '\0', '日本\n', 'KILL\n', before, after, 'x'.repeat(100)];
+      const own = chosen.map((index) => pieces[index]).join('');
+      const probe = /(^|\n)$/.test(before) ? answer : 'KILL\n';
+      const stdout = sampleLine(around(probe)) + around(own);
+      const chunks: Uint8Array[] = [];
+      const host = printing(stdout, size);
+      await runPastSudo(host, [], { onOutput: (_, chunk) => void chunks.push(chunk) });
+      const whole = await runPastSudo(host, [], {});
+      expect([Buffer.concat(chunks).toString(), whole.stdout]).toEqual([own, own]);
+    },
+  );
+  await fc.assert(property, seeded(2000));
 });
 
 it('a number at the edge of the text takes no digits from the output', async () => {

@@ -1,6 +1,8 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Frame, type Line, segment } from '../../src/watch/layout.js';
 import { type Size, screenLines } from '../../src/watch/screen-lines.js';
+import { between, seeded } from '../properties.js';
 import { queueRecord, record, stateOf } from './records.js';
 import { Grid } from './screen.js';
 
@@ -25,30 +27,25 @@ test('sends colours only if enabled, but always bold and reverse', () => {
 });
 
 test('any sequence of frames gives the same screen as a full redraw', () => {
-  const random = seeded(7);
   const names = ['注文キュー', 'orders', 'e\u0301le\u0300ve', 'a注b文c', 'x'.repeat(70), '   ', 'キ', 'ab'];
   const at = { columns: 80, rows: 24 };
-  const frame = new Frame(true);
-  const grid = new Grid(80, 24);
-  for (let step = 0; step < 60; step++) {
-    const longest = names.filter(() => random() < 0.6).map((name) => queueRecord(name, Math.floor(random() * 1e6)));
-    const { queues } = record();
-    const one = record(step, { queues: queues && { ...queues, longest }, problem: null });
-    const shown = screenLines(stateOf([one]), at);
-    grid.write(frame.update(shown, at));
-    const anew = new Grid(80, 24);
-    anew.write(new Frame(true).update(shown, at));
-    expect(grid.text).toEqual(anew.text);
-  }
+  const lists = fc.uniqueArray(fc.tuple(fc.constantFrom(...names), between(0, 999_999)), {
+    selector: ([name]) => name,
+    maxLength: names.length,
+  });
+  const property = fc.property(fc.array(lists, { minLength: 2, maxLength: 6 }), (steps) => {
+    const frame = new Frame(true);
+    const grid = new Grid(80, 24);
+    for (const [step, list] of steps.entries()) {
+      const longest = list.map(([name, messages]) => queueRecord(name, messages));
+      const { queues } = record();
+      const one = record(step, { queues: queues && { ...queues, longest }, problem: null });
+      const shown = screenLines(stateOf([one]), at);
+      grid.write(frame.update(shown, at));
+      const anew = new Grid(80, 24);
+      anew.write(new Frame(true).update(shown, at));
+      expect(grid.text).toEqual(anew.text);
+    }
+  });
+  fc.assert(property, seeded(20));
 });
-
-/** Deterministic random numbers (mulberry32). */
-function seeded(seed: number): () => number {
-  let state = seed;
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296;
-  };
-}

@@ -1,9 +1,10 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
 import { Unavailable } from '../../src/errors.js';
 import { LiveView, type LiveViewOptions } from '../../src/watch/live-view.js';
 import type { QueuesRecord } from '../../src/watch/record.js';
-import { randomly } from '../hosts/random-argv.js';
+import { between, listOf, seeded } from '../properties.js';
 import { QuickClock } from './clusters.js';
 import { nodeRecord, queueRecord, record } from './records.js';
 import { Grid } from './screen.js';
@@ -68,15 +69,18 @@ test('the help fits 80×24', async () => {
 });
 
 test('any keys on any screen draw only inside it', async () => {
-  const random = randomly(8);
   const keys = [...'/cjks? \r\t\x1b\x7f注\x00', '\x1b[F', '\x1b[5~'];
-  const below = (limit: number) => Math.floor(random() * limit);
   const queues = withQueues({ longest: [queueRecord('注'.repeat(80), 2), queueRecord('a\x07\n', 1)] });
-  for (let round = 0; round < 15; round++) {
-    const { press } = open(queues, 1 + below(90), 1 + below(25));
-    for (let step = 0; step < 30; step++)
-      await expect(press(keys[below(keys.length)])).resolves.not.toMatch(/undefined|NaN/);
-  }
+  const property = fc.asyncProperty(
+    between(1, 90),
+    between(1, 25),
+    listOf(keys, 40, 20),
+    async (columns, rows, typed) => {
+      const { press } = open(queues, columns, rows);
+      for (const key of typed) await expect(press(key)).resolves.not.toMatch(/undefined|NaN/);
+    },
+  );
+  await fc.assert(property, seeded(15));
 });
 
 test('drops a late answer, shows a failure, and cancels its request on close', async () => {

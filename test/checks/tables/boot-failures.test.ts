@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { reasonInLog } from '../../../src/checks/tables/boot-failures.js';
-import { random } from '../../operations/simulation/random.js';
+import { between, listOf, seeded } from '../../properties.js';
 
 it('reads from a log why a broker does not boot', () => {
   expect(reasonInLog('… {disabled_required_feature_flag,stream_filtering} …')).toMatch(/feature flags/);
@@ -45,13 +46,17 @@ it('explains the text of rabbit_prelaunch_erlang_compat', () => {
 });
 
 it('explains the latest attempt, in any order of the files', () => {
-  for (let seed = 0; seed < 200; seed++) {
-    const draw = random(seed);
-    const [name, reason] = draw.pick(reasons);
-    const earlier = Array.from({ length: draw.whole(1, 3) }, (_, day) => onDay(day, draw.pick(reasons)[0]));
-    const log = earlier.toSpliced(draw.whole(0, earlier.length), 0, onDay(5, name)).join('\n');
-    expect(reasonInLog(log), `seed ${seed}`).toContain(reason);
-  }
+  const property = fc.property(
+    fc.constantFrom(...reasons),
+    listOf(reasons, 3, 1),
+    between(0, 3),
+    ([name, reason], before, at) => {
+      const earlier = before.map(([other], day) => onDay(day, other));
+      const log = earlier.toSpliced(at, 0, onDay(5, name)).join('\n');
+      expect(reasonInLog(log)).toContain(reason);
+    },
+  );
+  fc.assert(property, seeded(200));
 });
 
 it('keeps a reason during the next attempt, and forgets it after a successful boot', () => {

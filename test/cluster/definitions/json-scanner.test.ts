@@ -1,7 +1,8 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { DefinedObjects } from '../../../src/cluster/definitions/defined-objects.js';
 import { JsonScanner, JsonSyntaxError } from '../../../src/cluster/definitions/json-scanner.js';
-import { type Random, random } from '../../operations/simulation/random.js';
+import { between, position, seeded, textOf } from '../../properties.js';
 
 /** Returns the members that the scanner reports, or the hint of its error. */
 function scan(text: string, step = text.length): Record<string, unknown> | string {
@@ -27,28 +28,35 @@ function scan(text: string, step = text.length): Record<string, unknown> | strin
 }
 
 const alphabet = [...'a1e.-"\\/{}[],: \n\0\x01ü😀', '\ud800'];
-const several = <Item>(rng: Random, make: () => Item) => Array.from({ length: rng.whole(0, 4) }, make);
-const anyText = (rng: Random) => several(rng, () => rng.pick(alphabet)).join('');
-const anyObject = (rng: Random, depth: number) =>
-  Object.fromEntries(several(rng, () => [anyText(rng), anyValue(rng, depth - 1)]));
-function anyValue(rng: Random, depth: number): unknown {
-  if (depth <= 0 || rng.chance(0.3)) return rng.pick([anyText(rng), 0, -12.5, 1e-9, true, false, null]);
-  return rng.chance(0.5) ? anyObject(rng, depth) : several(rng, () => anyValue(rng, depth - 1));
+const anyText = textOf(alphabet, 4);
+const anyObject = (depth: number) => fc.dictionary(anyText, anyValue(depth - 1), { maxKeys: 4, noNullPrototype: true });
+function anyValue(depth: number): fc.Arbitrary<unknown> {
+  const leaf = fc.oneof(anyText, fc.constantFrom(0, -12.5, 1e-9, true, false, null));
+  return depth <= 0 ? leaf : fc.oneof(leaf, anyObject(depth), fc.array(anyValue(depth - 1), { maxLength: 4 }));
 }
 
 it('agrees with JSON.parse on valid and damaged text, however the text is split', () => {
-  for (let seed = 0; seed < 2000; seed++) {
-    const rng = random(seed);
-    const text = JSON.stringify(anyObject(rng, 4), null, rng.pick([0, 2]));
-    expect(scan(text, rng.whole(1, 40)), text).toEqual(JSON.parse(text));
-    const at = rng.whole(0, text.length);
-    const damaged = text.slice(0, at) + rng.pick(['', ...alphabet]) + text.slice(at + rng.whole(0, 2));
-    const [whole, split] = [scan(damaged), scan(damaged, rng.whole(1, 9))];
-    if (typeof whole === 'string') {
-      expect(() => JSON.parse(damaged), damaged).toThrow();
-      expect(String(split).split('\n')[0], damaged).toBe(whole.split('\n')[0]);
-    } else expect(split, damaged).toEqual({ ...JSON.parse(damaged) });
-  }
+  const texts = fc
+    .tuple(anyObject(4), fc.constantFrom(0, 2))
+    .map(([data, indent]) => JSON.stringify(data, null, indent));
+  const damage = fc.tuple(position, fc.constantFrom('', ...alphabet), between(0, 2));
+  const property = fc.property(
+    texts,
+    between(1, 40),
+    damage,
+    between(1, 9),
+    (text, step, [place, added, lost], small) => {
+      expect(scan(text, step), text).toEqual(JSON.parse(text));
+      const at = place % (text.length + 1);
+      const damaged = text.slice(0, at) + added + text.slice(at + lost);
+      const [whole, split] = [scan(damaged), scan(damaged, small)];
+      if (typeof whole === 'string') {
+        expect(() => JSON.parse(damaged), damaged).toThrow();
+        expect(String(split).split('\n')[0], damaged).toBe(whole.split('\n')[0]);
+      } else expect(split, damaged).toEqual({ ...JSON.parse(damaged) });
+    },
+  );
+  fc.assert(property, seeded(2000));
 });
 
 it.each([
@@ -71,10 +79,9 @@ it('refuses endless nesting', () => {
 });
 
 it('the store returns the last object of each name, whatever characters the names have', () => {
-  const rng = random(1);
   const [objects, expected] = [new DefinedObjects(), new Map<string, object>()];
-  for (let count = 0; count < 4000; count++) {
-    const queue = { vhost: anyText(rng), name: anyText(rng), arguments: anyObject(rng, 2), pad: 'ü'.repeat(200) };
+  for (const [vhost, name, args] of fc.sample(fc.tuple(anyText, anyText, anyObject(2)), seeded(4000))) {
+    const queue = { vhost, name, arguments: args, pad: 'ü'.repeat(200) };
     objects.add('queues', queue);
     expected.set(JSON.stringify([queue.vhost, queue.name]), queue);
   }

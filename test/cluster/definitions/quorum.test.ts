@@ -1,10 +1,11 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Policy } from '../../../src/api/policies.js';
 import type { Queue } from '../../../src/api/queues.js';
 import { convertVhost, policyMismatches } from '../../../src/cluster/definitions/quorum/convert.js';
 import { currentPolicy, withDefaults } from '../../../src/cluster/definitions/quorum/policies.js';
 import { convertSettings } from '../../../src/cluster/definitions/quorum/settings.js';
-import { random } from '../../operations/simulation/random.js';
+import { between, seeded } from '../../properties.js';
 
 const convert = (version: string, queues: Queue[], policies: Policy[] = [], drop: string[] = []) =>
   convertVhost({ queues, policies, operatorPolicies: [] }, { version, drop });
@@ -58,49 +59,59 @@ it('trusts the broker for a pattern that only it can evaluate, and blocks withou
 });
 
 it('for any policies, converted queues keep their limit and no other queue changes', () => {
-  for (let seed = 0; seed < 300; seed++) {
-    const rng = random(seed);
-    const version = rng.pick(['3.8.9', '3.10.8', '3.13.7']);
-    const policies = [0, 1, 2, 3, 4]
-      .filter(() => rng.chance(0.6))
-      .map((priority) => {
-        const limit = { 'max-length': priority + 1 };
-        const definition = rng.pick([
-          limit,
-          { 'ha-mode': 'all' },
-          { ...limit, 'ha-mode': 'all' },
-          { ...limit, 'queue-mode': 'lazy' },
-        ]);
-        return withDefaults({
-          name: `p${priority}`,
-          priority,
-          pattern: rng.pick(['', '^a', 'b', 'c$', '^ab']),
-          definition,
-        });
-      });
-    const queues = ['a', 'ab', 'abc', 'b', 'b.c', 'c'].map((name) => ({
-      ...{ name, type: rng.chance(0.2) ? 'quorum' : 'classic' },
-      arguments: rng.pick([{}, {}, { 'x-queue-mode': 'lazy' }, { 'x-queue-master-locator': 'random' }]),
-    }));
-    const result = convertVhost(
-      { queues, policies, operatorPolicies: [] },
-      { version, selects: () => rng.chance(0.8) },
-    );
-    const all = [...policies, ...result.copies];
-    for (const queue of queues) {
-      const before = currentPolicy(policies, queue, version).policy;
-      const meanwhile = currentPolicy(all, queue, version);
-      const planned = result.queues.find(({ name }) => name === queue.name);
-      const label = `seed ${seed}, queue ${queue.name}`;
-      expect(meanwhile.certain, label).toBe(true);
-      if (planned === undefined) {
-        expect(meanwhile.policy, label).toBe(before);
-        continue;
+  const anyPolicy = fc
+    .tuple(between(0, 4), fc.constantFrom('', '^a', 'b', 'c$', '^ab'), between(0, 3))
+    .map(([priority, pattern, kind]) => {
+      const limit = { 'max-length': priority + 1 };
+      const definitions = [
+        limit,
+        { 'ha-mode': 'all' },
+        { ...limit, 'ha-mode': 'all' },
+        { ...limit, 'queue-mode': 'lazy' },
+      ];
+      return withDefaults({ name: `p${priority}`, priority, pattern, definition: definitions[kind] ?? limit });
+    });
+  const anyPolicies = fc.uniqueArray(anyPolicy, { selector: ({ priority }) => priority, maxLength: 5 });
+  const names = ['a', 'ab', 'abc', 'b', 'b.c', 'c'];
+  const anyQueue = (name: string) =>
+    fc.record({
+      name: fc.constant(name),
+      type: fc.constantFrom('classic', 'classic', 'classic', 'quorum'),
+      arguments: fc.constantFrom<Record<string, string>>(
+        {},
+        {},
+        { 'x-queue-mode': 'lazy' },
+        { 'x-queue-master-locator': 'random' },
+      ),
+    });
+  const anyQueues = fc.tuple(...names.map(anyQueue));
+  const property = fc.property(
+    fc.constantFrom('3.8.9', '3.10.8', '3.13.7'),
+    anyPolicies,
+    anyQueues,
+    fc.subarray(names, { maxLength: 3 }),
+    (version, policies, queues, skipped) => {
+      const result = convertVhost(
+        { queues, policies, operatorPolicies: [] },
+        { version, selects: (name) => !skipped.includes(name) },
+      );
+      const all = [...policies, ...result.copies];
+      for (const queue of queues) {
+        const before = currentPolicy(policies, queue, version).policy;
+        const meanwhile = currentPolicy(all, queue, version);
+        const planned = result.queues.find(({ name }) => name === queue.name);
+        const label = `queue ${queue.name}`;
+        expect(meanwhile.certain, label).toBe(true);
+        if (planned === undefined) {
+          expect(meanwhile.policy, label).toBe(before);
+          continue;
+        }
+        expect(meanwhile.policy?.definition ?? {}, label).toMatchObject(before?.definition ?? {});
+        const { policy, certain } = currentPolicy(all, { ...queue, type: 'quorum' }, version);
+        expect([planned.outcome, certain, policy?.name], label).toEqual(['converted', true, planned.after.policy]);
+        expect(policyMismatches(planned, before?.definition ?? {}, version), label).not.toContain('max-length');
       }
-      expect(meanwhile.policy?.definition ?? {}, label).toMatchObject(before?.definition ?? {});
-      const { policy, certain } = currentPolicy(all, { ...queue, type: 'quorum' }, version);
-      expect([planned.outcome, certain, policy?.name], label).toEqual(['converted', true, planned.after.policy]);
-      expect(policyMismatches(planned, before?.definition ?? {}, version), label).not.toContain('max-length');
-    }
-  }
+    },
+  );
+  fc.assert(property, seeded(300));
 });

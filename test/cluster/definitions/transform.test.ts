@@ -1,8 +1,9 @@
 import { text } from 'node:stream/consumers';
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { rewriteList } from '../../../src/api/definitions.js';
 import { type Transformation, transformDefinitions } from '../../../src/cluster/definitions/transform.js';
-import { random } from '../../operations/simulation/random.js';
+import { between, inChunks, seeded } from '../../properties.js';
 
 const queue = (name: string, args = {}, durable = true) => ({
   vhost: '/',
@@ -103,22 +104,20 @@ it('convert_to_quorum_queues fails for a blocker', () => {
 });
 
 it('rewriteList changes only the top-level list, wherever the chunks end', async () => {
-  for (let seed = 0; seed < 300; seed++) {
-    const rng = random(seed);
-    const item = () => ({ name: rng.pick(['"exchanges":[', '\\', ']}', 'Köln']), exchanges: [{}] });
-    const document = {
+  const item = fc.constantFrom('"exchanges":[', '\\', ']}', 'Köln').map((name) => ({ name, exchanges: [{}] }));
+  const documents = fc
+    .tuple(item, item, fc.array(item, { maxLength: 2 }), item)
+    .map(([similar, nested, exchanges, last]) => ({
       first: 'exchanges',
-      exchanges2: [item()],
-      nested: item(),
-      exchanges: [item(), item()].slice(rng.whole(0, 2)),
-      last: [item()],
-    };
-    const bytes = Buffer.from(JSON.stringify(document, null, rng.whole(0, 2)));
-    const size = rng.whole(1, 90);
-    const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
-      bytes.subarray(at * size, (at + 1) * size),
-    );
+      exchanges2: [similar],
+      nested,
+      exchanges,
+      last: [last],
+    }));
+  const property = fc.asyncProperty(documents, between(0, 2), between(1, 90), async (document, indent, size) => {
+    const chunks = [...inChunks(Buffer.from(JSON.stringify(document, null, indent)), [size])];
     const rewritten = await text(rewriteList(chunks, 'exchanges', (items) => [...items, { name: 'new' }]));
     expect(JSON.parse(rewritten)).toEqual({ ...document, exchanges: [...document.exchanges, { name: 'new' }] });
-  }
+  });
+  await fc.assert(property, seeded(300));
 });

@@ -1,9 +1,10 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseConfig } from '../../../src/config/config-parser.js';
 import { convertRabbitmqadminConf } from '../../../src/config/rabbitmqadmin/convert.js';
 import { resolveSettings } from '../../../src/config/settings.js';
 import { DataError } from '../../../src/errors.js';
-import { random } from '../../operations/simulation/random.js';
+import { between, seeded } from '../../properties.js';
 
 const convert = (lines: string) => convertRabbitmqadminConf(`[default]\n${lines}\n`, 'a.conf');
 
@@ -87,12 +88,12 @@ it.each([
   'hostname = mq\nport = 15671\nssl = True\nusername = ops\npath_prefix = /mq',
   'hostname = "mq"\nport = 15671\ntls = true\nusername = "ops"\npath_prefix = "/mq/api"',
 ])('a stray character in %j is refused, named or harmless to TLS', async (lines) => {
-  const draw = random(1);
-  for (let round = 0; round < 500; round++) {
-    const at = draw.whole(0, lines.length);
-    const typed = lines.slice(0, at) + draw.pick([...'"\'“\\ \u00a0=:[]%x\x7f']) + lines.slice(at);
+  const strays = fc.constantFrom(...'"\'“\\ \u00a0=:[]%x\x7f');
+  const property = fc.asyncProperty(between(0, lines.length), strays, async (at, stray) => {
+    const typed = lines.slice(0, at) + stray + lines.slice(at);
     const converted = await convert(typed).catch((error: unknown) => error);
     if (typeof converted !== 'string') expect(converted, typed).toBeInstanceOf(DataError);
     else if (!(await urlOf(converted))?.startsWith('https:')) expect(converted, typed).toContain('# Not imported');
-  }
+  });
+  await fc.assert(property, seeded(500));
 });

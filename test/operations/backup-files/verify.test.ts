@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { BackedUpNode } from '../../../src/operations/backup-files/backup-directory.js';
 import { hashBackupFile } from '../../../src/operations/backup-files/backup-directory.js';
@@ -14,8 +15,8 @@ import {
   verifyDataArchive,
   verifyDefinitionsText,
 } from '../../../src/operations/backup-files/verify.js';
+import { between, seeded } from '../../properties.js';
 
-const seed = Number(process.env.RABBITCTL_SEED ?? 1);
 let place = '';
 const archive = () => join(place, 'data.tar.gz');
 const damaged = () => join(place, 'damaged.tar.gz');
@@ -63,17 +64,17 @@ it('Ctrl-C stops the check without blaming the archive', async () => {
   await expect(readData(archive(), AbortSignal.abort(reason))).rejects.toBe(reason);
 });
 
-it(`detects a truncated archive or a wrong byte anywhere (seed ${seed})`, async () => {
+it('detects a truncated archive or a wrong bit anywhere', async () => {
   const whole = readFileSync(archive());
-  const random = drawn(seed);
-  for (let round = 0; round < 150; round++) {
-    // Skip the ten header bytes: they hold the time and the system, which unpacking ignores.
-    const at = 10 + Math.floor(random() * (whole.length - 10));
-    const bytes = round % 2 === 0 ? whole.subarray(0, at) : Buffer.from(whole);
-    if (round % 2 === 1) bytes[at] = (bytes[at] ?? 0) ^ (1 << Math.floor(random() * 8));
+  // Skip the ten header bytes: they hold the time and the system, which unpacking ignores.
+  const places = fc.noBias(between(10, whole.length - 1));
+  const property = fc.asyncProperty(places, fc.boolean(), between(0, 7), async (at, isCut, bit) => {
+    const bytes = isCut ? whole.subarray(0, at) : Buffer.from(whole);
+    if (!isCut) bytes[at] = (bytes[at] ?? 0) ^ (1 << bit);
     writeFileSync(damaged(), bytes);
-    await expect(verifyDataArchive(damaged()), `round ${round}, at ${at}`).rejects.toMatchObject({ exitCode: 65 });
-  }
+    await expect(verifyDataArchive(damaged())).rejects.toMatchObject({ exitCode: 65 });
+  });
+  await fc.assert(property, seeded(150));
 });
 
 it.each<readonly [string, (whole: Buffer) => Uint8Array]>([
@@ -131,9 +132,3 @@ it('names a bad file, whether it changed later or was damaged from the start', a
 
 const sumOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 const tarOf = (file: string): Buffer => execFileSync('gzip', ['-dc', file], { maxBuffer: 10_000_000 });
-
-/** Numbers from 0 to 1, the same for the same seed. */
-function drawn(from: number): () => number {
-  let count = 0;
-  return () => createHash('sha256').update(`${from} ${count++}`).digest().readUInt32BE(0) / 2 ** 32;
-}
