@@ -41,7 +41,8 @@ export class BrokerNode implements Node {
     this.#shared = shared;
     this.sudo = settings.ssh.sudo.value;
     const { username, password, token } = settings.api;
-    const login = { username: username.value, password: () => shared.passwords.fetch(password, username.value) };
+    const user = () => shared.passwords.username(username);
+    const login = { username: user, password: async () => shared.passwords.fetch(password, await user()) };
     this.login = token.value === undefined ? login : undefined;
     const host = createNodeHost(settings, options);
     this.host = shared.apiOnly ? apiOnlyHost(host) : host;

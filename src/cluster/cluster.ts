@@ -28,7 +28,7 @@ export interface Node {
   readonly address: ManagementApi;
   readonly host: Host;
   /** The user of `api`; undefined with a token. */
-  readonly login?: { readonly username: string; password(): Promise<string> } | undefined;
+  readonly login?: { username(): Promise<string>; password(): Promise<string> } | undefined;
   /** Whether node tools run through sudo; undefined means only if the machine requires it. */
   readonly sudo: boolean | undefined;
   /**

@@ -108,9 +108,9 @@ const aborted = (signal: AbortSignal): Promise<undefined> =>
   new Promise((resolve) => onAbort(signal, () => resolve(undefined)));
 
 /** True if login needs no interaction. A password command or prompt might open a window while the user types. */
-function hasNonInteractiveLogin({ api: { password, token, tunnel } }: NodeSettings): boolean {
+function hasNonInteractiveLogin({ api: { username, password, token, tunnel } }: NodeSettings): boolean {
   const { value: source } = token;
-  if (tunnel.value) return false;
+  if (tunnel.value || typeof username.value !== 'string') return false;
   if (source === undefined) return ['text', 'file', 'environment'].includes(password.value.from);
   return source.from !== 'command' && (source.from !== 'oauth' || source.client.clientSecret?.from !== 'command');
 }

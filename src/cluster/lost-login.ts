@@ -21,8 +21,11 @@ export interface UserChange {
  * returned function throws, so a successful command never appears to fail.
  */
 export async function watchLogin(cluster: Cluster, settings: Settings, change: UserChange): Promise<LoginAdvice> {
-  const isAffected = ({ api }: NodeSettings) =>
-    api.token.value === undefined && (change.username === undefined || change.username === api.username.value);
+  const userOf = async ({ api: { username }, name }: NodeSettings) =>
+    typeof username.value === 'string' ? username.value : printedUser(cluster, name.value);
+  const users = await Promise.all(settings.nodes.map(userOf));
+  const isAffected = ({ api }: NodeSettings, index: number) =>
+    api.token.value === undefined && (change.username === undefined || change.username === users[index]);
   if (!settings.nodes.some(isAffected)) return async () => [];
   await cluster.target().catch(() => undefined);
   const previous = await currentRights(cluster);
@@ -31,14 +34,22 @@ export async function watchLogin(cluster: Cluster, settings: Settings, change: U
   return async () => {
     const { name } = await cluster.answering().catch(() => ({ name: '' }));
     const node = settings.nodes.find((candidate) => candidate.name.value === name) ?? settings.nodes[0];
-    if (!isAffected(node)) return [];
+    const index = settings.nodes.indexOf(node);
+    const user = users[index];
+    if (user === undefined || !isAffected(node, index)) return [];
     if (change.username !== undefined && typeof change.vhost === 'string')
-      return lostPermissionsAdvice(node.api.username.value, change.vhost);
+      return lostPermissionsAdvice(user, change.vhost);
     const remaining = await currentRights(cluster);
     return remaining === previous
       ? []
-      : lostLoginAdvice(remaining, node.api, settings.apiOnly.value ? undefined : name);
+      : lostLoginAdvice(remaining, user, node.api, settings.apiOnly.value ? undefined : name);
   };
+}
+
+/** The name from a node's `username_command`. Undefined if that fails, which the first request then reports. */
+async function printedUser({ nodes }: Cluster, name: string | undefined): Promise<string | undefined> {
+  const node = nodes.find((candidate) => candidate.name === name) ?? nodes[0];
+  return node?.login?.username().catch(() => undefined);
 }
 
 const lostPermissionsAdvice = (user: string, vhost: string): readonly string[] => [
@@ -49,10 +60,10 @@ const lostPermissionsAdvice = (user: string, vhost: string): readonly string[] =
 /** `node` is the node whose tool can run without a login; undefined if access to its machine is forbidden. */
 function lostLoginAdvice(
   remaining: LoginRights,
+  user: string,
   api: NodeSettings['api'],
   node: string | undefined,
 ): readonly string[] {
-  const user = api.username.value;
   const onNode = (label: string, ...words: readonly string[]) =>
     node?.includes('@') ? [`${label}: ${commandToType('on-node', ['rabbitmqctl', ...words], { node })}`] : [];
   if (remaining === 'all') return [];

@@ -40,10 +40,11 @@ export function createApiFactory(
   return (url) =>
     lazyApi(url, options.signal, async () => {
       const open = options.openApi ?? (await import('../api/client.js')).openApi;
+      const username = await passwords.username(api.username);
       return open({
         url,
-        username: api.username.value,
-        password: () => passwords.fetch(api.password, api.username.value),
+        username,
+        password: () => passwords.fetch(api.password, username),
         credentialsGiven: api.credentialsGiven,
         ...(source && { token: (refused?: string) => tokens.fetch({ value: source, origin }, refused) }),
         ...omitUndefined({

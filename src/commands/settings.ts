@@ -70,11 +70,15 @@ export function settingsReport(settings: ResolvedSettings): SettingRow[] {
 function nodeRows(settings: NodeSettings): SettingRow[] {
   const { api, ssh } = settings;
   const node = settings.name.value;
+  const user = api.username.value;
   const rows = [
     row('url', api.url),
     ...(api.token.value === undefined
       ? [
-          row('username', api.username),
+          row('username', {
+            value: typeof user === 'string' ? user : describeSecretSource(user),
+            origin: api.username.origin,
+          }),
           row('password', { value: describeSecretSource(api.password.value), origin: api.password.origin }),
         ]
       : [row('token', { value: describeSecretSource(api.token.value), origin: api.token.origin })]),

@@ -2,7 +2,7 @@ import { hostname } from 'node:os';
 import { accountName } from '../account.js';
 import { commandHere } from '../advice.js';
 import { DataError, type ErrorFacts } from '../errors.js';
-import type { PasswordSource } from './layer.js';
+import type { PasswordSource, UsernameSource } from './layer.js';
 
 /** The machine that this process runs on. */
 export interface LocalMachine {
@@ -176,7 +176,10 @@ function hasUnencodedPassword(text: string): boolean {
 }
 
 /** Returns the URL's password, unless a different user was given separately. */
-export function passwordIn(url: SplitUrl | undefined, username: string | undefined): PasswordSource | undefined {
+export function passwordIn(
+  url: SplitUrl | undefined,
+  username: UsernameSource | undefined,
+): PasswordSource | undefined {
   return username === undefined || url?.username === username ? url?.password : undefined;
 }
 

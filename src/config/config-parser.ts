@@ -2,7 +2,15 @@ import { tlsVersions } from '../api/api-settings.js';
 import { nearest } from '../nearest.js';
 import { isFullName, passwordIn, splitUrl } from './addresses.js';
 import type { ClusterEntry, Config } from './config-file.js';
-import { ConfigSection, passwordKeys, readPasswordSource, readTokenSource, tokenKeys } from './config-section.js';
+import {
+  ConfigSection,
+  passwordKeys,
+  readPasswordSource,
+  readTokenSource,
+  readUsernameSource,
+  tokenKeys,
+  usernameKeys,
+} from './config-section.js';
 import { findThresholdProblem, parseThreshold, thresholdNames, thresholdSyntax } from './health-thresholds.js';
 import {
   type ApiValues,
@@ -118,17 +126,19 @@ function readLayer(section: ConfigSection, name: string): Layer {
 function readApiValues(section: ConfigSection | undefined, owner: string): PartialSettings<ApiValues> {
   if (section === undefined) return {};
   section.allow(
-    ...['url', 'port', 'username', ...passwordKeys, ...tokenKeys],
+    ...['url', 'port', ...usernameKeys, ...passwordKeys, ...tokenKeys],
     ...['ca', 'cert', 'key', 'server_name', 'tls_min_version', 'proxy', 'tunnel'],
   );
   const text = section.text('url');
   const url = text === undefined ? undefined : splitUrl(text, (why) => section.error('url', `url ${why}`));
+  const [username, usernameKey] = readUsernameSource(section);
   const [password, passwordKey] = readPasswordSource(section);
   const [token, tokenKey] = readTokenSource(section);
-  if (token !== undefined && (password ?? section.text('username') ?? url?.username) !== undefined) {
+  if (token !== undefined && (password ?? username ?? url?.username) !== undefined) {
     throw section.error(tokenKey ?? '', `${tokenKey} cannot be combined with a username or password: remove them`);
   }
   const origins: Readonly<Record<string, string>> = {
+    username: usernameKey ?? 'username',
     password: passwordKey ?? 'url',
     token: tokenKey ?? '',
     serverName: 'server_name',
@@ -137,8 +147,8 @@ function readApiValues(section: ConfigSection | undefined, owner: string): Parti
   return withOrigins((key) => section.origin(origins[key] ?? key, owner), {
     url: url?.url,
     port: section.integer('port', 1, 65_535),
-    username: section.text('username') ?? url?.username,
-    password: password ?? passwordIn(url, section.text('username')),
+    username: username ?? url?.username,
+    password: password ?? passwordIn(url, username),
     ca: section.path('ca'),
     cert: section.path('cert'),
     key: section.path('key'),

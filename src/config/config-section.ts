@@ -2,7 +2,7 @@ import { dirname, resolve } from 'node:path';
 import { ConfigError } from '../errors.js';
 import { nearest } from '../nearest.js';
 import { parseDuration } from '../quantities.js';
-import type { OAuthClient, PasswordSource, SecretSource, TokenSource } from './layer.js';
+import type { OAuthClient, PasswordSource, SecretSource, TokenSource, UsernameSource } from './layer.js';
 import { isTable, type Table } from './toml.js';
 import { expandHome } from './user-files.js';
 
@@ -165,9 +165,17 @@ function typeName(value: unknown): string {
   return names[typeof value] ?? typeof value;
 }
 
+export const usernameKeys = ['username', 'username_command'] as const;
 export const passwordKeys = ['password', 'password_env', 'password_file', 'password_command'] as const;
 export const tokenKeys = ['token_env', 'token_file', 'token_command', 'oauth'] as const;
 const secretKeys = ['client_secret_env', 'client_secret_file', 'client_secret_command'] as const;
+
+/** Returns the section's user name or its command, and the key that sets it. */
+export function readUsernameSource(section: ConfigSection): [UsernameSource, string] | [] {
+  const key = findExclusiveKey(section, usernameKeys);
+  if (key === 'username') return [section.text(key) ?? '', key];
+  return key === undefined ? [] : [{ from: 'command', argv: section.argv(key) ?? [] }, key];
+}
 
 /** Returns the section's password source and the key that sets it. */
 export function readPasswordSource(section: ConfigSection): [PasswordSource, string] | [] {

@@ -7,11 +7,20 @@ export interface Setting<T> {
   readonly origin: string;
 }
 
+/** A program that prints the value. */
+export interface CommandSource {
+  readonly from: 'command';
+  readonly argv: readonly string[];
+}
+
+/** A user name, or the command that prints it at the first request. */
+export type UsernameSource = string | CommandSource;
+
 /** The source of a secret stored outside the command line and the config file. */
 export type SecretSource =
   | { readonly from: 'environment'; readonly variable: string }
   | { readonly from: 'file'; readonly file: string }
-  | { readonly from: 'command'; readonly argv: readonly string[] };
+  | CommandSource;
 
 /** The source of a password. It is read lazily, at the first request. */
 export type PasswordSource =
@@ -47,7 +56,7 @@ export interface ApiValues {
   readonly url: string;
   /** Replaces the URL's port: for nodes that share a machine. */
   readonly port: number;
-  readonly username: string;
+  readonly username: UsernameSource;
   readonly password: PasswordSource;
   readonly token: TokenSource;
   readonly ca: string;

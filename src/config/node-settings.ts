@@ -2,7 +2,16 @@ import type { TlsVersion } from '../api/api-settings.js';
 import { DataError } from '../errors.js';
 import { hostOf, isThisMachine, type LocalMachine, shortHost, withPort } from './addresses.js';
 import { type Environment, environmentProxy } from './flags-and-env.js';
-import type { ApiValues, Layer, PartialSettings, PasswordSource, Setting, SshValues, TokenSource } from './layer.js';
+import type {
+  ApiValues,
+  Layer,
+  PartialSettings,
+  PasswordSource,
+  Setting,
+  SshValues,
+  TokenSource,
+  UsernameSource,
+} from './layer.js';
 import type { Settings } from './settings.js';
 
 /** How one node is reached; each value with its origin. */
@@ -19,7 +28,7 @@ export interface NodeApiSettings {
   readonly url: Setting<string>;
   /** True if the address was set for this specific node. No other port is then tried if a different node answers. */
   readonly fixed: boolean;
-  readonly username: Setting<string>;
+  readonly username: Setting<UsernameSource>;
   readonly password: Setting<PasswordSource>;
   /** Replaces username and password. */
   readonly token: OptionalSetting<TokenSource>;

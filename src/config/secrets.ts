@@ -1,7 +1,7 @@
 import { ConfigError, UsageError } from '../errors.js';
 import { decodeFirstLine, secretVariableText } from '../text-lines.js';
 import type { Environment } from './flags-and-env.js';
-import type { PasswordSource, SecretSource, Setting, TokenSource } from './layer.js';
+import type { PasswordSource, SecretSource, Setting, TokenSource, UsernameSource } from './layer.js';
 import type { ProcessContext } from './settings.js';
 import { describeErrno, readFileOrPipe, unreadable } from './user-files.js';
 
@@ -22,6 +22,15 @@ export class Passwords {
 
   constructor(inputs: PasswordInputs) {
     this.#means = inputs;
+  }
+
+  /** Returns the user name, and runs its command only once. Throws ConfigError (the command failed or printed nothing). */
+  async username({ value, origin }: Setting<UsernameSource>): Promise<string> {
+    if (typeof value === 'string') return value;
+    const key = JSON.stringify(value);
+    const fetched = this.#fetched.get(key) ?? readSecretFromSource({ value, origin }, 'username', this.#means.env);
+    this.#fetched.set(key, fetched);
+    return fetched;
   }
 
   /** Throws ConfigError (no file, empty, the command failed) or UsageError (no terminal to ask on). */
@@ -116,7 +125,7 @@ export const isToken = (text: string): boolean => /^[\x21-\x7e]+$/.test(text);
 /** Fetches a secret; `kind` names it in messages. Throws ConfigError (missing file, empty value, failed command). */
 export async function readSecretFromSource(
   { value, origin }: Setting<SecretSource>,
-  kind: 'password' | 'token' | 'client secret',
+  kind: 'username' | 'password' | 'token' | 'client secret',
   env: Environment,
 ): Promise<string> {
   switch (value.from) {

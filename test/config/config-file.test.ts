@@ -52,6 +52,14 @@ const errors: Readonly<Record<string, readonly [text: string, says: string]>> = 
     '[defaults]\napi = { password_command = "pass rmq" }',
     'c.toml:2: password_command must be a list of strings',
   ],
+  'two user names': [
+    '[clusters.a.api]\nusername = "x"\nusername_command = ["y"]',
+    'c.toml:3: username and username_command cannot be combined',
+  ],
+  'a token beside a command for the user name': [
+    '[clusters.a.api]\nusername_command = ["x"]\ntoken_file = "y"',
+    'c.toml:3: token_file cannot be combined with a username or password',
+  ],
   'two passwords': [
     '[clusters.a.api]\npassword_env = "X"\npassword_file = "y"',
     'c.toml:3: password_env and password_file cannot be combined',

@@ -56,7 +56,7 @@ describe('definitions that a cluster lacks', () => {
   });
 
   it('include a password that would lock rabbitctl out', async () => {
-    const login = { username: 'ops', password: async () => 'right' };
+    const login = { username: async () => 'ops', password: async () => 'right' };
     const changes = (user: object) =>
       changesPassword({ users: [{ name: 'ops', tags: ['administrator'], ...user }] }, 'ops', 'old', login);
     expect(await changes({ password_hash: hashPassword('right') })).toBe(false);

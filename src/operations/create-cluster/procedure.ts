@@ -50,7 +50,7 @@ export const createCluster: Procedure = {
     const { admin } = options;
     const { api, awaitsInstall, nodes } = engine.cluster;
     const exists = async (name: string) =>
-      awaitsInstall ? name === nodes[0]?.login?.username : isFound(getUser(api, name));
+      awaitsInstall ? name === (await nodes[0]?.login?.username()) : isFound(getUser(api, name));
     if (admin !== undefined && !(await exists(admin))) await passwordsOf(engine).admin();
     if (toDo.includes('guest') && options.guest === 'change-password') await passwordsOf(engine).guest();
     if (!installsFirstNode(engine.plan)) await addNode.before(engine);
@@ -85,7 +85,7 @@ async function checkLockout(
   { definitions = '' }: RunOptions,
 ): Promise<readonly Verdict[]> {
   try {
-    const { name = '' } = awaitsInstall ? { name: nodes[0]?.login?.username } : await getCurrentUser(api);
+    const { name = '' } = awaitsInstall ? { name: await nodes[0]?.login?.username() } : await getCurrentUser(api);
     // A user that the run creates gets a new salt, so no file has its hash.
     const hash = awaitsInstall ? 'unknown' : (await getUser(api, name)).password_hash;
     if (!(await changesPassword(await readDefinitions(definitions), name, hash, nodes[0]?.login))) return [];

@@ -28,8 +28,8 @@ export async function keepFirstNode(context: NodeContext): Promise<void> {
 
 async function addAdministrator(member: QueryableMember): Promise<void> {
   const { login } = member.node;
-  if (login === undefined || login.username === 'guest') throw new UsageError(noLogin);
-  const { username } = login;
+  const username = (await login?.username()) ?? 'guest';
+  if (login === undefined || username === 'guest') throw new UsageError(noLogin);
   const command = (await userExists(member, username)) ? 'change_password' : 'add_user';
   await runCtlOrThrow(member, [command, username], await login.password());
   await runCtlOrThrow(member, ['set_user_tags', username, 'administrator']);
@@ -42,14 +42,15 @@ const noLogin =
 /** Checks that rabbitctl will be able to log in to a first node with these files. Throws if the password is unavailable. */
 export async function loginFindings({ name, node }: QueryableMember, files: Files): Promise<readonly RunFinding[]> {
   const { login, api } = node;
+  const username = (await login?.username()) ?? 'guest';
   const problems: string[] = [];
-  if (login === undefined || login.username === 'guest') {
+  if (login === undefined || username === 'guest') {
     problems.push(noLogin);
-  } else if (login.username.startsWith('-')) {
-    problems.push(`the node tool would read the user name ${login.username} as an option: choose another one`);
+  } else if (username.startsWith('-')) {
+    problems.push(`the node tool would read the user name ${username} as an option: choose another one`);
   } else if (!/^\S(.*\S)?$/.test(await login.password())) {
     problems.push(
-      `the password of ${login.username} is empty, has several lines, or begins or ends with a space: choose another one`,
+      `the password of ${username} is empty, has several lines, or begins or ends with a space: choose another one`,
     );
   }
   if (!/\brabbitmq_(\w+_)?management\b/.test(files.get(pluginsFile)?.content ?? '')) {

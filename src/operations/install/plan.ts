@@ -106,7 +106,7 @@ async function planInstallation(plan: Plan, runNodes: RunNodes, bare: readonly s
     if (templates.length === 0) {
       templates.push({ machine, files });
       verdicts.push(...toVerdicts('login', await loginFindings(member, files), 'rabbitctl can create its user'));
-      lines.push(`administrator: ${member.node.login?.username ?? 'none'}, with the password of this login`);
+      lines.push(`administrator: ${(await member.node.login?.username()) ?? 'none'}, with the password of this login`);
     }
     details.push(`${member.name}:`, ...[...(offers[index]?.lines ?? []), ...lines].map((line) => `  ${line}`));
   }

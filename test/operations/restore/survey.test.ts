@@ -16,7 +16,7 @@ async function verdictsFor(users: readonly object[]): Promise<readonly string[]>
   const api = { request: async () => ({ name: 'boss', tags: ['administrator'] }) };
   const objects = (list: readonly object[]) => parseDefinitions(JSON.stringify({ users: list }), 'definitions').objects;
   const outlook = previewImport(objects([boss, other]), objects(users));
-  const answering = async () => ({ login: { username: 'boss', password: async () => 'right' } });
+  const answering = async () => ({ login: { username: async () => 'boss', password: async () => 'right' } });
   const verdicts = await lockoutVerdicts({ api, answering } as unknown as Cluster, outlook);
   return verdicts.map(({ level, message }) => `${level}: ${message}`);
 }
