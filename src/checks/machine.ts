@@ -21,7 +21,7 @@ export function checkMachine(node: string, machine: InspectedMachine): Branch {
   };
 }
 
-function installed(node: string, { facts }: InspectedMachine): Diagnosis {
+function installed(node: string, { facts, probe }: InspectedMachine): Diagnosis {
   if (facts?.version !== undefined && facts.halfInstalled !== undefined) {
     return failure(
       'package',
@@ -30,6 +30,7 @@ function installed(node: string, { facts }: InspectedMachine): Diagnosis {
     );
   }
   if (facts?.version !== undefined) return ok('package', `rabbitmq-server ${facts.version}`);
+  if (probe?.runner === 'container') return skipped('package', 'not checked: RabbitMQ comes with the image');
   return warning(
     'package',
     'the rabbitmq-server package is not installed',
@@ -81,6 +82,7 @@ function service(node: string, { probe }: InspectedMachine): Diagnosis {
   const others = probe?.others?.length ? `; other brokers there: ${probe.others.join(', ')}` : '';
   switch (probe?.service) {
     case 'active':
+      if (probe.runner === 'container') return ok('service', 'running in its container');
       return ok('service', probe.runner === 'systemd' ? `${unit} is active` : 'running, but not managed by systemd');
     case 'unknown':
     case undefined:

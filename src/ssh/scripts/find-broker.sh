@@ -7,7 +7,8 @@ head=${node%%@*} host=${node#*@} record=/var/lib/rabbitctl/brokers/$node
 
 runtimes() {
   for one in $(pgrep -f -- 'beam.* -s (rabbit|rabbit_prelaunch) (boot|start)'); do
-    case $(readlink "/proc/$one/exe") in */beam*) echo "$one" ;; esac
+    # In a container, root may read only the name of another user's process, not its files or environment.
+    case $(readlink "/proc/$one/exe" || { [ "$(id -u)" = 0 ] && sed 's,^,/,' "/proc/$one/comm" 2>/dev/null; }) in */beam*) echo "$one" ;; esac
   done
 }
 
@@ -35,7 +36,8 @@ name_in_settings() {
 is_node() {
   open=$(ls -l "/proc/$1/fd" 2>/dev/null | sed -n 's,.* -> .*/\([^/ ]*@[^/ ]*\)/.*,\1,p; s,_upgrade\.log$,.log,; s,.* -> .*/\([^/ ]*@[^/ ]*\)\.log$,\1,p' | sort -u)
   if [ -n "$open" ]; then echo "$open" | grep -qxF -- "$node"; return; fi
-  name=$(tr '\0' '\n' <"/proc/$1/environ" 2>/dev/null | sed -n 's/^RABBITMQ_NODENAME=//p')
+  # Where root may not read the broker's environment, this shell has that of the same container.
+  name=$({ tr '\0' '\n' <"/proc/$1/environ" || env; } 2>/dev/null | sed -n 's/^RABBITMQ_NODENAME=//p')
   means_node "${name:-$(name_in_settings)}"
 }
 
