@@ -89,8 +89,19 @@ function addAdministrator(objects: DefinedObjects, name: string, password: strin
 const header = '# Created by rabbitctl generate compose\n';
 const mountedFiles = ['rabbitmq.conf', 'enabled_plugins', 'definitions.json', 'erlang.cookie'];
 
-/** Erlang accepts only a cookie file that is private to the broker's user, and a mounted file keeps its owner. */
+const pluginsFile = '/var/lib/rabbitmq/enabled_plugins';
+
+/**
+ * - Erlang accepts only a cookie file that is private to the broker's user, and a mounted file keeps its owner.
+ * - rabbitmq-plugins replaces its file, which a mount forbids. The node gets a copy, and a new one after each edit.
+ * - With `ulimits`, a container would not start where the engine may not go that high. Compose turns `$$` into `$`.
+ */
 const startScript = `install -m 400 -o rabbitmq -g rabbitmq /etc/rabbitmq/erlang.cookie /var/lib/rabbitmq/.erlang.cookie
+if ! cmp -s /etc/rabbitmq/enabled_plugins ${pluginsFile}.copied; then
+  cp /etc/rabbitmq/enabled_plugins ${pluginsFile}
+  cp /etc/rabbitmq/enabled_plugins ${pluginsFile}.copied
+fi
+ulimit -S -n 65536 2>/dev/null || ulimit -S -n "$$(ulimit -H -n)"
 exec docker-entrypoint.sh rabbitmq-server
 `;
 
@@ -105,7 +116,7 @@ function composeFile(options: ComposeOptions): string {
     command: ['sh', '-ec', startScript],
     restart: 'unless-stopped',
     stop_grace_period: '2m',
-    ulimits: { nofile: { soft: 65_536, hard: 65_536 } },
+    environment: { RABBITMQ_ENABLED_PLUGINS_FILE: pluginsFile },
     ports: [
       `${published(options['amqp-port'] + index)}:5672`,
       `${published(options['management-port'] + index)}:15672`,

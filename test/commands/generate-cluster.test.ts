@@ -101,6 +101,16 @@ async function kubernetes(...options: readonly string[]) {
   return parseAllDocuments(stdout, { version: '1.1' }).map((document) => document.toJS());
 }
 
+test.each([
+  ['--storage 2Gi', /^With --storage 2Gi, a disk alarm will block publishers/],
+  ['--storage 900MB', /^With --storage 900M, a disk alarm/],
+  ['--version 3.12', /^Current operators need RabbitMQ 3.13.7 or later, not 3.12/],
+  ['--storage 3G --version 3.13', /^$/],
+])('kubernetes: says whether the operator can work with %s', async (options, warning) => {
+  const ran = await run(['generate', 'kubernetes', ...options.split(' ')]);
+  expect(ran).toMatchObject({ code: 0, stderr: expect.stringMatching(warning) });
+});
+
 test('kubernetes: prints one resource, in which names stay strings', async () => {
   expect(
     await kubernetes(...'--name no --namespace 123 --nodes 5 --version 4.1 --memory 4Gi'.split(' ')),

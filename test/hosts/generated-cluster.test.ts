@@ -1,11 +1,15 @@
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parse } from 'yaml';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { tryRun } from '../lab/child-process.js';
+import { ComposeEngine, composeUnavailable, imageSeries } from '../lab/compose-engine.js';
+import { reportToStderr } from '../lab/report.js';
+import { until } from '../lab/until.js';
+import { programArgv } from '../program.js';
+import { runsTier } from '../tiers.js';
+import { localEnvironment, Operator } from './operator.js';
 import { outputOf } from './states.js';
 
 const queue = (name: string, type: string) => ({
@@ -30,95 +34,100 @@ const definitions = {
   ],
 };
 
-// Each host takes the role of one container: it gets the mounted files, and runs the command and the health check.
-withLab('trixie', 'the cluster of generate compose', (lab) => {
-  const entrypoint = '/usr/local/bin/docker-entrypoint.sh';
+const reason = composeUnavailable();
+const poll = { timeout: 300_000, interval: 3000 };
+
+describe.skipIf(reason)(`the cluster of generate compose${reason ? `: skipped, this machine ${reason}` : ''}`, () => {
+  let engine: ComposeEngine;
   let operator: Operator;
   const path = (file: string) => join(operator.home, 'project', file);
-  const read = (file: string) => readFileSync(path(file), 'utf8');
-  const serviceOf = ({ name }: LabHost) => parse(read('compose.yaml')).services[name];
-  const onAll = (work: (host: LabHost) => Promise<unknown>) => Promise.all(lab().hosts.map(work));
-  const start = async (host: LabHost) => outputOf('the command', await host.run(serviceOf(host).command));
-  const get = async ({ address }: LabHost, resource: string) => {
-    const authorization = `Basic ${btoa(`admin:${read('password').trim()}`)}`;
-    const headers = { authorization, connection: 'close' };
-    return (await fetch(`http://${address}:15672/api/${resource}`, { headers })).json();
-  };
+  const argvOf = (argv: readonly string[]) => [
+    ...engine.prefix,
+    ...programArgv(['--config', path('rabbitctl.toml'), ...argv]),
+  ];
+  const rabbitctl = (...argv: readonly string[]) => tryRun(argvOf(argv), { env: localEnvironment(operator.home) });
+  const answer = async (...argv: readonly string[]) => outputOf(argv.join(' '), await rabbitctl(...argv));
+  const compose = async (...argv: readonly string[]) =>
+    outputOf('compose', await engine.docker('compose', '-f', path('compose.yaml'), ...argv));
+  const isHealthy = async () => (await answer('health', '--skip', 'disk')).startsWith('mq: ok, 3 of 3 nodes run\n');
+  const becomesHealthy = () => until('health to pass every check', isHealthy, { seconds: 300, every: 3000 });
+  const runningPlugins = () => answer('-n', 'mq1', 'plugins', 'list', '--enabled');
 
   beforeAll(async () => {
-    const { hosts, prefix, version } = lab();
-    operator = new Operator(lab(), { hosts });
+    engine = await ComposeEngine.start(reportToStderr);
+    operator = new Operator('');
     const file = join(operator.home, 'definitions.json');
     writeFileSync(file, JSON.stringify(definitions));
-    const options = ['--name', prefix, '--nodes', `${hosts.length}`, '--version', version.replace(/[-+].*/, '')];
-    outputOf('generate', await operator.run('generate', 'compose', path('.'), ...options, '--definitions', file));
-    await onAll(async (host) => {
-      const install = async (target: string, mode: string, input: string) =>
-        outputOf(target, await host.run(['sh', '-ec', 'cat > "$1"; chmod "$2" "$1"', 'sh', target, mode], { input }));
-      await host.killBroker();
-      await host.run([
-        'find',
-        '/var/lib/rabbitmq/mnesia',
-        '/var/lib/rabbitmq/.erlang.cookie',
-        '!',
-        '-name',
-        'mnesia',
-        '-delete',
-      ]);
-      await install(entrypoint, '755', '#!/bin/sh\nsystemctl reset-failed\nexec systemctl start "$1"\n');
-      for (const volume of serviceOf(host).volumes) {
-        const [source, target] = volume.split(':');
-        if (source.startsWith('./')) await install(target, '644', read(source));
-      }
-    });
-    await onAll(start);
+    const options = ['--version', imageSeries, '--definitions', file];
+    outputOf('generate', await operator.run('generate', 'compose', path('.'), ...options));
+    await compose('up', '-d');
+    await becomesHealthy();
   });
   afterAll(async () => {
+    await engine?.end();
     operator?.leave();
-    await onAll((host) => host.killBroker());
-    await onAll((host) =>
-      host.run(['rm', '-f', entrypoint, '/etc/rabbitmq/definitions.json', '/etc/rabbitmq/erlang.cookie']),
-    );
-    await lab().reset();
   });
 
-  test('blank nodes that start together form one cluster, with replicas on all of them', async () => {
-    const nodes = lab().hosts.map(({ node }) => node);
-    const members = expect.arrayContaining(nodes);
-    for (const host of lab().hosts) {
-      const answer = (resource: string) => expect.poll(() => get(host, resource), { timeout: 120_000, interval: 1000 });
-      await answer('nodes?sort=name').toMatchObject(nodes.map((name) => ({ name, running: true })));
-      await answer('queues?sort=name').toMatchObject([
+  test('imports the definitions with replicas on all nodes, and passes its health check', async () => {
+    const members = expect.arrayContaining(['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3']);
+    const list = ['list_queues', '-p', 'shop', 'name', 'members', '--sort', 'name', '-o', 'json'];
+    await expect
+      .poll(async () => JSON.parse(await answer(...list)), poll)
+      .toMatchObject([
         { name: 'audit', members },
         { name: 'orders', members },
       ]);
-      await answer('exchanges/shop/amq.topic/bindings/source').toMatchObject([{ destination: 'orders' }]);
-      await answer('users').toMatchObject([{ name: 'admin' }]);
-      const [, tool, ...words] = serviceOf(host).healthcheck.test;
-      expect(await host.tool(tool, words)).toMatchObject({ code: 0 });
-    }
+    expect(await answer('list_bindings', '-p', 'shop')).toMatch(/amq\.topic\texchange\torders/);
+    // Without systemd, Podman does not schedule health checks.
+    expect(await engine.docker('healthcheck', 'run', 'mq2')).toMatchObject({ code: 0 });
   });
 
-  test('recovers after all nodes are killed, and health --every reports each state', async ({ onTestFinished }) => {
-    const first = lab().host(`${lab().prefix}1`);
-    const login = ['--username', 'admin', '--password-file', path('password'), '--api-only'];
-    const checks = ['--skip', 'disk,deprecated-features', '-p', 'shop', '--queues', 'orders'];
-    const monitor = operator.start(...login, 'health', '--every', '3s', ...checks);
-    onTestFinished(() => void monitor.kill());
-    let printed = '';
-    for (const stream of [monitor.stdout, monitor.stderr]) stream.on('data', (chunk) => (printed += chunk));
-    const sees = async (text: string) => {
-      printed = '';
-      await expect.poll(() => printed, { timeout: 240_000, interval: 500 }).toContain(text);
-    };
-    await sees(' ok ');
-    await first.killBroker();
-    await sees(`running ${first.node}: is down`);
-    await onAll((host) => host.killBroker());
-    await sees('critical  reach');
-    await onAll(start);
-    await sees(' ok ');
-    monitor.kill('SIGINT');
-    expect(await once(monitor, 'exit')).toEqual([130, null]);
+  test('doctor finds no fault and warns of nothing', async () => {
+    const report = await answer('doctor');
+    expect(report.match(/✓ service: running in its container/g)).toHaveLength(3);
+    expect(report).not.toMatch(/^ +[!✗] (?!disk)/m);
   });
+
+  test('a plugin can be enabled', async () => {
+    await answer('-n', 'mq1', 'plugins', 'enable', 'rabbitmq_shovel');
+    expect(await runningPlugins()).toMatch(/\[E\*\] rabbitmq_shovel /);
+  });
+
+  test.runIf(runsTier('all'))('a new container keeps the plugin, until the file of the project is edited', async () => {
+    await compose('up', '-d', '--force-recreate', 'mq1');
+    await becomesHealthy();
+    expect(await runningPlugins()).toMatch(/\[E\*\] rabbitmq_shovel /);
+    const file = path('enabled_plugins');
+    writeFileSync(file, readFileSync(file, 'utf8').replace(']', ',rabbitmq_top]'));
+    await compose('restart', 'mq1');
+    await becomesHealthy();
+    const plugins = await runningPlugins();
+    expect(plugins).toMatch(/\[E\*\] rabbitmq_top /);
+    expect(plugins).not.toContain('rabbitmq_shovel');
+  });
+
+  test.runIf(runsTier('all'))(
+    'recovers after all nodes are killed, and health --every reports each state',
+    async ({ onTestFinished }) => {
+      const checks = ['--skip', 'disk', '-p', 'shop', '--queues', 'orders'];
+      const [program = '', ...words] = argvOf(['--api-only', 'health', '--every', '3s', ...checks]);
+      const monitor = spawn(program, words, { env: localEnvironment(operator.home) });
+      onTestFinished(() => void monitor.kill());
+      let printed = '';
+      for (const stream of [monitor.stdout, monitor.stderr]) stream.on('data', (chunk) => (printed += chunk));
+      const sees = async (text: string, after?: () => Promise<unknown>) => {
+        printed = '';
+        await after?.();
+        await expect.poll(() => printed, poll).toContain(text);
+      };
+      const kill = (...names: readonly string[]) => engine.docker('stop', '--time', '0', ...names);
+      await sees(' ok ');
+      await sees('running rabbit@mq1: is down', () => kill('mq1'));
+      expect(await rabbitctl('-n', 'mq1', 'eval', 'node().')).toMatchObject({ code: 69 });
+      await sees('critical  reach', () => kill('mq2', 'mq3'));
+      await sees(' ok ', () => compose('start'));
+      monitor.kill('SIGINT');
+      expect(await once(monitor, 'exit')).toEqual([130, null]);
+    },
+  );
 });

@@ -12,6 +12,7 @@ import {
   warnOfEvenSize,
   yamlText,
 } from '../../generate/new-cluster.js';
+import { parseSize } from '../../quantities.js';
 
 export default class GenerateKubernetes extends BaseCommand<typeof GenerateKubernetes> {
   static override readonly section = 'whole_cluster';
@@ -54,6 +55,11 @@ interface KubernetesContext {
 async function runKubernetes({ flags, note }: KubernetesContext): Promise<Result> {
   const secrets = flags.definitions === undefined ? [] : [await definitionsSecret({ flags, note })];
   warnOfEvenSize(flags, note);
+  if ((parseSize(flags.storage) ?? 0) <= 2 ** 31)
+    note(
+      `With --storage ${flags.storage}, a disk alarm will block publishers: the operator requires 2 GB of free space.`,
+    );
+  if (isBefore(flags, '3.13.7')) note(`Current operators need RabbitMQ 3.13.7 or later, not ${flags.version}.`);
   const documents = [...secrets, clusterResource(flags)].map(yamlText).join('---\n');
   return fileResult(
     `# Created by rabbitctl generate kubernetes. It needs the RabbitMQ Cluster Operator.\n${documents}`,
