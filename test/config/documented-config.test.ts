@@ -35,7 +35,7 @@ it.each(configs)('$page, line $line: the config file is accepted without a warni
 
 describe('docs/containers.md', () => {
   const [compose, set] = blocksOf('docs/containers.md', 'yaml').map(({ text }) => text) as [string, string];
-  const [forCompose, forSet] = blocksOf('docs/containers.md', 'toml').filter(({ text }) => /^default/m.test(text));
+  const [forCompose, , forSet] = blocksOf('docs/containers.md', 'toml').filter(({ text }) => /^default/m.test(text));
   const nodeOf = async (block: Block | undefined, node: string) => {
     const machine = { hostname: 'lap', user: 'ops' };
     const config = await read(block as Block);
