@@ -181,7 +181,7 @@ function cookies({ machine }: InspectedNode, others: readonly InspectedNode[]): 
   const different = known.filter((other) => other.machine.facts?.cookieHash !== own).map(({ node }) => node.name);
   if (different.length > 0) {
     const advice =
-      'Copy the cluster cookie to the machine that differs (owner rabbitmq, mode 400), and restart its node.';
+      "Copy the cluster cookie to the machine that differs (owned by the broker's user, mode 400), and restart its node.";
     return [failure('cookie', `differs from the cookie of ${different.join(', ')}: the nodes cannot connect`, advice)];
   }
   return known.length === 0 ? [] : [ok('cookie', `same as on ${known.map(({ node }) => node.name).join(', ')}`)];

@@ -4,7 +4,7 @@ import { CliError, Interrupted } from '../errors.js';
 import type { BrokerProbe } from '../ssh/broker-service.js';
 import { nodeBroker } from '../ssh/broker-service.js';
 import { script } from '../ssh/script.js';
-import { runAsRoot } from '../ssh/sudo.js';
+import { runAsOwner } from '../ssh/sudo.js';
 import { type ClockOffset, clockOffset } from './clock.js';
 import { attempt, type Diagnosis, ok, skipped } from './diagnosis.js';
 
@@ -22,11 +22,17 @@ export interface InspectedMachine {
 
 /** Missing facts are undefined. */
 export interface InspectedFacts {
+  /** Where the broker has its files. Default: the layout of the packages. */
+  readonly layout?: Layout;
+  /** The directory of an unpacked archive that the broker runs from. */
+  readonly archive?: string;
+  /** The program epmd was not found, so `epmd` says nothing. */
+  readonly lacksEpmd?: boolean;
   /** Owner and mode, such as `rabbitmq 400`. */
   readonly cookieOwner: string | undefined;
   /** SHA-256, used only for comparison. */
   readonly cookieHash: string | undefined;
-  /** Version of the fully or partly installed package. */
+  /** Version of the archive, or of the fully or partly installed package. */
   readonly version: string | undefined;
   /** The dpkg status after an interrupted installation, such as `half-configured`. */
   readonly halfInstalled?: string | undefined;
@@ -36,19 +42,26 @@ export interface InspectedFacts {
   readonly diskPercent: number | undefined;
 }
 
+export interface Layout {
+  readonly user: string;
+  readonly cookieFile: string;
+  readonly environmentFile: string;
+  readonly logDirectory: string;
+}
+
 /** Inspects a node's machine over SSH without changing anything. */
 export async function inspectMachine({ host, name }: Node, apiOnly: boolean): Promise<InspectedMachine> {
   if (apiOnly) return { items: [skipped('SSH', '--api-only: nothing is run on the machines')] };
   const login = await attempt(
     'SSH',
     () => host.run(['true'], { deadline: 30_000 }),
-    () => ok('SSH', `login to ${host.name}`),
+    () => ok('SSH', host.name === 'this machine' ? 'not needed: the node is on this machine' : `login to ${host.name}`),
   );
   if (login.value === undefined) return { items: [login.item] };
   const root = await attempt(
     'root',
-    () => runAsRoot(host, ['true'], { deadline: 30_000 }),
-    () => ok('root', 'without a password'),
+    () => runAsOwner(host, ['sh', '-c', accessScript, 'rabbitctl', name], { deadline: 30_000 }),
+    ({ stdout }) => describeAccess(stdout),
   );
   if (root.value === undefined) return { items: [login.item, root.item] };
   const unanswered: Diagnosis[] = [];
@@ -63,7 +76,9 @@ export async function inspectMachine({ host, name }: Node, apiOnly: boolean): Pr
     unlessFailed(['service'], nodeBroker(host, name).probe()),
     unlessFailed(
       ['package', 'cookie', 'disk', 'epmd'],
-      runAsRoot(host, ['sh', '-c', factsScript], { deadline: 30_000 }).then(({ stdout }) => parseFacts(stdout)),
+      runAsOwner(host, ['sh', '-c', factsScript, 'rabbitctl', name], { deadline: 30_000 }).then(({ stdout }) =>
+        parseFacts(stdout),
+      ),
     ),
     unlessFailed(['clock'], clockOffset(host)),
     unlessFailed(['log'], readLogTail({ host, name })),
@@ -78,6 +93,15 @@ export async function inspectMachine({ host, name }: Node, apiOnly: boolean): Pr
   };
 }
 
+const accessScript = script('checks/scripts/access.sh');
+
+function describeAccess(output: string): Diagnosis {
+  const [kind, user] = output.trim().split(' ');
+  if (kind === '') return ok('root', 'without a password');
+  if (kind === 'owner') return ok('root', `not needed: ${user} owns the broker`);
+  return skipped('root', `not available: only the brokers of ${user} are checked`);
+}
+
 const factsScript = script('checks/scripts/machine-facts.sh');
 
 function parseFacts(text: string): InspectedFacts {
@@ -86,7 +110,16 @@ function parseFacts(text: string): InspectedFacts {
   const names = lines.filter(([key]) => key === 'Epmd').map(([, value = '']) => value.split(' '));
   const number = (value: string | undefined) => (value === undefined || value === '' ? undefined : Number(value));
   const free = number(facts.DiskFree);
+  const {
+    User: user,
+    CookieFile: cookieFile = '',
+    EnvironmentFile: environmentFile = '',
+    LogDirectory: logDirectory = '',
+  } = facts;
   return {
+    ...(user && { layout: { user, cookieFile, environmentFile, logDirectory } }),
+    ...(facts.Archive && { archive: facts.Archive }),
+    ...(facts.EpmdMissing && { lacksEpmd: true }),
     ...{ cookieOwner: facts.CookieOwner || undefined, cookieHash: facts.CookieHash || undefined },
     ...parsePackage(facts),
     epmd: new Map(names.map(([name = '', port]) => [name, Number(port)])),
@@ -104,9 +137,9 @@ function parsePackage({
   return { version, halfInstalled: /^(half-|unpacked)/.test(state) ? state : undefined };
 }
 
-/** Returns the tail of a broker's output: the systemd journal, its newest log files, its stdout. Throws the errors of `runAsRoot`. */
+/** Returns the tail of a broker's output: the systemd journal, its newest log files, its stdout. Throws the errors of `runAsOwner`. */
 export async function readLogTail({ host, name }: Pick<Node, 'host' | 'name'>): Promise<string> {
-  const { stdout } = await runAsRoot(host, ['sh', '-c', logScript, 'rabbitctl', name], { deadline: 30_000 });
+  const { stdout } = await runAsOwner(host, ['sh', '-c', logScript, 'rabbitctl', name], { deadline: 30_000 });
   return stripVTControlCharacters(stdout);
 }
 

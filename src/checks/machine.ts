@@ -2,7 +2,7 @@ import { commandOnMachine, commandToType } from '../advice.js';
 import { headOf } from '../config/addresses.js';
 import { checkMachineClock } from './clock.js';
 import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
-import type { InspectedMachine } from './machine-inspection.js';
+import type { InspectedMachine, Layout } from './machine-inspection.js';
 import { reasonInLog } from './tables/boot-failures.js';
 
 /** Reports from the machine's facts whether the node can run, whether it runs, and its latest logged errors. */
@@ -21,6 +21,13 @@ export function checkMachine(node: string, machine: InspectedMachine): Branch {
   };
 }
 
+const packageLayout: Layout = {
+  user: 'rabbitmq',
+  cookieFile: '/var/lib/rabbitmq/.erlang.cookie',
+  environmentFile: '/etc/rabbitmq/rabbitmq-env.conf',
+  logDirectory: '/var/log/rabbitmq',
+};
+
 function installed(node: string, { facts, probe }: InspectedMachine): Diagnosis {
   if (facts?.version !== undefined && facts.halfInstalled !== undefined) {
     return failure(
@@ -29,6 +36,8 @@ function installed(node: string, { facts, probe }: InspectedMachine): Diagnosis 
       `To finish it, ${commandOnMachine(node, ['dpkg', '--configure', '-a'])}\nIf that fails, ${commandOnMachine(node, ['apt-get', '-f', 'install'])}`,
     );
   }
+  if (facts?.archive !== undefined)
+    return ok('package', `RabbitMQ ${facts.version ?? 'of an unknown version'} in ${facts.archive}`);
   if (facts?.version !== undefined) return ok('package', `rabbitmq-server ${facts.version}`);
   if (probe?.runner === 'container') return skipped('package', 'not checked: RabbitMQ comes with the image');
   return warning(
@@ -40,20 +49,20 @@ function installed(node: string, { facts, probe }: InspectedMachine): Diagnosis 
 
 function cookie(node: string, { facts }: InspectedMachine): Diagnosis {
   const owner = facts?.cookieOwner;
+  const { user: brokerUser, cookieFile: file } = facts?.layout ?? packageLayout;
   if (owner === undefined) {
     return failure(
       'cookie',
-      'the user rabbitmq has no .erlang.cookie',
-      'Start the node once to create it, or copy the cluster cookie: owner rabbitmq, mode 400.',
+      `the user ${brokerUser} has no .erlang.cookie`,
+      `Start the node once to create it, or copy the cluster cookie to ${file}: owner ${brokerUser}, mode 400.`,
     );
   }
   const [user, mode = ''] = owner.split(' ');
-  const file = '/var/lib/rabbitmq/.erlang.cookie';
   const advice = [
-    `Set its owner, ${commandOnMachine(node, ['chown', 'rabbitmq:rabbitmq', file])}`,
+    `Set its owner, ${commandOnMachine(node, ['chown', brokerUser === 'rabbitmq' ? 'rabbitmq:rabbitmq' : brokerUser, file])}`,
     `Set its mode, ${commandOnMachine(node, ['chmod', '400', file])}`,
   ].join('\n');
-  if (user !== 'rabbitmq')
+  if (user !== brokerUser && brokerUser !== 'root')
     return failure('cookie', `.erlang.cookie belongs to ${user}: the node cannot read it`, advice);
   // Erlang refuses a cookie file that other users can read.
   if (!/^[4-7]00$/.test(mode))
@@ -62,7 +71,7 @@ function cookie(node: string, { facts }: InspectedMachine): Diagnosis {
       `.erlang.cookie has mode ${mode}: Erlang requires that only its owner can read it`,
       advice,
     );
-  return ok('cookie', `present, owner rabbitmq, mode ${mode}`);
+  return ok('cookie', `present, owner ${user}, mode ${mode}`);
 }
 
 function disk({ facts }: InspectedMachine): Diagnosis {
@@ -78,7 +87,11 @@ function service(node: string, { probe }: InspectedMachine): Diagnosis {
   if (probe?.systemctlFailure !== undefined)
     return failure('service', probe.systemctlFailure, 'Repair systemd on that machine.');
   const unit = (probe?.unit ?? 'rabbitmq-server').replace(/\.service$/, '');
-  const advice = `Start it: ${commandToType('start-node', [node])}\nWhy it did not start: ${commandOnMachine(node, ['journalctl', '-u', unit])}`;
+  const start = `Start it: ${commandToType('start-node', [node])}`;
+  const hasJournal = probe?.runner !== 'itself' && !probe?.withoutRoot;
+  const advice = hasJournal
+    ? `${start}\nWhy it did not start: ${commandOnMachine(node, ['journalctl', '-u', unit])}`
+    : start;
   const others = probe?.others?.length ? `; other brokers there: ${probe.others.join(', ')}` : '';
   switch (probe?.service) {
     case 'active':
@@ -96,6 +109,7 @@ function service(node: string, { probe }: InspectedMachine): Diagnosis {
         'See the log below. A node that waits for its peers continues once they are started.',
       );
     default:
+      if (probe?.runner === 'itself') return failure('service', 'the broker is stopped', advice);
       return failure(
         'service',
         `${unit} is ${probe?.service}${probe?.result === undefined ? '' : ` (${probe.result})`}`,
@@ -107,6 +121,7 @@ function service(node: string, { probe }: InspectedMachine): Diagnosis {
 function registration(node: string, { probe, facts }: InspectedMachine): readonly Diagnosis[] {
   if (probe === undefined || (probe.service !== 'active' && probe.processes === 0)) return [];
   if (facts === undefined) return [];
+  if (facts.lacksEpmd) return [skipped('epmd', 'not checked: the program epmd is not in PATH')];
   const port = facts.epmd.get(headOf(node));
   if (port !== undefined) return [ok('epmd', `knows ${headOf(node)} at port ${port}`)];
   const others = [...facts.epmd.keys()];
@@ -115,15 +130,16 @@ function registration(node: string, { probe, facts }: InspectedMachine): readonl
     failure(
       'epmd',
       message,
-      `Is the node called ${node}? Check NODENAME in /etc/rabbitmq/rabbitmq-env.conf. If epmd was restarted meanwhile, restart the node.`,
+      `Is the node called ${node}? Check NODENAME in ${(facts.layout ?? packageLayout).environmentFile}. If epmd was restarted meanwhile, restart the node.`,
     ),
   ];
 }
 
-function log(node: string, { log: text, probe }: InspectedMachine): readonly Diagnosis[] {
+function log(node: string, { log: text, probe, facts }: InspectedMachine): readonly Diagnosis[] {
+  const { logDirectory } = facts?.layout ?? packageLayout;
   if (text === undefined) return [];
   if (text.trim() === '')
-    return [skipped('log', 'not checked: the journal and /var/log/rabbitmq have no lines of this node')];
+    return [skipped('log', `not checked: the journal and ${logDirectory} have no lines of this node`)];
   const lines = text
     .split('\n')
     .filter((line) => /\[(error|critical)\]|BOOT FAILED|CRASH REPORT|\.\.\.\{exit,/i.test(line));
@@ -134,7 +150,7 @@ function log(node: string, { log: text, probe }: InspectedMachine): readonly Dia
   const reason = runs ? undefined : reasonInLog(text);
   const logCommand = runs
     ? commandToType('log_tail', [], { node })
-    : commandOnMachine(node, ['tail', '-n', '100', `/var/log/rabbitmq/${node}.log`]);
+    : commandOnMachine(node, ['tail', '-n', '100', `${logDirectory}/${node}.log`]);
   const advice = reason === undefined ? `See more: ${logCommand}` : `According to the log, ${reason}.`;
   return [runs ? warning('log', message, advice) : failure('log', message, advice)];
 }

@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { addNodeFlags, nodeArguments } from '../cli/flags/operations.js';
-import { httpTo, openPorts, rootSshTo } from '../cli/support/access.js';
+import { httpTo, openPorts, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateNodeInput } from '../operations/options/node-arguments.js';
 
@@ -13,7 +13,7 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
     tag: 'administrator',
     lines: [
       httpTo('every member', 'administrator'),
-      rootSshTo('the members and the new node'),
+      ownerSshTo('the members and the new node'),
       'the same RabbitMQ version installed and running on the new node, or --install',
       openPorts,
     ],

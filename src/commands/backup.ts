@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { backupArguments, backupFlags } from '../cli/flags/operations.js';
-import { httpTo, rootSshTo } from '../cli/support/access.js';
+import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateBackupInput } from '../operations/backup/options.js';
 
@@ -11,7 +11,7 @@ export default class Backup extends BaseCommand<typeof Backup> {
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
-    lines: [httpTo('every node', 'administrator'), rootSshTo('every node'), 'a new or empty local directory'],
+    lines: [httpTo('every node', 'administrator'), ownerSshTo('every node'), 'a new or empty local directory'],
   };
   static override takesRetry = true;
   static override guide = 'docs/backup.md';

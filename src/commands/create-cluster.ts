@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { clusterArguments, createClusterFlags } from '../cli/flags/operations.js';
-import { httpTo, openPorts, rootSshTo } from '../cli/support/access.js';
+import { httpTo, openPorts, ownerSshTo } from '../cli/support/access.js';
 import { FileError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { validateNodeInput } from '../operations/options/node-arguments.js';
@@ -15,7 +15,7 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
     tag: 'administrator',
     lines: [
       httpTo('the first node', 'administrator'),
-      rootSshTo('every node'),
+      ownerSshTo('every node'),
       'the same RabbitMQ version installed and running on every node, or --install',
       openPorts,
     ],

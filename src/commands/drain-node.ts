@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { drainNodeFlags, nodeArguments } from '../cli/flags/operations.js';
-import { httpTo, rootSshTo } from '../cli/support/access.js';
+import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateNodeInput } from '../operations/options/node-arguments.js';
 
@@ -10,7 +10,7 @@ export default class DrainNode extends BaseCommand<typeof DrainNode> {
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
-    lines: [httpTo('every node', 'administrator'), rootSshTo('the node to drain')],
+    lines: [httpTo('every node', 'administrator'), ownerSshTo('the node to drain')],
   };
   static override guide = 'docs/cluster-operations.md';
   static override args = nodeArguments;

@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { nodeArguments, removeNodeFlags } from '../cli/flags/operations.js';
-import { exceptDeadNode, httpTo, rootSshTo } from '../cli/support/access.js';
+import { exceptDeadNode, httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateNodeInput } from '../operations/options/node-arguments.js';
 
@@ -11,7 +11,7 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
-    lines: [httpTo('every remaining node', 'administrator'), rootSshTo('every node'), exceptDeadNode],
+    lines: [httpTo('every remaining node', 'administrator'), ownerSshTo('every node'), exceptDeadNode],
   };
   static override risky = true;
   static override guide = 'docs/cluster-operations.md';

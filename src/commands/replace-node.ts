@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { replaceArguments, replaceNodeFlags } from '../cli/flags/operations.js';
-import { exceptDeadNode, httpTo, openPorts, rootSshTo } from '../cli/support/access.js';
+import { exceptDeadNode, httpTo, openPorts, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateNodeInput } from '../operations/options/node-arguments.js';
 
@@ -13,7 +13,7 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
     tag: 'administrator',
     lines: [
       httpTo('every remaining node', 'administrator'),
-      rootSshTo('the members and the new node'),
+      ownerSshTo('the members and the new node'),
       exceptDeadNode,
       'the same RabbitMQ version installed and running on the new node',
       openPorts,

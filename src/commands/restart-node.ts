@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { nodeArguments, restartNodeFlags } from '../cli/flags/operations.js';
-import { httpTo, rootSshTo } from '../cli/support/access.js';
+import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateNodeInput } from '../operations/options/node-arguments.js';
 
@@ -11,7 +11,7 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
-    lines: [httpTo('every node', 'administrator'), rootSshTo('every node')],
+    lines: [httpTo('every node', 'administrator'), ownerSshTo('every node')],
   };
   static override risky = true;
   static override guide = 'docs/cluster-operations.md';

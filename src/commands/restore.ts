@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { restoreArguments, restoreFlags } from '../cli/flags/operations.js';
-import { httpTo, rootSshTo } from '../cli/support/access.js';
+import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { validateBackupInput } from '../operations/backup/options.js';
 
@@ -13,7 +13,7 @@ export default class Restore extends BaseCommand<typeof Restore> {
     tag: 'administrator',
     lines: [
       `with --definitions and --configuration: ${httpTo('every node', 'administrator')}`,
-      `with --configuration and --data: ${rootSshTo('every node')}`,
+      `with --configuration and --data: ${ownerSshTo('every node')}`,
       'with --data: the same RabbitMQ series installed and stopped on every node',
     ],
   };

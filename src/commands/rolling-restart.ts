@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
-import { httpTo, rootSshTo } from '../cli/support/access.js';
+import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { runOptionsOf, validateOperationInput } from '../operations/options/operation-flags.js';
 
@@ -10,7 +10,7 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
-    lines: [httpTo('every node', 'administrator'), rootSshTo('every node')],
+    lines: [httpTo('every node', 'administrator'), ownerSshTo('every node')],
   };
   static override guide = 'docs/rolling-upgrade.md';
   static override args = rollingArguments;

@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { startFlags, stopArguments } from '../cli/flags/operations.js';
-import { httpTo, rootSshTo } from '../cli/support/access.js';
+import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { stopOptionsOf, validateStopInput } from '../operations/options/operation-flags.js';
 
@@ -10,7 +10,7 @@ export default class StartCluster extends BaseCommand<typeof StartCluster> {
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
-    lines: [rootSshTo('every node'), `once the nodes are up, ${httpTo('every node', 'administrator')}`],
+    lines: [ownerSshTo('every node'), `once the nodes are up, ${httpTo('every node', 'administrator')}`],
   };
   static override guide = 'docs/cluster-operations.md';
   static override args = stopArguments;

@@ -1,7 +1,7 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { rabbitctlOnly, seconds, text } from '../cli/flags/input.js';
 import { customCommandFlags } from '../cli/flags/operations.js';
-import { rootSshTo, runDetection } from '../cli/support/access.js';
+import { ownerSshTo, runDetection } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 
 export default class StartNode extends BaseCommand<typeof StartNode> {
@@ -11,7 +11,7 @@ export default class StartNode extends BaseCommand<typeof StartNode> {
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
-    lines: [rootSshTo('the node to start'), runDetection],
+    lines: [ownerSshTo('the node to start'), runDetection],
   };
   static override guide = 'docs/cluster-operations.md';
   static override args = { node: text('node name, such as rabbit@mq2') };

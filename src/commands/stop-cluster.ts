@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { stopArguments, stopFlags } from '../cli/flags/operations.js';
-import { httpTo, rootSshTo } from '../cli/support/access.js';
+import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { stopOptionsOf, validateStopInput } from '../operations/options/operation-flags.js';
 
@@ -10,7 +10,7 @@ export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
-    lines: [httpTo('every node', 'administrator'), rootSshTo('every node')],
+    lines: [httpTo('every node', 'administrator'), ownerSshTo('every node')],
   };
   static override risky = true;
   static override guide = 'docs/cluster-operations.md';

@@ -1,7 +1,7 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, rabbitctlOnly, seconds, text } from '../cli/flags/input.js';
 import { customCommandFlags } from '../cli/flags/operations.js';
-import { rootSshTo, runDetection } from '../cli/support/access.js';
+import { ownerSshTo, runDetection } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 
 export default class StopNode extends BaseCommand<typeof StopNode> {
@@ -10,7 +10,7 @@ export default class StopNode extends BaseCommand<typeof StopNode> {
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
-    lines: [rootSshTo('the node to stop'), runDetection],
+    lines: [ownerSshTo('the node to stop'), runDetection],
   };
   static override risky = true;
   static override guide = 'docs/cluster-operations.md';

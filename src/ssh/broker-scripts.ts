@@ -1,8 +1,38 @@
+import type { ExecOptions, Host, Output } from './host.js';
+import { quoteWord } from './quote.js';
 import { script } from './script.js';
-/** Start records of brokers that are not services. Only root can read them: an environment may hold secrets. */
+import { runAsOwner } from './sudo.js';
+
+/** Root's start records of brokers that are not services. Only root can read them: an environment may hold secrets. */
 export const recordDirectory = '/var/lib/rabbitctl/brokers';
 
 /** The shell function `find_broker` and its helpers. Set `node` before this text. */
 export const findBroker = script('ssh/scripts/find-broker.sh');
 
+/** Like `findBroker`, with the functions `locate_broker` and `locate_own_broker`, which also find the broker's files. */
+export const locateBroker = script('ssh/scripts/locate-broker.sh');
+
 export const probeScript = script('ssh/scripts/probe-broker.sh');
+
+/** The start of a script for `runAsOwner`. It sets the variables that locate-broker.sh lists. */
+export const withBrokerPaths = (node: string): string => `node=${quoteWord(node)}${locateBroker}locate_own_broker\n`;
+
+/** The shell function `become_keeper`. */
+export const becomeKeeper = script('ssh/scripts/become-keeper.sh');
+
+/**
+ * Runs a program as the user who owns the directories of a broker: rabbitmq for a package. Use it for all writes there,
+ * because root would follow symlinks planted by that user. Throws the errors of `runAsOwner`.
+ */
+export const runAsKeeper = (
+  { host, name }: { readonly host: Host; readonly name: string },
+  argv: readonly string[],
+  options: ExecOptions,
+): Promise<Output> =>
+  runAsOwner(host, ['sh', '-c', `${withBrokerPaths(name)}${asKeeperScript}`, 'rabbitctl', ...argv], options);
+
+export const asKeeperScript = `${becomeKeeper}become_keeper "$@"`;
+
+/** Wraps part of a script to run like `runAsKeeper`. The part gets the same arguments and returns an exit code. */
+export const wrapAsKeeper = (part: string): string =>
+  `(${becomeKeeper}become_keeper sh -c ${quoteWord(part)} rabbitctl "$@")`;

@@ -2,7 +2,7 @@ import { Unavailable } from '../errors.js';
 import { probeScript } from './broker-scripts.js';
 import type { Host } from './host.js';
 import { script } from './script.js';
-import { runAsRoot } from './sudo.js';
+import { runAsOwner } from './sudo.js';
 
 /** The state of a broker, running or not, as its machine reports it. */
 export interface BrokerProbe {
@@ -25,6 +25,10 @@ export interface BrokerProbe {
   readonly startedAt: number | undefined;
   /** The RabbitMQ version of the process, set if there is no other way to determine it. */
   readonly version?: string;
+  /** The RabbitMQ version of the unpacked archive that the broker runs from; undefined for a package. */
+  readonly archiveVersion?: string;
+  /** The login has no root. The broker, if there is one, belongs to the login user. */
+  readonly withoutRoot?: boolean;
   /** Number of processes of this node. */
   readonly processes: number;
   /** Other brokers running on the machine: their names, or pids if the name is unknown. */
@@ -44,9 +48,9 @@ export interface BrokerService {
    * @param earlier the `instance` of an earlier probe, for a service that cannot find a stopping process by itself
    */
   probe(earlier?: string): Promise<BrokerProbe>;
-  /** To be run as root; ends when the broker has ended. */
+  /** To be run by the member's launcher; ends when the broker has ended. */
   readonly stopArgv: readonly string[];
-  /** To be run as root; ends when the broker is up, or has failed. */
+  /** To be run by the member's launcher; ends when the broker is up, or has failed. */
   readonly startArgv: readonly string[];
 }
 
@@ -72,7 +76,7 @@ export function nodeBroker(host: Host, node: string): BrokerService {
   const argvOf = (text: string): string[] => ['sh', '-c', text, 'rabbitctl', node];
   return {
     probe: async () => {
-      const { stdout, stderr, code } = await runAsRoot(host, argvOf(probeScript), { deadline: 60_000 });
+      const { stdout, stderr, code } = await runAsOwner(host, argvOf(probeScript), { deadline: 60_000 });
       if (code === 0) return parseProbe(stdout, host.name);
       // The missing output would read as a machine on which the broker does not run.
       throw new Unavailable(`${host.name} cannot report whether ${node} runs: the check exited with code ${code}`, {
@@ -99,6 +103,8 @@ function parseProbe(text: string, machine: string): BrokerProbe {
     ...(facts.Result && facts.Result !== 'success' && { result: facts.Result }),
     // Code 2 is CLD_KILLED; the status is then the signal.
     ...(facts.ExecMainCode === '2' && facts.ExecMainStatus === '9' && { killed: true }),
+    ...(facts.Archive && { archiveVersion: facts.Archive }),
+    ...(facts.WithoutRoot === 'yes' && { withoutRoot: true }),
     others: (facts.Others ?? '').split(' ').filter((name) => name !== ''),
     instance: facts.Instance || undefined,
     startedAt: facts.StartedAt ? Number(facts.StartedAt) : undefined,

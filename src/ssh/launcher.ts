@@ -1,6 +1,6 @@
 import { CheckFailed, CliError, Unavailable } from '../errors.js';
 import type { Host, Output } from './host.js';
-import { runAsRoot } from './sudo.js';
+import { runAsOwner, runAsRoot } from './sudo.js';
 
 /** The state of a job. `absent`: never started, or cleared. */
 export interface JobState {
@@ -10,7 +10,7 @@ export interface JobState {
 }
 
 /**
- * Runs jobs as root. They survive a lost connection, and any later process can query them. Names are
+ * Runs jobs as root, or as the broker's owner. They survive a lost connection, and any later process can query them. Names are
  * `rabbitctl-RUN-STATE`. Methods throw the errors of Host.run.
  */
 export interface Launcher {
@@ -23,12 +23,16 @@ export interface Launcher {
   clear(name: string): Promise<void>;
 }
 
-/** Runs jobs through systemd if the machine has it, otherwise in separate sessions. Detects this on first use. */
-export function machineLauncher(host: Host): Launcher {
+/**
+ * Runs jobs through systemd if the machine has it and the login has root, otherwise in separate sessions. Detects this
+ * on first use.
+ */
+export function machineLauncher(host: Host, lacksRoot: () => Promise<boolean>): Launcher {
   let detected: Promise<Launcher> | undefined;
   const detect = async (): Promise<Launcher> => {
+    if (await lacksRoot()) return backgroundLauncher(host, runAsOwner);
     const { code } = await host.run(['test', '-d', '/run/systemd/system'], { deadline: 60_000 });
-    return code === 0 ? systemdLauncher(host) : backgroundLauncher(host);
+    return code === 0 ? systemdLauncher(host) : backgroundLauncher(host, runAsRoot);
   };
   const launcher = (): Promise<Launcher> => {
     detected ??= detect().catch((error: unknown) => {
@@ -135,11 +139,11 @@ function parseUnitState({ name }: Host, { stdout, stderr, code }: Output): JobSt
   return facts.ActiveState === 'inactive' ? { state: 'absent' } : { state: 'running' };
 }
 
-/** Runs jobs as root on a machine without systemd. Each job has its own session and outlives the SSH connection. */
-function backgroundLauncher(host: Host): Launcher {
+/** Runs jobs without systemd. Each job has its own session and outlives the SSH connection. */
+function backgroundLauncher(host: Host, run: typeof runAsRoot): Launcher {
   const runJobScript = async (text: string, name: string, argv: readonly string[] = []): Promise<string> => {
-    const words = ['sh', '-c', text, 'rabbitctl', `${jobsDirectory}/${name}`, ...argv];
-    const { stdout, stderr, code } = await runAsRoot(host, words, { deadline: 60_000 });
+    const words = ['sh', '-c', `${toJobDirectory}${text}`, 'rabbitctl', name, ...argv];
+    const { stdout, stderr, code } = await run(host, words, { deadline: 60_000 });
     if (code === 0) return stdout.trim();
     throw new CheckFailed(`${host.name} cannot run ${name}`, { hint: stderr.trim() });
   };
@@ -151,8 +155,12 @@ function backgroundLauncher(host: Host): Launcher {
   };
 }
 
-/** Job directory. A reboot clears it, like systemd's transient units. */
-const jobsDirectory = '/run/rabbitctl-jobs';
+/** Replaces the job's name in $1 with its directory. A reboot ends its use, as with systemd's transient units. */
+const toJobDirectory = `
+jobs=/run/rabbitctl-jobs
+[ -z "$RABBITCTL_NO_ROOT" ] || jobs=$HOME/.local/state/rabbitctl/jobs/$(cat /proc/sys/kernel/random/boot_id)
+job=$jobs/$1; shift; set -- "$job" "$@"
+`;
 
 const isRunningFunction = `
 runs() { [ -s "$1/pid" ] && [ ! -e "$1/code" ] && kill -0 "$(cat "$1/pid")" 2>/dev/null; }

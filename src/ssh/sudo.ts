@@ -4,24 +4,43 @@ import { quoteWord } from './quote.js';
 import { script } from './script.js';
 import { runPastSudo } from './sudo/run-past-sudo.js';
 
+export interface RootOptions extends ExecOptions {
+  /** A line for the hint of a refusal, which names what works without root. */
+  readonly instead?: string;
+}
+
 /**
  * Runs a program as root: directly for a root login, otherwise through `sudo -n`. A non-zero exit code does not throw.
  * @throws NotPermitted (sudo refuses or needs a password), Unavailable (no sudo), and the errors of Host.run
  */
-export const runAsRoot = (host: Host, argv: readonly string[], options: ExecOptions = {}): Promise<Output> =>
+export const runAsRoot = (host: Host, argv: readonly string[], options: RootOptions = {}): Promise<Output> =>
   runScript(host, asRootScript, argv, options);
 
-/** Like `runAsRoot`, with a script that ends in `asRootScript`. */
-async function runScript(host: Host, script: string, argv: readonly string[], options: ExecOptions): Promise<Output> {
+/**
+ * Runs a script about one broker: as root if possible, otherwise as the login user. The script must call `locate_broker`
+ * (locate-broker.sh), which refuses a broker of another user. Throws like `runAsRoot`.
+ */
+export const runAsOwner = (host: Host, argv: readonly string[], options: RootOptions = {}): Promise<Output> =>
+  runScript(host, asOwnerScript, argv, { ...options, instead: `${ownerHint}\n${options.instead ?? ''}`.trim() });
+
+async function runScript(
+  host: Host,
+  script: string,
+  argv: readonly string[],
+  { instead, ...options }: RootOptions,
+): Promise<Output> {
   const output = await runPastSudo(host, ['sh', '-c', script, 'rabbitctl', ...argv], options);
   const errorLine = output.stderr.trim().split('\n').at(-1) ?? '';
   if (output.code === sudoFailureCode && errorLine.startsWith(sudoFailurePrefix))
-    throw sudoError(host.name, errorLine, argv[0] ?? '');
+    throw sudoError(host.name, errorLine, argv[0] ?? '', instead === undefined ? '' : `\n${instead}`);
   return output;
 }
 
 /** Returns the argv that runs a program as root, for output too large to collect. Run it with `runPastSudo`. */
 export const asRootArgv = (argv: readonly string[]): string[] => ['sh', '-c', asRootScript, 'rabbitctl', ...argv];
+
+/** Like `asRootArgv`, for a script of `runAsOwner`. */
+export const asOwnerArgv = (argv: readonly string[]): string[] => ['sh', '-c', asOwnerScript, 'rabbitctl', ...argv];
 
 const sudoFailurePrefix = 'rabbitctl-cannot:';
 const sudoFailureCode = 69;
@@ -30,32 +49,38 @@ const sudoFailureCode = 69;
  * Sets LANG because sudo's messages are parsed. Runs `sudo -l` first to distinguish a refusal from the program's own
  * errors.
  */
-export const asRootScript = `
-cannot() { echo "${sudoFailurePrefix} $*" >&2; exit ${sudoFailureCode}; }
+const scriptWith = (withoutRoot: string): string => `
+without_root() { ${withoutRoot}; }
 cd / || exit
-unset LC_ALL LC_MESSAGES LANGUAGE
+unset LC_ALL LC_MESSAGES LANGUAGE RABBITCTL_NO_ROOT
 LANG=C.UTF-8; export LANG
 PATH=$PATH:/usr/sbin:/sbin; export PATH
 [ "$(id -u)" = 0 ] && exec "$@"
-command -v sudo >/dev/null 2>&1 || cannot sudo-missing
-said=$(sudo -n -l -- "$1" 2>&1 >/dev/null) || cannot "\${said:-sudo does not allow $1}"
+command -v sudo >/dev/null 2>&1 || without_root sudo-missing "$@"
+said=$(sudo -n -l -- "$1" 2>&1 >/dev/null) || without_root "\${said:-sudo does not allow $1}" "$@"
 sudo_prints && sudo_marked root "$@"
 prepare_sudo root
 exec_sudo -- "$@"
 `;
 
-function sudoError(host: string, errorLine: string, program: string): CliError {
+export const asRootScript = scriptWith(`echo "${sudoFailurePrefix} $1" >&2; exit ${sudoFailureCode}`);
+export const asOwnerScript = scriptWith('export RABBITCTL_NO_ROOT="$1"; shift; exec "$@"');
+
+const ownerHint =
+  'A login as the user who runs the broker is enough, except to change packages or to stop and start a systemd service.';
+
+function sudoError(host: string, errorLine: string, program: string, alternative: string): CliError {
   const reason = errorLine.slice(sudoFailurePrefix.length).trim();
   if (reason === 'sudo-missing') {
     return new Unavailable(`${host} has no sudo, but root access is required`, {
-      hint: 'Log in as root (ssh.user), or install sudo there.',
+      hint: `Log in as root (ssh.user), or install sudo there.${alternative}`,
     });
   }
   const needsPassword = /password|terminal/.test(reason);
   return new NotPermitted(
     `sudo on ${host} ${needsPassword ? 'requires a password to run' : 'does not allow'} ${program}`,
     {
-      hint: `${reason}\nAllow it in /etc/sudoers.d on the host: USER ALL=(ALL) NOPASSWD: ALL\nOr log in as root (ssh.user).`,
+      hint: `${reason}\nAllow it in /etc/sudoers.d on the host: USER ALL=(ALL) NOPASSWD: ALL\nOr log in as root (ssh.user).${alternative}`,
     },
   );
 }

@@ -10,6 +10,8 @@ import { type ConfigOptions, writeConfig } from './config-file.js';
 export interface RunAs {
   readonly input?: string;
   readonly env?: NodeJS.ProcessEnv;
+  /** In seconds. */
+  readonly deadline?: number;
 }
 
 /** Runs rabbitctl against lab hosts, with its own config file and home directory. */
@@ -29,8 +31,8 @@ export class Operator {
     return this.runAs({}, ...argv);
   }
 
-  runAs({ input, env }: RunAs, ...argv: readonly string[]): Promise<Finished> {
-    return tryRun(programArgv(argv), { input, env: { ...this.#env, ...env }, deadline: 200 });
+  runAs({ input, env, deadline = 200 }: RunAs, ...argv: readonly string[]): Promise<Finished> {
+    return tryRun(programArgv(argv), { input, env: { ...this.#env, ...env }, deadline });
   }
 
   /** Runs a shell line in which "$@" is rabbitctl, for at most `deadline` seconds. */

@@ -30,6 +30,9 @@ export class BrokerHome {
     for (const directory of ['bin', 'home/mnesia']) mkdirSync(join(this.place, directory), { recursive: true });
     writeFileSync(join(this.home, 'mnesia/data'), 'data');
     this.program('runuser', `shift 3; exec setpriv --reuid=${nobody} --regid=${nobody} --clear-groups -- "$@"`);
+    // Hides this machine's own brokers and its user rabbitmq, whose home is the real one.
+    for (const name of ['pgrep', 'getent', 'systemctl']) this.program(name, 'exit 1');
+    this.program('id', '[ "$1" = rabbitmq ] || exec /usr/bin/id "$@"');
     chmodSync(this.place, 0o755);
     execFileSync('chown', ['-R', String(nobody), this.home]);
   }

@@ -29,7 +29,7 @@ describe.skipIf(process.getuid?.() !== 0)('symlinks that the rabbitmq user plant
     writeFileSync(victim, 'of root', { mode: 0o600 });
     writeFileSync(join(home, '.erlang.cookie'), 'COOKIE', { mode: 0o400 });
     chownSync(join(home, '.erlang.cookie'), nobody, 0);
-    member = { name: 'rabbit@mq1', node: { host: machine.host } } as Member;
+    member = { name: 'rabbit@mq1', node: { name: 'rabbit@mq1', host: machine.host } } as Member;
   });
   afterEach(() => machine.remove());
 

@@ -173,7 +173,7 @@ function cookie(joining: JoiningNode, copied: boolean): readonly RunFinding[] {
     findingFor(
       joining,
       'blocker',
-      'its Erlang cookie differs from the cluster cookie: copy it there (/var/lib/rabbitmq/.erlang.cookie, owner rabbitmq, mode 400) and restart the node, or use --sync-cookie',
+      "its Erlang cookie differs from the cluster cookie: copy it there (.erlang.cookie in the home of the broker's user, owned by that user, mode 400) and restart the node, or use --sync-cookie",
     ),
   ];
 }

@@ -1,6 +1,6 @@
 import { commandToType } from '../../advice.js';
 import { tagHint } from '../../api/errors.js';
-import { changesMembers, mayBeStopped } from '../../cluster/runs/run-kind.js';
+import { changesMembers, isUpgrade, mayBeStopped } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { type BrokerProbe, isKnownDown } from '../../ssh/broker-service.js';
 import { errorWithHint } from '../finding.js';
@@ -20,7 +20,7 @@ export const reach: Check = (survey, options) =>
       ]),
       ...rightsFindings(survey),
     ],
-    'every node answers over HTTP and SSH, with root access',
+    `every node answers over HTTP and SSH, ${survey.members.some(({ probe }) => probe?.withoutRoot) ? "as the broker's owner" : 'with root access'}`,
     survey.members.every(({ overview }) => overview !== undefined),
   );
 
@@ -108,8 +108,8 @@ export function brokerFindings(
     { level, node: name, message },
   ];
   const { others = [], systemctlFailure } = probe;
+  const isSkipped = (action === 'start' && probe.service === 'active') || (action === 'stop' && isKnownDown(probe));
   if (systemctlFailure !== undefined) {
-    const isSkipped = (action === 'start' && probe.service === 'active') || (action === 'stop' && isKnownDown(probe));
     if (isSkipped) return finding('warning', systemctlFailure);
     return finding('blocker', `${systemctlFailure}\nRepair systemd on that machine, then try again.\n${advice}`.trim());
   }
@@ -124,6 +124,13 @@ export function brokerFindings(
     return finding(
       'blocker',
       `it is the main program of a container, so the container itself must be stopped and started. ${advice}`,
+    );
+  }
+  if (probe.runner === 'systemd' && probe.withoutRoot && !isSkipped) {
+    const instead = isUpgrade(options.kind) ? ownInstallation : advice;
+    return finding(
+      'blocker',
+      `only root can stop and start ${probe.unit}, and the login to ${machine} has no root. Log in as root or as a user with sudo (ssh.user).\n${instead}`.trim(),
     );
   }
   if (probe.runner !== 'itself') return [];

@@ -1,16 +1,20 @@
-home=$(getent passwd rabbitmq | cut -d: -f6)
-cookie=${home:-/var/lib/rabbitmq}/.erlang.cookie
-if [ -f "$cookie" ]; then
-  echo "CookieOwner=$(stat -c '%U %a' "$cookie")"
-  echo "CookieHash=$(sha256sum < "$cookie" | cut -d' ' -f1)"
+# $1 is the node. Prints the facts for `doctor`, one per line.
+node=$1
+. ssh/scripts/locate-broker.sh
+locate_broker
+printf '%s\n' "User=$broker_user" "CookieFile=$cookie_file" "EnvironmentFile=$env_file" "LogDirectory=$log_dir"
+if [ -f "$cookie_file" ]; then
+  echo "CookieOwner=$(stat -L -c '%U %a' "$cookie_file")"
+  [ ! -r "$cookie_file" ] || echo "CookieHash=$(sha256sum < "$cookie_file" | cut -d' ' -f1)"
 fi
-dpkg-query -W -f 'Package=${db:Status-Status}
-Version=${Version}
-' rabbitmq-server 2>/dev/null ||
-  rpm -q --qf 'Version=%{VERSION}
-' rabbitmq-server 2>/dev/null
+if [ -n "$archive" ]; then
+  printf '%s\n' "Archive=$archive" "Version=$(archive_version)"
+else
+  dpkg-query -W -f 'Package=${db:Status-Status}\nVersion=${Version}\n' rabbitmq-server 2>/dev/null ||
+    rpm -q --qf 'Version=%{VERSION}\n' rabbitmq-server 2>/dev/null
+fi
+command -v epmd >/dev/null || echo EpmdMissing=yes
 epmd -names 2>/dev/null | sed -n 's/^name \(.*\) at port \([0-9]*\)$/Epmd=\1 \2/p'
-data=${home:-/var/lib/rabbitmq}/mnesia
-[ -d "$data" ] || data=${home:-/var/lib/rabbitmq}
-df -Pk "$data" 2>/dev/null | awk 'NR==2 { print "DiskFree=" $4; sub("%", "", $5); print "DiskPercent=" $5 }'
+while [ ! -d "$data_dir" ]; do data_dir=$(dirname -- "$data_dir"); done
+df -Pk "$data_dir" 2>/dev/null | awk 'NR==2 { print "DiskFree=" $4; sub("%", "", $5); print "DiskPercent=" $5 }'
 exit 0

@@ -6,7 +6,7 @@ import { CheckFailed, CliError } from '../../errors.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { parseToolJson } from '../../ssh/rabbitmqctl.js';
 import { script } from '../../ssh/script.js';
-import { runAsRoot } from '../../ssh/sudo.js';
+import { runAsOwner } from '../../ssh/sudo.js';
 import { isApplicationRunning, type LocalClusterView, readLocalView } from '../views.js';
 import { isOnlyOn, listLiveCopiesOn, type QueueCopies, queueKey } from './queue-copies.js';
 import { requireAllVhosts } from './queue-survey.js';
@@ -126,15 +126,14 @@ export interface MachineView {
   readonly closed: readonly string[];
 }
 
-/** Inspects a machine as root: its cookie (hash only) and its connectivity to these hosts. Throws the errors of `runAsRoot`. */
+/** Inspects a machine: its cookie (hash only) and its connectivity to these hosts. Throws the errors of `runAsOwner`. */
 export async function inspectMachine(
   member: Member,
   targets: readonly { readonly name: string; readonly port: number }[],
 ): Promise<MachineView> {
   const targetArgs = targets.flatMap(({ name, port }) => [hostOf(name), String(port)]);
-  const shortName = member.name.split('@')[0] ?? 'rabbit';
-  const argv = ['sh', '-c', machineScript, 'rabbitctl', shortName, ...targetArgs];
-  const { stdout, stderr, code } = await runAsRoot(member.node.host, argv, { deadline: 60_000 });
+  const argv = ['sh', '-c', machineScript, 'rabbitctl', member.name, ...targetArgs];
+  const { stdout, stderr, code } = await runAsOwner(member.node.host, argv, { deadline: 60_000 });
   if (code !== 0) {
     throw new CheckFailed(`the machine of ${member.name} could not be checked`, {
       node: member.name,

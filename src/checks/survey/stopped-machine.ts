@@ -1,7 +1,7 @@
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import { script } from '../../ssh/script.js';
-import { runAsRoot } from '../../ssh/sudo.js';
+import { runAsOwner } from '../../ssh/sudo.js';
 import type { Baseline } from './baseline.js';
 
 /** Cluster facts read from a node's machine, whether or not the cluster runs. */
@@ -31,10 +31,10 @@ export interface RestoredCopy {
   readonly isRamNode: boolean;
 }
 
-/** Inspects a node's data over SSH; the broker need not run. Throws the errors of `runAsRoot`. */
+/** Inspects a node's data over SSH; the broker need not run. Throws the errors of `runAsOwner`. */
 export async function readStoppedMachine({ name, node }: QueryableMember): Promise<StoppedMachine> {
-  const argv = ['sh', '-c', stoppedScript, 'rabbitctl', name, stopRecordFile];
-  const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 60_000 });
+  const argv = ['sh', '-c', stoppedScript, 'rabbitctl', name];
+  const { stdout, stderr, code } = await runAsOwner(node.host, argv, { deadline: 60_000 });
   if (code !== 0)
     throw new CheckFailed(`the data of ${name} could not be checked`, { node: name, hint: stderr.trim() });
   const line = (key: string) =>
@@ -97,8 +97,8 @@ export interface StopRecord {
   readonly upgrade?: true;
 }
 
-/** Stored beside the data, so that it survives a reboot. */
-export const stopRecordFile = '/var/lib/rabbitmq/rabbitctl-stop.json';
+/** Shell lines that set `stop_record` to the record's file, which survives a reboot. */
+export const stopRecordPlace = script('checks/survey/scripts/stop-record-place.sh');
 
 /** Parses a record. Returns undefined if it is missing or invalid. */
 export function parseStopRecord(text: string | undefined): StopRecord | undefined {

@@ -8,9 +8,10 @@ import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { isErlangOnly, type RunOptions } from '../../cluster/runs/run-options.js';
 import { figuresByTool } from '../../cluster/status/node-figures.js';
 import { CheckFailed, CliError, NotPermitted } from '../../errors.js';
+import { withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { incomingErlang } from '../../ssh/packages/erlang-packages.js';
 import type { InstalledPackages } from '../../ssh/packages/package-manager.js';
-import { runAsRoot } from '../../ssh/sudo.js';
+import { runAsOwner } from '../../ssh/sudo.js';
 import { withPartitions } from '../views.js';
 import { chooseErlang } from './erlang-choice.js';
 import { surveyQueues } from './queue-survey.js';
@@ -138,13 +139,13 @@ function classifyProblem({ what, error }: SurveyProblem<MemberTopic>): SurveyPro
 type MachineFacts = Required<Pick<MemberSurvey, 'files' | 'disk'>>;
 
 /**
- * Reads the broker's settings and disk space in one round trip. Uses the paths that the node reports, or the packages'
- * defaults. Throws the errors of `runAsRoot`.
+ * Reads the broker's settings and disk space in one round trip. Uses the paths that the node reports, or those of its
+ * settings. Throws the errors of `runAsOwner`.
  */
 export async function machineFacts({ node, name }: Member, nodeInfo: ClusterNode = {}): Promise<MachineFacts> {
-  const directory = nodeInfo.db_dir ?? '/var/lib/rabbitmq/mnesia';
-  const argv = ['sh', '-c', script, 'rabbitctl', directory, ...(nodeInfo.config_files ?? [])];
-  const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 60_000 });
+  const directory = nodeInfo.db_dir ?? '';
+  const argv = ['sh', '-c', withBrokerPaths(name) + script, 'rabbitctl', directory, ...(nodeInfo.config_files ?? [])];
+  const { stdout, stderr, code } = await runAsOwner(node.host, argv, { deadline: 60_000 });
   if (code !== 0) throw new CheckFailed(`the settings of ${name} cannot be read`, { node: name, hint: stderr.trim() });
   const [, conf = '', terms = '', plugins = '', data = '', free = '', freeForPackages = '', place, usual = ''] =
     stdout.split(mark);
@@ -172,11 +173,11 @@ const mark = '\u0001rabbitctl\u0001\n';
 // $1 is the data directory. The rest are the config files in load order, if the broker reports them.
 const script = `
 mark() { printf '\\001rabbitctl\\001\\n'; }
-data=$1; shift
-[ $# -gt 0 ] || set -- /etc/rabbitmq/rabbitmq.conf /etc/rabbitmq/conf.d/*.conf /etc/rabbitmq/advanced.config
+data=\${1:-$data_base}; shift
+[ $# -gt 0 ] || set -- "$conf_dir/rabbitmq.conf" "$conf_dir"/conf.d/*.conf "$conf_dir/advanced.config"
 mark; for file; do case $file in *.conf) cat -- "$file" 2>/dev/null && echo;; esac; done
 mark; for file; do case $file in *.conf) ;; *) cat -- "$file" 2>/dev/null && echo;; esac; done
-mark; cat /etc/rabbitmq/enabled_plugins 2>/dev/null
+mark; cat -- "$plugins_file" 2>/dev/null
 near=$data; while [ ! -d "$near" ]; do near=$(dirname -- "$near"); done
 mark; [ ! -d "$data" ] || timeout 30 du -sk -- "$data" 2>/dev/null | cut -f1
 mark; df -Pk -- "$near" 2>/dev/null | awk 'NR==2 { print $4 }'

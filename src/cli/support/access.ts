@@ -5,8 +5,11 @@ import type { Tag } from '../command.js';
 export const httpTo = (nodes: string, tag: Tag): string =>
   `HTTP to ${nodes}: rabbitmq_management, a user with the tag ${tag}`;
 
-/** Stopping and starting services and writing files need root or passwordless sudo. */
+/** Packages and trial boots need root or passwordless sudo. */
 export const rootSshTo = (nodes: string): string => `SSH to ${nodes}, as root or with passwordless sudo`;
+
+export const ownerSshTo = (nodes: string): string =>
+  `SSH to ${nodes}, as root, with passwordless sudo, or as the owner of a broker that is not a systemd service`;
 
 export const openPorts = 'ports 4369 and 25672 open between all nodes, both ways';
 

@@ -9,9 +9,10 @@ import { figuresByTool } from '../../cluster/status/node-figures.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
+import { withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { script } from '../../ssh/script.js';
 import { runPastSudo } from '../../ssh/sudo/run-past-sudo.js';
-import { asRootArgv, runAsRoot } from '../../ssh/sudo.js';
+import { asOwnerArgv, runAsOwner } from '../../ssh/sudo.js';
 import {
   type BackedUpNode,
   type ConfigurationFile,
@@ -105,15 +106,16 @@ export interface NodeFiles {
 }
 
 /**
- * Lists the files in /etc/rabbitmq and any other config files that the broker reports. With `paths`, lists only those
- * of them that exist. Throws CheckFailed and the errors of `runAsRoot`.
+ * Lists the files in the broker's etc/rabbitmq and any other config files that the broker reports. With `paths`, lists only those
+ * of them that exist. Throws CheckFailed and the errors of `runAsOwner`.
  */
 export async function listConfigurationFiles(
   { node, name }: QueryableMember,
   { withSecrets, read = [], paths }: { withSecrets: boolean; read?: readonly string[]; paths?: readonly string[] },
 ): Promise<NodeFiles> {
   const argv = ['sh', '-c', listScript, 'rabbitctl', name, paths === undefined ? 'all' : 'these', ...(paths ?? read)];
-  const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 60_000 });
+  const instead = `Definitions alone need no SSH: ${commandToType('export_definitions', ['definitions.json'])}`;
+  const { stdout, stderr, code } = await runAsOwner(node.host, argv, { deadline: 60_000, instead });
   if (code !== 0)
     throw new CheckFailed(`the configuration of ${name} cannot be read`, { node: name, hint: stderr.trim() });
   const found = stdout.split('\n').flatMap((line) => {
@@ -132,7 +134,7 @@ export async function archiveFiles({ node, name }: QueryableMember, paths: reado
   const chunks: Uint8Array[] = [];
   let stderr = '';
   const argv = ['tar', '-C', '/', '-czhf', '-', '--', ...paths.map((path) => path.replace(/^\/+/, ''))];
-  const { code } = await runPastSudo(node.host, asRootArgv(argv), {
+  const { code } = await runPastSudo(node.host, asOwnerArgv(argv), {
     deadline: 120_000,
     onOutput: (stream, chunk) => {
       if (stream === 'stdout') chunks.push(Buffer.from(chunk));
@@ -146,10 +148,10 @@ export async function archiveFiles({ node, name }: QueryableMember, paths: reado
   });
 }
 
-/** Unpacks an archive from `archiveFiles` over the existing files. Throws CheckFailed and the errors of `runAsRoot`. */
+/** Unpacks an archive from `archiveFiles` over the existing files. Throws CheckFailed and the errors of `runAsOwner`. */
 export async function restoreFiles({ node, name }: QueryableMember, archive: Uint8Array): Promise<void> {
-  const argv = ['sh', '-c', restoreScript];
-  const { code, stderr } = await runAsRoot(node.host, argv, { deadline: 120_000, input: archive });
+  const argv = ['sh', '-c', withBrokerPaths(name) + restoreScript];
+  const { code, stderr } = await runAsOwner(node.host, argv, { deadline: 120_000, input: archive });
   if (code === 0) return;
   throw new CheckFailed(`the configuration of ${name} cannot be written: tar exited with code ${code}`, {
     node: name,

@@ -1,6 +1,5 @@
-import { findBroker, recordDirectory } from '../../ssh/broker-scripts.js';
+import { locateBroker, wrapAsKeeper } from '../../ssh/broker-scripts.js';
 import { script } from '../../ssh/script.js';
-import { wrapAsRabbitmq } from '../../ssh/sudo.js';
 
 /** The shell function `holds_cookie FILE`. */
 export const holdsCookie = script('operations/backup-files/scripts/holds-cookie.sh');
@@ -16,21 +15,24 @@ export const dataHome = '/var/lib/rabbitmq';
  * outside the home of rabbitmq. Work inside that home runs as rabbitmq, because that user can create symlinks there.
  */
 const takeScriptLock = `
-exec 9>/run/rabbitctl-restore.lock || exit
+lock=/run/rabbitctl-restore.lock
+[ -z "$RABBITCTL_NO_ROOT" ] || { lock=$HOME/.local/state/rabbitctl/restore.lock; mkdir -p "\${lock%/*}"; }
+exec 9>"$lock" || exit
 flock -w 30 9 || { echo 'an earlier attempt is still running on the machine' >&2; exit 75; }
 `;
 
 /** Writes stdin to archive $2 at offset $3. An interrupted chunk is rewritten from its start. */
-export const appendScript = `${takeScriptLock}${wrapAsRabbitmq(`
+export const appendScript = `${takeScriptLock}${wrapAsKeeper(`
 umask 077; file=$1/rabbitctl-$2.tar.gz at=$3
-[ -e "$file" ] || : > "$file" || exit
+[ -e "$file" ] || { mkdir -p "$1" && : > "$file"; } || exit
 truncate -s "$at" -- "$file" && cat >> "$file"
 `)}`;
 
 // Checks only this node: other brokers on the machine may keep running. A service in transition counts as running.
 const brokerRunsFunction = `
 node=$4
-${findBroker}
+${locateBroker}
+locate_own_broker
 runs() {
   find_broker
   [ -z "$pid" ] || return 0
@@ -42,17 +44,17 @@ runs() {
 /** Prints how many bytes of archive $2 have arrived. */
 export const uploadedBytesScript = 'stat -c %s -- "$1/rabbitctl-$2.tar.gz" 2>/dev/null || echo 0';
 
-const unpack = wrapAsRabbitmq(script('operations/backup-files/scripts/unpack-data.sh'));
+const unpack = wrapAsKeeper(script('operations/backup-files/scripts/unpack-data.sh'));
 
 const marksNode = script('operations/backup-files/scripts/marks-node.sh');
 
 /** Deletes the marker files of node $2. */
 export const deleteMarkersScript = `${marksNode}
 node=$2
-for mark in "$1"/mnesia/rabbitctl-restored-*; do ! marks_node "$mark" || rm -f -- "$mark" || exit; done
+for mark in "\${own_marks:-$1/mnesia}"/rabbitctl-restored-*; do ! marks_node "$mark" || rm -f -- "$mark" || exit; done
 `;
 
-const move = wrapAsRabbitmq(script('operations/backup-files/scripts/move-data.sh'));
+const move = wrapAsKeeper(script('operations/backup-files/scripts/move-data.sh'));
 
 /**
  * Replaces the data of node $4 with archive $2, whose checksum is $3, and keeps the old data under another name. Names
@@ -79,7 +81,7 @@ ${move}
 
 /** Succeeds if the data of node $3 came from the archive with checksum $2 and no broker has written to it since. $4 is its custom base directory, if any. */
 export const isRestoredScript = `${belongsToNode}${marksNode}
-mark=$1/mnesia/rabbitctl-restored-$2 node=$3 data=\${4:-$1/mnesia}
+mark=\${own_marks:-$1/mnesia}/rabbitctl-restored-$2 node=$3 data=\${4:-$1/mnesia}
 marks_node "$mark" && [ -d "$data/$node" ] || exit
 for path in "$data"/*; do
   ! belongs_to_node "$path" || [ -z "$(find "$path" -newer "$mark" -type f -print -quit 2>/dev/null)" ] || exit
@@ -95,11 +97,16 @@ export const listPreviousDataScript = 'ls -d -- "$1/rabbitctl-$2".before-* 2>/de
  */
 export const dataLocationScript = `
 home=$1 node=$2
-${findBroker}
-find_broker
-[ -n "$service" ] || [ -z "$pid" ] || tr '\\0' '\\n' <"/proc/$pid/environ" | grep -E '^RABBITMQ_MNESIA_(BASE|DIR)='
-[ -n "$service$pid" ] || sed -n "s/^export \\(RABBITMQ_MNESIA_\\(BASE\\|DIR\\)=.*\\)/\\1/p" "${recordDirectory}/$2" 2>/dev/null
-grep -E '^ *(export +)?(RABBITMQ_)?MNESIA_(BASE|DIR)=' /etc/rabbitmq/rabbitmq-env.conf 2>/dev/null
+${locateBroker}
+locate_own_broker
+if [ -n "$prefix" ]; then
+  echo "RABBITMQ_MNESIA_BASE=$data_base"
+  [ "$data_dir" = "$data_base/$node" ] || echo "RABBITMQ_MNESIA_DIR=$data_dir"
+  exit 0
+fi
+[ -n "$service" ] || [ -z "$pid" ] || environment_of "$pid" | grep -E '^RABBITMQ_MNESIA_(BASE|DIR)='
+[ -n "$service$pid" ] || sed -n "s/^export \\(RABBITMQ_MNESIA_\\(BASE\\|DIR\\)=.*\\)/\\1/p" "$record" 2>/dev/null
+grep -E '^ *(export +)?(RABBITMQ_)?MNESIA_(BASE|DIR)=' "$env_file" 2>/dev/null
 service_environment | grep -E '^RABBITMQ_MNESIA_(BASE|DIR)='
 if [ -L "$home/mnesia" ]; then echo "$home/mnesia is a symlink"; fi
 if [ -d "$home/mnesia" ] && [ "$(stat -c %d "$home")" != "$(stat -c %d "$home/mnesia")" ]; then echo "$home/mnesia is a file system of its own"; fi

@@ -3,7 +3,8 @@ import type { Clock } from '../../clock.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
-import { runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
+import { runAsKeeper, withBrokerPaths } from '../../ssh/broker-scripts.js';
+import { runAsOwner } from '../../ssh/sudo.js';
 import {
   appendScript,
   dataHome,
@@ -33,7 +34,7 @@ const unpackTimeout = 7_200_000;
 /**
  * Uploads the archive, resuming an earlier upload, and replaces the node's data. The old data is kept. The remote
  * script checks for a running broker just before the swap. Throws CheckFailed, TimedOut, FileError, and the errors of
- * `runAsRoot` and the launcher.
+ * `runAsOwner` and the launcher.
  */
 export async function replaceNodeData(
   member: Member,
@@ -80,7 +81,16 @@ export async function replaceNodeData(
 /** True if the node's data came from this archive and no broker has changed it since. */
 export async function isDataRestored(member: Member, { sha256 }: Pick<DataArchive, 'sha256'>): Promise<boolean> {
   const base = (await findCustomBase(member)) ?? '';
-  return (await runRootScript(member, isRestoredScript, [dataHome, sha256, member.name, base])).code === 0;
+  return (
+    (
+      await runDataScript(member, withBrokerPaths(member.name) + isRestoredScript, [
+        dataHome,
+        sha256,
+        member.name,
+        base,
+      ])
+    ).code === 0
+  );
 }
 
 /** Returns the directories in which this and earlier attempts kept the old data. */
@@ -89,13 +99,13 @@ export async function listPreviousData(
   { sha256 }: Pick<DataArchive, 'sha256'>,
 ): Promise<readonly string[]> {
   const home = (await findCustomBase(member)) ?? dataHome;
-  const { stdout } = await runRootScript(member, listPreviousDataScript, [home, shortHash(sha256)]);
+  const { stdout } = await runDataScript(member, listPreviousDataScript, [home, shortHash(sha256)]);
   return stdout.split('\n').filter((line) => line !== '');
 }
 
 /** Returns why, according to its settings, the node's data is not in the packages' default location. Empty if it is. */
 export async function findCustomDataLocation(member: Member): Promise<string> {
-  const { stdout } = await runRootScript(member, dataLocationScript, [dataHome, member.name]);
+  const { stdout } = await runDataScript(member, dataLocationScript, [dataHome, member.name]);
   const defaults = [`MNESIA_BASE=${dataHome}/mnesia`, `MNESIA_DIR=${dataHome}/mnesia/${member.name}`];
   const isDefault = (line: string) =>
     defaults.some((end) => line.replaceAll(/["']/g, '').replace(/\/$/, '').endsWith(end));
@@ -108,7 +118,7 @@ export async function findCustomDataLocation(member: Member): Promise<string> {
 
 /** Returns the node's custom RABBITMQ_MNESIA_BASE, if all its settings agree on one literal path. */
 export async function findCustomBase(member: Member): Promise<string | undefined> {
-  const { stdout } = await runRootScript(member, dataLocationScript, [dataHome, member.name]);
+  const { stdout } = await runDataScript(member, dataLocationScript, [dataHome, member.name]);
   const [base, ...others] = stdout
     .split('\n')
     .filter((line) => line.includes('MNESIA_'))
@@ -135,9 +145,9 @@ async function upload(
       }
       const chunk = Buffer.alloc(Math.min(chunkSize, size - sent));
       await readingFile(file, () => source.read(chunk, 0, chunk.length, sent));
-      const { code, stderr } = await runRootScript(
+      const { code, stderr } = await runDataScript(
         member,
-        appendScript,
+        withBrokerPaths(member.name) + appendScript,
         [home, shortHash(sha256), String(sent)],
         chunk,
       );
@@ -155,7 +165,7 @@ async function upload(
 }
 
 async function uploadedBytes(member: Member, home: string, sha256: string, size: number): Promise<number> {
-  const { stdout } = await runRootScript(member, uploadedBytesScript, [home, shortHash(sha256)]);
+  const { stdout } = await runDataScript(member, uploadedBytesScript, [home, shortHash(sha256)]);
   const sent = Number(stdout.trim());
   return sent <= size ? sent : 0;
 }
@@ -165,15 +175,15 @@ const shortHash = (sha256: string): string => sha256.slice(0, 16);
 
 const megabytes = (bytes: number): number => Math.round(bytes / 1e6);
 
-const runRootScript = ({ node }: Member, script: string, args: readonly string[], input?: Uint8Array) =>
-  runAsRoot(node.host, ['sh', '-c', script, 'rabbitctl', ...args], {
+const runDataScript = ({ node }: Member, script: string, args: readonly string[], input?: Uint8Array) =>
+  runAsOwner(node.host, ['sh', '-c', script, 'rabbitctl', ...args], {
     ...{ deadline: input === undefined ? 60_000 : 600_000 },
     ...(input !== undefined && { input }),
   });
 
-/** Deletes the node's restore marker files. Throws CheckFailed and the errors of `runAsRabbitmq`. */
+/** Deletes the node's restore marker files. Throws CheckFailed and the errors of `runAsKeeper`. */
 export async function deleteRestoreMarkers({ name, node }: QueryableMember): Promise<void> {
   const argv = ['sh', '-c', deleteMarkersScript, 'rabbitctl', dataHome, name];
-  const { stderr, code } = await runAsRabbitmq(node.host, argv, { deadline: 60_000 });
+  const { stderr, code } = await runAsKeeper(node, argv, { deadline: 60_000 });
   if (code !== 0) throw new CheckFailed(`the data of ${name} cannot be written`, { node: name, hint: stderr.trim() });
 }

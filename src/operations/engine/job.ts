@@ -1,7 +1,7 @@
 import { headOf } from '../../config/addresses.js';
 import { CheckFailed, CliError, TimedOut, Unavailable } from '../../errors.js';
 import { localHost } from '../../ssh/local.js';
-import { runAsRoot } from '../../ssh/sudo.js';
+import { runAsOwner } from '../../ssh/sudo.js';
 import { type Engine, Paused } from './engine.js';
 import type { NodeContext } from './node-turn.js';
 
@@ -98,6 +98,6 @@ export async function stopFailedBroker({ member, engine }: Pick<NodeContext, 'me
   const { commands } = engine.plan.options;
   const { node, service } = member;
   const limits = { deadline: 120_000 };
-  if (commands === undefined) await runAsRoot(node.host, service.stopArgv, limits);
+  if (commands === undefined) await runAsOwner(node.host, service.stopArgv, limits);
   else await (commands.where === 'local' ? localHost() : node.host).run(service.stopArgv, limits);
 }

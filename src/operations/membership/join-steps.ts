@@ -7,7 +7,7 @@ import { isApplicationRunning, viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError } from '../../errors.js';
-import { runAsRabbitmq } from '../../ssh/sudo.js';
+import { runAsKeeper } from '../../ssh/broker-scripts.js';
 import { Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
@@ -171,19 +171,19 @@ async function installCookie(context: NodeContext): Promise<void> {
 
 /**
  * Copies the cookie between two machines through this one, verified against the hash that the source reports. Throws
- * CheckFailed and the errors of `runAsRabbitmq`.
+ * CheckFailed and the errors of `runAsKeeper`.
  */
 export async function copyCookie(
   { from, sha256 }: { readonly from: Member; readonly sha256: string | undefined },
   to: Member,
 ): Promise<void> {
-  const read = await runAsRabbitmq(from.node.host, ['cat', cookieFile], { deadline: 30_000 });
+  const read = await runAsKeeper(from.node, ['sh', '-c', 'cat "$cookie_file"'], { deadline: 30_000 });
   if (read.code !== 0 || createHash('sha256').update(read.stdout).digest('hex') !== sha256) {
     const hint = read.stderr.trim() || 'The value received does not match the cookie file on that machine.';
     throw new CheckFailed(`the cookie of ${from.name} cannot be read`, { node: from.name, hint });
   }
-  const argv = ['sh', '-c', writeCookieScript, 'rabbitctl', cookieFile];
-  const written = await runAsRabbitmq(to.node.host, argv, { input: read.stdout, deadline: 30_000 });
+  const argv = ['sh', '-c', writeCookieScript];
+  const written = await runAsKeeper(to.node, argv, { input: read.stdout, deadline: 30_000 });
   if (written.code !== 0) {
     throw new CheckFailed(`the cookie cannot be written on the machine of ${to.name}`, {
       node: to.name,
@@ -192,10 +192,8 @@ export async function copyCookie(
   }
 }
 
-const cookieFile = '/var/lib/rabbitmq/.erlang.cookie';
-
 // Writes atomically; the file is never readable by other users.
 const writeCookieScript = `
-umask 077
+umask 077; set -- "$cookie_file"
 rm -f "$1.new" && cat > "$1.new" && chmod 400 "$1.new" && mv -f "$1.new" "$1"
 `;

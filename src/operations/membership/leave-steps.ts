@@ -245,6 +245,12 @@ const stop: Step<LeaveFacts> = {
       context.warn(`its broker was not stopped, because ${reason}: it keeps running as an empty standalone node`);
       return;
     }
+    if (managesService && probe.runner === 'systemd' && probe.withoutRoot) {
+      context.warn(
+        `its broker was not stopped, because only root can stop ${probe.unit}: it keeps running as an empty standalone node`,
+      );
+      return;
+    }
     await runJob(context, 'stop', member.service.stopArgv);
   },
 };

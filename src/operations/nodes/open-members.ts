@@ -6,10 +6,11 @@ import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { hostOf, isThisMachine, thisMachine } from '../../config/addresses.js';
 import { CliError, Defect, Interrupted, Unavailable } from '../../errors.js';
-import { type BrokerService, nodeBroker } from '../../ssh/broker-service.js';
+import { type BrokerProbe, type BrokerService, nodeBroker } from '../../ssh/broker-service.js';
 import { directLauncher, machineLauncher } from '../../ssh/launcher.js';
 import { localHost } from '../../ssh/local.js';
 import { aptPackages } from '../../ssh/packages/apt.js';
+import { archivePackages } from '../../ssh/packages/archive.js';
 import {
   type CommandTemplates,
   commandBroker,
@@ -99,14 +100,28 @@ function noAnswer(error: unknown): undefined {
 
 function packageMember(node: Node, { packages }: RunOptions): Member {
   const { name, host } = node;
+  const broker = nodeBroker(host, name);
+  let latest: Promise<BrokerProbe> | undefined;
+  const probe = () => {
+    latest = broker.probe().catch((error: unknown) => {
+      latest = undefined;
+      throw error;
+    });
+    return latest;
+  };
+  /** For the facts that do not change during a run. */
+  const anyProbe = () => latest ?? probe();
   const find = async () => {
+    // A package manager reports its packages without root, which the probe of another user's broker needs.
+    const archive = packages === 'auto' ? (await anyProbe().catch(noAnswer))?.archiveVersion : undefined;
+    if (archive !== undefined) return archivePackages(name, archive);
     const manager = packages === 'apt' || packages === 'dnf' ? packages : await detectPackageManager(host);
     return manager === 'apt' ? aptPackages(host) : dnfPackages(host);
   };
   return {
     ...{ name, node },
-    service: nodeBroker(host, name),
-    launcher: machineLauncher(host),
+    service: { ...broker, probe },
+    launcher: machineLauncher(host, async () => (await anyProbe()).withoutRoot === true),
     packages: lazyPackages('apt', find),
   };
 }

@@ -76,6 +76,14 @@ async function surveyMachine(member: Member, { name, rabbitmq, data }: BackedUpN
         ...(isRunning
           ? [blocker('down', 'its broker is running: stop all nodes and keep them stopped during the restore')]
           : []),
+        ...(probe.withoutRoot && probe.runner === 'systemd'
+          ? [
+              blocker(
+                'reach',
+                `only root can keep ${probe.unit} from starting during the restore: log in as root or as a user with sudo (ssh.user)`,
+              ),
+            ]
+          : []),
         ...(seriesDiffers
           ? [blocker('versions', `RabbitMQ ${installed.rabbitmq} is installed, but the data is from ${rabbitmq}`)]
           : []),

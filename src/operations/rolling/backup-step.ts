@@ -4,8 +4,9 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, DataError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
+import { withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { runPastSudo } from '../../ssh/sudo/run-past-sudo.js';
-import { asRootArgv } from '../../ssh/sudo.js';
+import { asOwnerArgv } from '../../ssh/sudo.js';
 import { dataFile } from '../backup-files/backup-directory.js';
 import { belongsToNode, holdsCookie } from '../backup-files/node-data-scripts.js';
 import { readData, rethrowAsDamagedCopy } from '../backup-files/verify.js';
@@ -57,28 +58,32 @@ const archivePath = ({ member, engine }: NodeContext): string =>
 function tarCommand({ member, plan, engine }: NodeContext): readonly string[] {
   const { options } = engine.plan;
   const script = options.kind === 'backup' && !options.withSecrets ? excludeCookies + tarScript : tarScript;
-  if (plan.dataBase === undefined) return ['sh', '-c', script, 'rabbitctl', member.name, ...tarArguments(options)];
-  const cookie = 'var/lib/rabbitmq/.erlang.cookie';
-  const extras = options.kind !== 'backup' ? [cookie, 'etc/rabbitmq'] : options.withSecrets ? [cookie] : [];
-  return ['sh', '-c', customBaseScript, 'rabbitctl', member.name, plan.dataBase, ...extras];
+  const argvOf = (text: string) => ['sh', '-c', withBrokerPaths(member.name) + text, 'rabbitctl', member.name];
+  if (plan.dataBase === undefined) return [...argvOf(script), ...tarArguments(options)];
+  const extras = options.kind !== 'backup' ? ['cookie', 'settings'] : options.withSecrets ? ['cookie'] : [];
+  return [...argvOf(customBaseScript), plan.dataBase, ...extras];
 }
 
-// $1 is the node, $2 its base directory, the rest are further paths. The archive has the default layout.
+// $1 is the node, $2 its base directory, the rest name further parts. The archive has the default layout.
 const customBaseScript = `${belongsToNode}
 node=$1 base=$2; shift 2
-for path; do shift; [ ! -e "/$path" ] || set -- "$@" "$path"; done
+for part; do
+  shift
+  case $part in cookie) path=$cookie_file ;; *) path=$conf_dir ;; esac
+  [ ! -e "$path" ] || set -- "$@" "\${path#/}"
+done
 cd "$base" || exit
 set -- -C / "$@" -C "$base"
 for path in ./*; do ! belongs_to_node "$path" || set -- "$@" "$path"; done
 exec tar --transform 's,^[.]/,var/lib/rabbitmq/mnesia/,S' -czf - "$@"
 `;
 
-/** Returns the arguments for tar. Excludes the redundant copy kept beside the data. A backup stores the settings separately. */
+/** Returns the arguments for tar. Excludes rabbitctl's own files. A backup stores the settings separately. */
 function tarArguments({ kind, withSecrets = false }: RunOptions): readonly string[] {
-  const excludeCopies = '--exclude=var/lib/rabbitmq/rabbitctl-*';
-  if (kind !== 'backup') return ['-C', '/', excludeCopies, '-czf', '-', 'var/lib/rabbitmq', 'etc/rabbitmq'];
+  const excludeCopies = ['--exclude=var/lib/rabbitmq/rabbitctl-*', '--exclude=var/lib/rabbitmq/.local/state/rabbitctl'];
+  if (kind !== 'backup') return ['-C', '/', ...excludeCopies, '-czf', '-', 'var/lib/rabbitmq', 'etc/rabbitmq'];
   const cookie = withSecrets ? [] : ['--exclude=.erlang.cookie'];
-  return ['-C', '/', excludeCopies, ...cookie, '-czf', '-', 'var/lib/rabbitmq'];
+  return ['-C', '/', ...excludeCopies, ...cookie, '-czf', '-', 'var/lib/rabbitmq'];
 }
 
 // Adds options after $1 for copies of the cookie, and for the target of a linked one. The broker's data is never excluded.
@@ -138,7 +143,7 @@ async function copyTo(file: string, context: NodeContext): Promise<void> {
   let stderr = '';
   try {
     const { code } = await engine.stopwatch.waiting(() =>
-      runPastSudo(member.node.host, asRootArgv(tarCommand(context)), {
+      runPastSudo(member.node.host, asOwnerArgv(tarCommand(context)), {
         deadline: timeout * 1000,
         signal: engine.signal,
         onOutput: async (stream, chunk) => {

@@ -5,8 +5,8 @@ import { type RestoredStart, type StartOrder, type StoppedNode, startOrder } fro
 import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
 import { type Member, memberNamed } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
+import { runAsKeeper } from '../../ssh/broker-scripts.js';
 import { isDown } from '../../ssh/broker-service.js';
-import { runAsRabbitmq } from '../../ssh/sudo.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { isRetryableAfterStart, waitUntil } from '../engine/wait-until.js';
@@ -49,7 +49,7 @@ export const restoredDetails = ({ majority, forced }: RestoredStart): readonly s
 
 /**
  * Does what `force_boot` does, on the node that the plan names. Checks the other nodes again, because the run may be
- * resumed much later. Throws CheckFailed and the errors of `runAsRabbitmq`.
+ * resumed much later. Throws CheckFailed and the errors of `runAsKeeper`.
  */
 export async function allowBootAlone({ member, peers, engine, note }: NodeContext): Promise<void> {
   if (engine.plan.restored?.forced !== member.name) return;
@@ -99,7 +99,7 @@ async function changeForceFile(member: Member, script: string): Promise<void> {
   const { name: node } = member;
   if (copy === undefined) throw new CheckFailed(`${node} no longer has the restored data`, { node });
   const argv = ['sh', '-c', script, 'rabbitctl', copy.directory];
-  const { code, stderr } = await runAsRabbitmq(member.node.host, argv, { deadline: 60_000 });
+  const { code, stderr } = await runAsKeeper(member.node, argv, { deadline: 60_000 });
   if (code === 0) return;
   throw new CheckFailed(`${copy.directory} cannot be written on the machine of ${node}`, { node, hint: stderr.trim() });
 }

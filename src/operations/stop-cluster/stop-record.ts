@@ -1,9 +1,10 @@
-import { type StopRecord, stopRecordFile } from '../../checks/survey/stopped-machine.js';
+import { type StopRecord, stopRecordPlace } from '../../checks/survey/stopped-machine.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
-import { runAsRabbitmq } from '../../ssh/sudo.js';
+import { wrapAsKeeper } from '../../ssh/broker-scripts.js';
+import { runAsOwner } from '../../ssh/sudo.js';
 
-/** Writes the record atomically. Throws CheckFailed and the errors of `runAsRabbitmq`. */
+/** Writes the record atomically. Throws CheckFailed and the errors of `runAsOwner`. */
 export const writeStopRecord = (member: Member, record: StopRecord): Promise<void> =>
   runRecordScript(member, writeRecordScript, JSON.stringify(record));
 
@@ -11,10 +12,10 @@ export const writeStopRecord = (member: Member, record: StopRecord): Promise<voi
 export const deleteStopRecord = (member: Member): Promise<void> => runRecordScript(member, 'rm -f -- "$1"');
 
 async function runRecordScript({ name, node }: Member, script: string, input = ''): Promise<void> {
-  const argv = ['sh', '-c', script, 'rabbitctl', stopRecordFile];
-  const { code, stderr } = await runAsRabbitmq(node.host, argv, { deadline: 60_000, input });
+  const argv = ['sh', '-c', `${stopRecordPlace}set -- "$stop_record"\n${wrapAsKeeper(script)}`];
+  const { code, stderr } = await runAsOwner(node.host, argv, { deadline: 60_000, input });
   if (code === 0) return;
-  throw new CheckFailed(`${stopRecordFile} cannot be written on the machine of ${name}`, {
+  throw new CheckFailed(`the record of the stop cannot be written on the machine of ${name}`, {
     node: name,
     hint: stderr.trim(),
   });
@@ -23,5 +24,5 @@ async function runRecordScript({ name, node }: Member, script: string, input = '
 // Two nodes on one machine write the same record concurrently.
 const writeRecordScript = `
 umask 077; new=$1.$$
-cat > "$new" && sync "$new" && mv -f "$new" "$1"
+mkdir -p "\${1%/*}" && cat > "$new" && sync "$new" && mv -f "$new" "$1"
 `;

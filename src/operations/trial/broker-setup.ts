@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { commandToType } from '../../advice.js';
 import { CheckFailed } from '../../errors.js';
 import type { Host } from '../../ssh/host.js';
 import { script } from '../../ssh/script.js';
@@ -35,7 +36,12 @@ export const packagedServer = '/usr/lib/rabbitmq/bin/rabbitmq-server';
  * broker, reads it from the process. Throws CheckFailed if neither is possible, and the errors of `runAsRoot`.
  */
 export async function readBrokerSetup(host: Host, node: string, signal: AbortSignal): Promise<BrokerSetup> {
-  const { stdout } = await runAsRoot(host, ['sh', '-c', setupScript, 'rabbitctl', node], { deadline: 120_000, signal });
+  const instead = `Only root can isolate a trial boot. Without root, restart one node and see whether it starts: ${commandToType('restart-node', [node])}`;
+  const { stdout } = await runAsRoot(host, ['sh', '-c', setupScript, 'rabbitctl', node], {
+    deadline: 120_000,
+    signal,
+    instead,
+  });
   const sections = parseSections(stdout);
   const text = (name: string) => sections.get(name)?.trim() ?? '';
   if (text('runner') === 'container') throw new CheckFailed('the broker runs in a container');

@@ -1,14 +1,17 @@
-# Shell functions, run as root, that find one node's broker on a machine. `$node` is the full node name.
+# Shell functions that find one node's broker on a machine. `$node` is the full node name.
 # A machine may run several brokers, with or without systemd. A running broker is identified by its open files: the
 # data and log paths contain its full name. A broker with none open yet, or a stopped service, is identified by its
 # settings, as RabbitMQ reads them.
 PATH=$PATH:/usr/sbin:/sbin:/usr/lib/erlang/bin:/usr/local/lib/erlang/bin:/usr/lib64/erlang/bin
-head=${node%%@*} host=${node#*@} record=/var/lib/rabbitctl/brokers/$node
+# `runAsOwner` sets the variable to sudo's refusal. The script then sees only the brokers of the login user.
+no_root=$RABBITCTL_NO_ROOT records=/var/lib/rabbitctl/brokers
+[ -z "$no_root" ] || records=$HOME/.local/state/rabbitctl/brokers
+head=${node%%@*} host=${node#*@} record=$records/$node
 
+# Only the process's user may read exe in a default container, and without root.
 runtimes() {
   for one in $(pgrep -f -- 'beam.* -s (rabbit|rabbit_prelaunch) (boot|start)'); do
-    # In a container, root may read only the name of another user's process, not its files or environment.
-    case $(readlink "/proc/$one/exe" || { [ "$(id -u)" = 0 ] && sed 's,^,/,' "/proc/$one/comm" 2>/dev/null; }) in */beam*) echo "$one" ;; esac
+    case $(readlink "/proc/$one/exe" || cat "/proc/$one/comm" 2>/dev/null) in */beam* | beam*) echo "$one" ;; esac
   done
 }
 
@@ -29,16 +32,23 @@ means_node() {
   esac
 }
 
+# $1 is the environment file, if it is not that of the packages.
 name_in_settings() {
-  sed -n "s/^ *\(export \)\{0,1\}\(RABBITMQ_\)\{0,1\}NODENAME=//p" /etc/rabbitmq/rabbitmq-env.conf 2>/dev/null | tail -1 | tr -d "\"'"
+  sed -n "s/^ *\(export \)\{0,1\}\(RABBITMQ_\)\{0,1\}NODENAME=//p" "${1:-/etc/rabbitmq/rabbitmq-env.conf}" 2>/dev/null | tail -1 | tr -d "\"'"
 }
+
+# Prints the environment of process $1. Root of a default container may not read it, but shares the container's variables.
+environment_of() { tr '\0' '\n' 2>/dev/null <"/proc/$1/environ" || env | grep ^RABBITMQ_; }
+
+# Prints the value of variable $1 in `environment`.
+variable() { printf '%s\n' "$environment" | sed -n "s/^$1=//p" | tail -1 | tr -d "\"'"; }
 
 is_node() {
   open=$(ls -l "/proc/$1/fd" 2>/dev/null | sed -n 's,.* -> .*/\([^/ ]*@[^/ ]*\)/.*,\1,p; s,_upgrade\.log$,.log,; s,.* -> .*/\([^/ ]*@[^/ ]*\)\.log$,\1,p' | sort -u)
   if [ -n "$open" ]; then echo "$open" | grep -qxF -- "$node"; return; fi
-  # Where root may not read the broker's environment, this shell has that of the same container.
-  name=$({ tr '\0' '\n' <"/proc/$1/environ" || env; } 2>/dev/null | sed -n 's/^RABBITMQ_NODENAME=//p')
-  means_node "${name:-$(name_in_settings)}"
+  environment=$(environment_of "$1")
+  name=$(variable RABBITMQ_NODENAME) file=$(variable RABBITMQ_CONF_ENV_FILE)
+  means_node "${name:-$(name_in_settings "${file:-$(variable SYS_PREFIX)/etc/rabbitmq/rabbitmq-env.conf}")}"
 }
 
 # Sets service to the unit whose main process is $1 or a parent shell of $1, whatever its script is called. Ignores sshd, which
@@ -109,11 +119,14 @@ stopped_service() {
 
 # Sets pid (of a running broker), service, facts (its systemd properties), others (the names of other brokers that run here), and
 # runner: systemd, itself, container, or empty if no process, service or start record matches this node.
+# Sets unseen if brokers of other users run, which the script cannot identify without root.
 # shellcheck disable=SC2034 # the callers read the results
 find_broker() {
-  pid='' service='' runner='' facts='' others='' other_pids=''
+  pid='' service='' runner='' facts='' others='' other_pids='' unseen=''
   for one in $(runtimes); do
-    if is_node "$one"; then pid=$one; else others="$others ${open:-$one}" other_pids="$other_pids ${open:+$one}"; fi
+    if [ -n "$no_root" ] && [ ! -r "/proc/$one/environ" ]; then unseen=1
+    elif is_node "$one"; then pid=$one
+    else others="$others ${open:-$one}" other_pids="$other_pids ${open:+$one}"; fi
   done
   if [ -n "$pid" ]; then
     find_service_of "$pid"

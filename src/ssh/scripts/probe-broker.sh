@@ -1,9 +1,11 @@
 # $1 is the node. Prints one fact per line. Identifies a process by pid and kernel start time, which clock changes do
 # not affect.
 node=$1
-. ssh/scripts/find-broker.sh
-find_broker
+. ssh/scripts/locate-broker.sh
+locate_broker
 echo "Others="$others
+echo "Archive=$(archive_version)"
+[ -z "$no_root" ] || echo WithoutRoot=yes
 if [ -z "$facts" ] && [ -d /run/systemd/system ] && ! error=$(systemctl show -p Version 2>&1 >/dev/null); then
   printf 'SystemctlError=%s\n' "$(printf '%s\n' "$error" | tail -1)"
 fi

@@ -6,7 +6,7 @@ lives() { grep -qs '^State:[^ZX]*$' "/proc/$pid/status"; }
 
 # Reads the arguments last, and so fails if the process has exited. Skips functions and read-only variables, which a shell cannot export.
 write_record() {
-  mkdir -p -m 700 /var/lib/rabbitctl/brokers && (
+  mkdir -p -m 700 "$records" && (
     umask 077
     {
       output=$(readlink "/proc/$pid/fd/1")

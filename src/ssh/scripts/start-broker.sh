@@ -7,7 +7,9 @@ cannot() { echo "$*" >&2; exit 69; }
 
 find_broker
 case $runner in
-  systemd) systemctl unmask --runtime "$service" && systemctl daemon-reload && systemctl reset-failed "$service"; exec systemctl start "$service" ;;
+  systemd)
+    [ -z "$no_root" ] || cannot "only root can start $service"
+    systemctl unmask --runtime "$service" && systemctl daemon-reload && systemctl reset-failed "$service"; exec systemctl start "$service" ;;
   container) [ -n "$pid" ] && exit 0; cannot "$node is the main process of a container: start the container instead" ;;
   '') cannot "this machine has no service for $node, and its start command is unknown" ;;
 esac
@@ -27,9 +29,9 @@ files=$(sed -n 's/^ulimit -Sn \([0-9]*\) .*/\1/p' "$record" | tail -1)
 # shellcheck disable=SC3045 # dash, bash and BusyBox have -H
 [ "${files:-0}" -le "$(ulimit -Hn)" ] || ulimit -Hn "$files"
 # Use a separate scope, so that the broker outlives the connection and the job that starts it.
-apart=; [ ! -d /run/systemd/system ] || apart='systemd-run --quiet --collect --scope'
+apart=; [ -n "$no_root" ] || [ ! -d /run/systemd/system ] || apart='systemd-run --quiet --collect --scope'
 # shellcheck disable=SC2046 # as_owner prints several words
-$apart setsid $(as_owner) sh -s -- "$@" ${1:+"$program"} <"$record" >"$record.output" 2>&1 &
+RABBITCTL_NO_ROOT= $apart setsid $(as_owner) sh -s -- "$@" ${1:+"$program"} <"$record" >"$record.output" 2>&1 &
 for _ in 1 2 3 4 5 6 7 8 9 10; do find_broker; [ -z "$pid" ] || break; sleep 0.5; done
 while [ -n "$pid" ] && lives; do
   in_broker_env "$@" rabbitmqctl -n "$node" await_startup --timeout 30 >/dev/null 2>&1 && exit 0

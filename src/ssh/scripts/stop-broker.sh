@@ -7,13 +7,14 @@ cannot() { echo "$*" >&2; exit 69; }
 find_broker
 case $runner in
   systemd)
+    [ -z "$no_root" ] || cannot "only root can stop $service"
     rm -f -- "$record"
-    [ -z "$pid" ] || { mkdir -p -m 700 /var/lib/rabbitctl/brokers && echo "$service" >"$record.service"; }
+    [ -z "$pid" ] || { mkdir -p -m 700 "$records" && echo "$service" >"$record.service"; }
     exec systemctl stop "$service" ;;
   container) cannot "$node is the main process of a container: stop the container instead" ;;
   '') cannot "this machine has no broker or service for $node" ;;
 esac
 [ -n "$pid" ] || exit 0
-write_record || { lives || exit 0; cannot "cannot save the start command of $node in /var/lib/rabbitctl/brokers"; }
+write_record || { lives || exit 0; cannot "cannot save the start command of $node in $records"; }
 in_broker_env rabbitmqctl -n "$node" stop || exit
 while lives; do sleep 0.2; done

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { outageLockScript } from '../../../src/operations/lock/outage-lock.js';
-import { probeScript } from '../../../src/ssh/broker-scripts.js';
+import { asKeeperScript, probeScript } from '../../../src/ssh/broker-scripts.js';
 import { stopScript } from '../../../src/ssh/broker-service.js';
 import type { Output } from '../../../src/ssh/host.js';
 import { rabbitVersion } from '../../../src/ssh/packages/package-manager.js';
-import { asRabbitmqScript, asRootScript } from '../../../src/ssh/sudo.js';
+import { asOwnerScript, asRabbitmqScript, asRootScript } from '../../../src/ssh/sudo.js';
 import { toolScript } from '../../../src/ssh/tool-script.js';
 import { toolStops } from './invariants.js';
 import { beginJob, installer } from './jobs.js';
@@ -25,7 +25,7 @@ export function run(world: World, node: SimulatedNode, argv: readonly string[], 
 function program(argv: readonly string[]): Program {
   const [name = '', , script = ''] = argv;
   if (name !== 'sh') return programs[name] ?? unknown(argv);
-  if (script.endsWith(asRootScript) || script.endsWith(asRabbitmqScript))
+  if ([asRootScript, asRabbitmqScript, asOwnerScript, asKeeperScript].some((wrapper) => script.endsWith(wrapper)))
     return (world, node, words, input) => run(world, node, words, input);
   if (script.endsWith(toolScript))
     return (world, node, [, tool = '', ...words], input) => runOwnTool(world, node, tool, words, input);
@@ -102,6 +102,7 @@ const scripts: readonly (readonly [string, Program])[] = [
       ].join('\n'),
     }),
   ],
+  ['cat "$cookie_file"', (_world, node) => ({ stdout: cookieOf(node) })],
   [
     'chmod 400',
     (world, node) => {
@@ -209,7 +210,6 @@ function putBack(world: World, node: SimulatedNode, copy: string): Partial<Outpu
 const programs: Readonly<Record<string, Program>> = {
   systemctl: (_world, node, [, verb, ...words]) =>
     verb === 'show' ? { stdout: shown(node, words.at(-1) ?? '') } : unknown(words),
-  cat: (_world, node) => ({ stdout: cookieOf(node) }),
   journalctl: (_world, node, words) => {
     const unit = words.find((word) => word.startsWith('_SYSTEMD_UNIT='))?.split('=')[1] ?? '';
     return { stdout: node.jobs.get(unit)?.output ?? '' };

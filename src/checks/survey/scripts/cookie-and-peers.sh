@@ -1,11 +1,11 @@
-# $1 is the node name before the @; pairs of host and port follow. Tests ports with bash, because other tools may be
+# $1 is the node; pairs of host and port follow. Tests ports with bash, because other tools may be
 # missing.
-name=$1; shift
-for file in ~rabbitmq/.erlang.cookie /var/lib/rabbitmq/.erlang.cookie; do
-  [ -r "$file" ] && { echo "cookie $(sha256sum < "$file" | cut -d' ' -f1)"; break; }
-done
-echo "plugins $(tr -d '\n' < /etc/rabbitmq/enabled_plugins 2>/dev/null)"
-echo "port $(epmd -names 2>/dev/null | sed -n "s/^name $name at port //p")"
+node=$1; shift
+. ssh/scripts/locate-broker.sh
+locate_own_broker
+[ ! -r "$cookie_file" ] || echo "cookie $(sha256sum < "$cookie_file" | cut -d' ' -f1)"
+echo "plugins $(tr -d '\n' 2>/dev/null <"$plugins_file")"
+echo "port $(epmd -names 2>/dev/null | sed -n "s/^name $head at port //p")"
 while [ $# -gt 1 ]; do
   if getent ahosts "$1" >/dev/null; then
     for port in 4369 "$2"; do

@@ -1,15 +1,12 @@
 # $1 is the node, $2 `all` or `these`, the rest are paths. Keys are recognised by content or name. Certificates count as keys: an
 # old certificate with a new key breaks TLS at the next start.
 node=$1 mode=$2; shift 2
-. ssh/scripts/find-broker.sh
+. ssh/scripts/locate-broker.sh
 . operations/backup-files/scripts/holds-cookie.sh
-# One of several brokers on a machine has its own plugin list and environment file.
-[ "$mode" = these ] || find_broker
-for variable in ${pid:+RABBITMQ_ENABLED_PLUGINS_FILE RABBITMQ_CONF_ENV_FILE}; do
-  set -- "$@" "$(tr '\0' '\n' <"/proc/$pid/environ" | sed -n "s,^$variable=/,/,p")"
-done
+locate_own_broker
+[ "$mode" = these ] || set -- "$@" "$plugins_file" "$env_file"
 {
-  [ "$mode" = these ] || find -L /etc/rabbitmq -type f 2>/dev/null
+  [ "$mode" = these ] || find -L "$conf_dir" -type f 2>/dev/null
   for file; do if [ -f "$file" ]; then printf '%s\n' "$file"; fi; done
 } | sort -u | while IFS= read -r file; do
   kind=plain

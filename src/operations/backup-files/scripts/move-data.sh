@@ -2,7 +2,8 @@
 . operations/backup-files/scripts/belongs-to-node.sh
 . operations/backup-files/scripts/marks-node.sh
 node=$4 new=$1/rabbitctl-$2.new others=$5
-data=${5:-mnesia} marks=${5:+/var/lib/rabbitmq/}mnesia
+data=${5:-mnesia} marks=mnesia
+[ -z "$5" ] || marks=${own_marks:-/var/lib/rabbitmq/mnesia}
 cd "$1" || exit
 for path in mnesia/*@*; do
   [ ! -e "$path" ] || belongs_to_node "$path" || others=yes
