@@ -29,7 +29,7 @@ export async function layOut(root, tree, executable, info) {
     put(path, execFileSync(process.execPath, [`${root}/bin/run.js`, 'completion', shell], { encoding: 'utf8' }));
   }
   const doc = 'usr/share/doc/rabbitctl';
-  // The pages keep their paths, because they link to each other; help names some (src/cli/help/topics.ts).
+  // The pages keep their paths, because they link to each other; help names some (`guide` in a command).
   for (const page of ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', ...pagesIn(root)]) {
     put(`${doc}/${page}`, readFileSync(join(root, page)));
   }
