@@ -85,6 +85,12 @@ export class Unavailable extends CliError {
   }
 }
 
+/** A machine lacks sudo or a node tool. Waiting does not install it. */
+export class MissingProgram extends Unavailable {}
+
+/** The RabbitMQ of a machine lacks one of its tools, as old versions do. */
+export class MissingNodeTool extends MissingProgram {}
+
 /** The broker answered with a refusal or reported a problem. */
 export class CheckFailed extends CliError {
   readonly defaultExitCode = 69;

@@ -1,6 +1,6 @@
 import type { Node } from '../cluster/cluster.js';
 import { Retry } from '../cluster/retry.js';
-import { Unavailable, UsageError } from '../errors.js';
+import { MissingProgram, Unavailable, UsageError } from '../errors.js';
 import type { PassThroughResult, Sink } from '../format/result.js';
 import type { CommandClass } from './command.js';
 import type { Invocation } from './invocation.js';
@@ -74,6 +74,5 @@ async function requireBroker(node: Node, { command }: Invocation): Promise<void>
   if (code !== 0) throw new Unavailable(`RabbitMQ is not running on ${node.name}`, { node: node.name });
 }
 
-/** Waiting does not install a missing program. */
 const isOutage = (error: unknown): error is Unavailable =>
-  error instanceof Unavailable && !/ has no (rabbitmq|sudo)/.test(error.message);
+  error instanceof Unavailable && !(error instanceof MissingProgram);

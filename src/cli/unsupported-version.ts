@@ -3,7 +3,7 @@
 
 import { isSupported, oldestSupported, unsupportedText } from '../cluster/capabilities.js';
 import type { NodeVersion } from '../cluster/cluster.js';
-import { CliError, NotFound, UnexplainedRefusal } from '../errors.js';
+import { CliError, MissingNodeTool, NotFound, UnexplainedRefusal } from '../errors.js';
 
 interface Versioned {
   version(): Promise<NodeVersion>;
@@ -27,8 +27,9 @@ export async function explainOldTool(stderr: string, node: Versioned): Promise<s
 /** A missing route, kind of parameter or node tool. 3.6 answers 400 if the path of a missing route has an escape. */
 function suggestsMissingFeature(error: CliError): boolean {
   if (error instanceof NotFound || ('status' in error && error.status === 405)) return true;
-  if (causesOf(error).some((cause) => cause instanceof UnexplainedRefusal)) return true;
-  return /component \S+ not found|has no rabbitmq-\w+:/.test(`${error.message}\n${error.hint}`);
+  if (causesOf(error).some((cause) => cause instanceof UnexplainedRefusal || cause instanceof MissingNodeTool))
+    return true;
+  return /component \S+ not found/.test(`${error.message}\n${error.hint}`);
 }
 
 const causesOf = (error: unknown): readonly unknown[] =>

@@ -1,4 +1,4 @@
-import { CheckFailed, type CliError, NotPermitted, Unavailable } from '../errors.js';
+import { CheckFailed, type CliError, MissingNodeTool, MissingProgram, NotPermitted, Unavailable } from '../errors.js';
 import type { PassThroughResult, Sink } from '../format/result.js';
 import type { Host, Output } from './host.js';
 import { commandName } from './redact.js';
@@ -71,7 +71,8 @@ export function passTool(
         await checkStart(host, tool, args, options);
         return (await runPastSudo(host, toolArgv(tool, args, sudo), { ...rest, isUnfiltered: true })).code;
       }
-      const isEndless = args.includes('log_tail_stream') || args.includes('consume_event_stream');
+      // on-node cannot declare whether the user's command ends.
+      const isEndless = rest.isEndless ?? (args.includes('log_tail_stream') || args.includes('consume_event_stream'));
       const { code } = await runPastSudo(host, toolArgv(tool, args, sudo), { ...rest, onOutput, isEndless });
       const startError = findStartError(held.text, code);
       if (startError !== undefined) throw explainStartError(host.name, tool, startError);
@@ -179,15 +180,15 @@ function explainStartError(host: string, tool: string, startError: string): CliE
   const sudoersHint = `Allow it in /etc/sudoers.d on the host: USER ALL=(rabbitmq) ${tags} /usr/lib/rabbitmq/bin/*, /usr/bin/kill\nOr log in as a user with that permission (ssh.user), or as rabbitmq.`;
   switch (startError) {
     case `${startFailurePrefix} tool-missing`:
-      return new Unavailable(`${host} has no ${tool}: its RabbitMQ version does not include that tool`, {
+      return new MissingNodeTool(`${host} has no ${tool}: its RabbitMQ version does not include that tool`, {
         hint: 'Older versions have fewer tools: rabbitmq-streams was added in 3.9.',
       });
     case `${startFailurePrefix} rabbitmq-missing`:
-      return new Unavailable(`${host} has no ${tool}: not found in /usr/lib/rabbitmq/bin or in PATH`, {
+      return new MissingNodeTool(`${host} has no ${tool}: not found in /usr/lib/rabbitmq/bin or in PATH`, {
         hint: 'Is RabbitMQ installed on that machine, or does it run in a container (exec = ["docker", "exec", "-i", NAME])?\nFor an unpacked archive, set RABBITMQ_HOME there to the directory that contains sbin.',
       });
     case `${startFailurePrefix} sudo-missing`:
-      return new Unavailable(`${host} has no sudo, and ${tool} must run as the user rabbitmq`, {
+      return new MissingProgram(`${host} has no sudo, and ${tool} must run as the user rabbitmq`, {
         hint: 'Log in as root or as rabbitmq (ssh.user), or install sudo there.',
       });
     case `${startFailurePrefix} no-password-beside-options`:

@@ -1,4 +1,4 @@
-import { type CliError, NotPermitted, Unavailable } from '../errors.js';
+import { type CliError, MissingProgram, NotPermitted } from '../errors.js';
 import type { ExecOptions, Host, Output } from './host.js';
 import { quoteWord } from './quote.js';
 import { script } from './script.js';
@@ -72,7 +72,7 @@ const ownerHint =
 function sudoError(host: string, errorLine: string, program: string, alternative: string): CliError {
   const reason = errorLine.slice(sudoFailurePrefix.length).trim();
   if (reason === 'sudo-missing') {
-    return new Unavailable(`${host} has no sudo, but root access is required`, {
+    return new MissingProgram(`${host} has no sudo, but root access is required`, {
       hint: `Log in as root (ssh.user), or install sudo there.${alternative}`,
     });
   }
