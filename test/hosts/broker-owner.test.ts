@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { withBrokerPaths } from '../../src/ssh/broker-scripts.js';
 import { run } from '../lab/child-process.js';
 import { OwnBroker } from '../lab/own-broker.js';
 import { until } from '../lab/until.js';
@@ -63,6 +64,15 @@ ${entries.join('')}`);
     expect(await one.pid()).toBe('');
     await succeed('start-node', one.node);
     expect(await one.pid()).toMatch(/^\d+$/);
+  });
+
+  test("a user's process that looks like the service's node does not decide where root writes", async () => {
+    const variables = `RABBITMQ_NODENAME=${one.host.node} HOME=${one.home} ERL_LIBS=${one.home}/rabbitmq/plugins`;
+    const pid = await one.shell(`cp /bin/sh beam.copy; mkfifo -m 600 idle
+${variables} ./beam.copy -c 'read line <idle' -s rabbit boot >/dev/null 2>&1 & echo $!`);
+    onTestFinished(async () => void (await one.shell(`kill ${pid}; rm beam.copy idle`)));
+    const script = `${withBrokerPaths(one.host.node)}echo "$keeper $cookie_file"`;
+    expect((await one.host.run(['sh', '-c', script])).stdout).toBe('rabbitmq /var/lib/rabbitmq/.erlang.cookie\n');
   });
 
   test("refuses another user's broker and a trial boot, and names what works", async () => {

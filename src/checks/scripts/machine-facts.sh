@@ -15,6 +15,8 @@ else
 fi
 command -v epmd >/dev/null || echo EpmdMissing=yes
 epmd -names 2>/dev/null | sed -n 's/^name \(.*\) at port \([0-9]*\)$/Epmd=\1 \2/p'
+# The disk is unknown if the path has a variable that only the broker can expand.
+case $data_dir in [!/]* | *'$'* | *'`'*) exit 0 ;; esac
 while [ ! -d "$data_dir" ]; do data_dir=$(dirname -- "$data_dir"); done
 df -Pk "$data_dir" 2>/dev/null | awk 'NR==2 { print "DiskFree=" $4; sub("%", "", $5); print "DiskPercent=" $5 }'
 exit 0

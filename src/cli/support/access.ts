@@ -9,7 +9,7 @@ export const httpTo = (nodes: string, tag: Tag): string =>
 export const rootSshTo = (nodes: string): string => `SSH to ${nodes}, as root or with passwordless sudo`;
 
 export const ownerSshTo = (nodes: string): string =>
-  `SSH to ${nodes}, as root, with passwordless sudo, or as the owner of a broker that is not a systemd service`;
+  `SSH to ${nodes}, as root, with passwordless sudo, or as the broker's owner (who cannot stop or start a systemd service)`;
 
 export const openPorts = 'ports 4369 and 25672 open between all nodes, both ways';
 

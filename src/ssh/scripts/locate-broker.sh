@@ -11,7 +11,10 @@
 # shellcheck disable=SC2034 # the callers read the results
 locate_broker() {
   find_broker
+  found_service=$service
+  service=${service:-$(imitated_service)}
   read_environment
+  service=$found_service
   archive=${installation%/}
   case $archive in /usr/lib*/rabbitmq*) archive= ;; esac
   [ -f "$archive/sbin/rabbitmq-defaults" ] || archive=
@@ -26,6 +29,7 @@ locate_broker() {
   conf_dir=$prefix/etc/rabbitmq env_file=$(variable RABBITMQ_CONF_ENV_FILE)
   env_file=${env_file:-$conf_dir/rabbitmq-env.conf}
   plugins_file=$(path_in_settings ENABLED_PLUGINS_FILE "$conf_dir/enabled_plugins")
+  case $(path_in_settings CONFIG_FILE '') in /etc/rabbitmq/*) conf_dir=/etc/rabbitmq ;; esac
   log_dir=$(path_in_settings LOG_BASE "$prefix/var/log/rabbitmq")
   data_base=$(path_in_settings MNESIA_BASE "$prefix/var/lib/rabbitmq/mnesia")
   data_dir=$(path_in_settings MNESIA_DIR "$data_base/$node")
@@ -42,6 +46,14 @@ locate_broker() {
 locate_own_broker() {
   locate_broker
   [ -z "$no_root" ] || [ -n "$is_own" ] || refuse_without_root
+}
+
+# Any user can start a process that looks like the node. Prints the node's service if such a process runs beside it,
+# so that root does not give that user the cookie or the data.
+imitated_service() {
+  [ -z "$no_root" ] && [ -n "$pid" ] && [ "$(stat -c %U "/proc/$pid")" != rabbitmq ] || return
+  unit=$(service_for)
+  [ -z "$unit" ] || [ "$(systemctl is-enabled "$unit")" = disabled ] || echo "$unit"
 }
 
 # Sets environment, installation and broker_user. A service is read from its unit even while it runs, so that a
