@@ -9,6 +9,7 @@ import { reportToStderr } from '../lab/report.js';
 import { until } from '../lab/until.js';
 import { awkwardArguments } from '../ssh/awkward.js';
 import { noSshd, Scratch } from '../ssh/sshd.js';
+import { runsTier } from '../tiers.js';
 import { Operator } from './operator.js';
 import { Watched } from './processes.js';
 
@@ -46,6 +47,16 @@ describe.skipIf(reason)(`a node in a container${reason ? `: skipped, this machin
     (await container.run(['ps', '-A', '-ww', '-o', 'args='])).stdout.includes(words);
   const gone = (words: string) => until(`${words} to end inside`, async () => !(await inside(words)), { every: 300 });
   const begun = (words: string) => until(`${words} to run inside`, () => inside(words), { every: 200 });
+
+  test.runIf(runsTier('all')).each(['root', 'rabbitmq'])('doctor inspects the broker as the user %s', async (user) => {
+    const exec = [...container.exec.slice(0, -1), '--user', user, container.name];
+    const operator = new Operator(
+      `default = "box"\n[clusters.box]\nnodes = ["${container.node}"]\napi = { url = "http://127.0.0.1:1" }\nssh = { exec = ${JSON.stringify(exec)} }\n`,
+    );
+    operators.set(user, operator);
+    const { stdout } = await operator.run('doctor', container.node);
+    for (const check of ['root', 'package', 'cookie', 'service', 'epmd']) expect(stdout).toContain(`✓ ${check}:`);
+  });
 
   describe.each(places)('%s', (place) => {
     test('passes on the exit code, stdout and stderr of the node tool', async () => {
