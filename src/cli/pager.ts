@@ -1,5 +1,6 @@
 import { execFile, spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
+import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import type { OutStream } from '../format/outlet.js';
 import { printedWidth } from '../format/prose.js';
@@ -15,7 +16,11 @@ export async function withPager(proc: CliProcess, work: (proc: CliProcess) => Pr
   if (pager === 'cat' || env.CI || !env.TERM || env.TERM === 'dumb' || !(await wasTypedAtPrompt())) return work(proc);
   const output = new Overflow(stdout);
   const streams = {
-    stdout: withWrite(stdout, (chunk, done) => output.write(chunk, done)),
+    stdout: withWrite(
+      stdout,
+      (chunk, done) => output.write(chunk, done),
+      (parts) => output.hold(parts),
+    ),
     stderr: withWrite(stderr, (chunk, done) => {
       // A pager would hide an error or a question that follows the rows.
       output.release();
@@ -37,7 +42,7 @@ const maxHeldBytes = 64 * 1024 * 1024;
 /** Passes output on while it fits the screen, and holds back the rest. */
 class Overflow {
   readonly #shown: Buffer[] = [];
-  readonly #held: Buffer[] = [];
+  readonly #held: Iterable<Buffer | string>[] = [];
   #heldBytes = 0;
   #released = false;
 
@@ -47,8 +52,17 @@ class Overflow {
     return this.#held.length > 0;
   }
 
-  whole(): Buffer {
-    return Buffer.concat([...this.#shown, ...this.#held]);
+  *whole(): Generator<Buffer | string> {
+    yield* this.#shown;
+    for (const parts of this.#held) yield* parts;
+  }
+
+  /** Keeps text without drawing it, if its first part already overflows the screen. */
+  hold(parts: Iterable<string>): boolean {
+    const [first = ''] = parts;
+    if (this.#released || (!this.isHeld && this.#fits(Buffer.from(first)))) return false;
+    this.#held.push(parts);
+    return true;
   }
 
   write(...[chunk, done]: Parameters<OutStream['write']>): boolean {
@@ -58,7 +72,7 @@ class Overflow {
       this.#shown.push(bytes);
       return this.terminal.write(chunk, done);
     }
-    this.#held.push(bytes);
+    this.#held.push([bytes]);
     this.#heldBytes += bytes.length;
     if (this.#heldBytes > maxHeldBytes) this.release();
     done?.();
@@ -68,7 +82,7 @@ class Overflow {
   /** If output is held, prints it and holds nothing from now on. */
   release(): void {
     this.#released ||= this.isHeld;
-    for (const bytes of this.#held.splice(0)) this.terminal.write(bytes);
+    for (const parts of this.#held.splice(0)) for (const part of parts) this.terminal.write(part);
   }
 
   #fits(bytes: Buffer): boolean {
@@ -78,7 +92,7 @@ class Overflow {
   }
 }
 
-const withWrite = (terminal: OutStream, write: OutStream['write']): OutStream => ({
+const withWrite = (terminal: OutStream, write: OutStream['write'], hold?: OutStream['hold']): OutStream => ({
   isTTY: true,
   columns: terminal.columns ?? 0,
   rows: terminal.rows ?? 0,
@@ -87,10 +101,11 @@ const withWrite = (terminal: OutStream, write: OutStream['write']): OutStream =>
   },
   on: terminal.on.bind(terminal),
   write,
+  hold,
 });
 
 /** Resolves to false if the pager is missing or fails, so that the caller prints the text. */
-async function runPager(pager: string, text: Buffer, env: CliProcess['env']): Promise<boolean> {
+async function runPager(pager: string, text: Iterable<Buffer | string>, env: CliProcess['env']): Promise<boolean> {
   // By convention, PAGER is a line for the shell. The options make less show colours and leave the text on the screen.
   const child = spawn('/bin/sh', ['-c', `exec env ${pager}`], {
     env: { LESSCHARSET: 'utf-8', ...env, LESS: `-R ${env.LESS || '-FX'}` },
@@ -108,10 +123,13 @@ async function runPager(pager: string, text: Buffer, env: CliProcess['env']): Pr
   };
   process.on('SIGINT', onInterrupt).on('SIGTERM', onTerminate);
   // The user may quit before the pager has read everything.
-  child.stdin.on('error', () => {}).end(text);
+  const source = Readable.from(text, { highWaterMark: 1 });
+  child.stdin.on('error', () => {});
+  source.pipe(child.stdin);
   const succeeded = await new Promise<boolean>((resolve) => {
     child.once('error', () => resolve(false)).once('exit', (code) => resolve(code === 0));
   });
+  source.destroy();
   process.off('SIGINT', onInterrupt).off('SIGTERM', onTerminate);
   return succeeded || interrupted;
 }

@@ -29,6 +29,8 @@ export interface RowFormatter {
   row(row: Row): string;
   /** Returns the text that closes the list, even an empty list. */
   end(): string;
+  /** Returns long text that follows `end`, in parts that are drawn only when they are read. */
+  rest?(): Iterable<string>;
 }
 
 const formatters: Readonly<Record<string, () => Promise<Formatter>>> = {

@@ -10,6 +10,7 @@ export interface Outlet {
   readonly gone: Promise<void>;
   /** The stream is a terminal, not a pipe or a file. */
   readonly terminal: boolean;
+  readonly hold?: OutStream['hold'];
 }
 
 export interface Outlets {
@@ -24,6 +25,11 @@ export interface OutStream {
   readonly rows?: number;
   readonly destroyed: boolean;
   write(chunk: string | Uint8Array, done?: (error?: Error | null) => void): boolean;
+  /**
+   * Offers text to a pager, which reads it later, as far as the user does, and possibly twice. Returns false if the
+   * caller must write it.
+   */
+  readonly hold?: ((parts: Iterable<string>) => boolean) | undefined;
   on(event: 'error', listener: (error: Error) => void): unknown;
   on(event: 'close', listener: () => void): unknown;
 }
@@ -52,6 +58,7 @@ function createOutlet(stream: OutStream): Outlet {
   stream.on('close', close);
   return {
     terminal: stream.isTTY === true,
+    hold: stream.hold,
     gone,
     get closed() {
       return closed || stream.destroyed;

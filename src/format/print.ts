@@ -77,6 +77,12 @@ async function printRows(list: Rows, options: PrintOptions, { stdout }: Outlets)
     if (stdout.closed) return 0;
   }
   await stdout.write(format.end());
+  const rest = format.rest?.();
+  if (rest === undefined || stdout.hold?.(rest)) return 0;
+  for (const part of rest) {
+    await stdout.write(part);
+    if (stdout.closed) break;
+  }
   return 0;
 }
 

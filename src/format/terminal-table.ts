@@ -1,7 +1,7 @@
 import Table from 'cli-table3';
 import { Float, type Term } from './erlang/term.js';
 import { type FormatOptions, type Formatter, type Heading, isJson, type RowFormatter } from './formatter.js';
-import { displayWidth, isNarrow, shorten } from './prose.js';
+import { displayWidth, shorten } from './prose.js';
 import type { Row } from './result.js';
 import * as table from './table.js';
 import { isNumber, keysAndValues, tableCell } from './table-cell.js';
@@ -29,7 +29,7 @@ export function forTerminal(name: string, plain: Formatter): Formatter {
 function formatValue(value: Term, options: FormatOptions): string {
   const pairs = keysAndValues(value);
   if (pairs === undefined) return visibleLines(table.formatValue(value, options));
-  return drawTable(pairs.columns, [pairs.row], options);
+  return [...drawTable(pairs.columns, [pairs.row], options)].join('');
 }
 
 function formatRows({ columns }: Heading, options: FormatOptions): RowFormatter {
@@ -39,10 +39,8 @@ function formatRows({ columns }: Heading, options: FormatOptions): RowFormatter 
       rows.push(row);
       return '';
     },
-    end() {
-      if (rows.length > 0) return drawTable(columns, rows, options);
-      return options.silent ? '' : `${options.paint('(none)', 'faint')}\n`;
-    },
+    end: () => (rows.length > 0 || options.silent ? '' : `${options.paint('(none)', 'faint')}\n`),
+    rest: () => (rows.length > 0 ? drawTable(columns, rows, options) : []),
   };
 }
 
@@ -51,24 +49,35 @@ interface TerminalColumn {
   readonly cells: readonly string[];
   readonly numeric: boolean;
   width: number;
+  /** By the width of a cell's text. */
+  readonly margins: Margins[];
 }
+
+/** The spaces around the text of a cell. */
+type Margins = readonly [before: string, after: string];
 
 const gap = '  ';
 
-function drawTable(names: readonly string[], rows: readonly Row[], options: FormatOptions): string {
+const rowsPerPart = 500;
+
+/** Measures all rows at once, and draws each part only when it is read. The result can be read more than once. */
+function drawTable(names: readonly string[], rows: readonly Row[], options: FormatOptions): Iterable<string> {
   const hasHeader = options.tableHeaders && !options.silent;
   const columns = names.map((name, index) => column(name, index, rows, hasHeader));
   shrinkToFit(columns, options.width);
-  const lines = rows.map((_, row) => drawLine(columns, ({ cells }) => cells[row] ?? ''));
-  if (hasHeader)
-    lines.unshift(
-      drawLine(
-        columns,
-        ({ title }) => title,
-        (title) => options.paint(title, 'title'),
-      ),
-    );
-  return lines.map((text) => `${text}\n`).join('');
+  return {
+    *[Symbol.iterator]() {
+      const paintTitle = (title: string) => options.paint(title, 'title');
+      let part = hasHeader ? drawLine(columns, ({ title }) => title, paintTitle) : '';
+      for (let row = 0; row < rows.length; row++) {
+        part += drawLine(columns, ({ cells }) => cells[row] ?? '');
+        if ((row + 1) % rowsPerPart !== 0) continue;
+        yield part;
+        part = '';
+      }
+      yield part;
+    },
+  };
 }
 
 function column(name: string, index: number, rows: readonly Row[], hasHeader: boolean): TerminalColumn {
@@ -77,8 +86,11 @@ function column(name: string, index: number, rows: readonly Row[], hasHeader: bo
   const show = numeric ? numberStyle(name) : tableCell;
   const cells = values.map((value) => visible(show(value)));
   const title = visible(name);
-  const width = [...cells, hasHeader ? title : ''].reduce((widest, text) => Math.max(widest, displayWidth(text)), 0);
-  return { title, cells, numeric, width };
+  const width = cells.reduce(
+    (widest, text) => Math.max(widest, displayWidth(text)),
+    hasHeader ? displayWidth(title) : 0,
+  );
+  return { title, cells, numeric, width, margins: [] };
 }
 
 const minColumnWidth = 8;
@@ -98,20 +110,32 @@ function shrinkToFit(columns: readonly TerminalColumn[], width: number): void {
   }
 }
 
-/** cli-table3 needs quadratic time in the number of rows, so it draws each row as a table with fixed column widths. */
 function drawLine(
   columns: readonly TerminalColumn[],
   text: (column: TerminalColumn) => string,
   paint = (cell: string) => cell,
 ): string {
-  const cells = columns.map((column) => shorten(text(column), column.width));
-  const row = new Table({
-    ...borderless,
-    colWidths: columns.map(({ width }, index) => width + gap.length + widthError(cells[index] ?? '')),
-    colAligns: columns.map(({ numeric }) => (numeric ? 'right' : 'left')),
-  });
-  row.push(cells.map(paint));
-  return row.toString().trimEnd();
+  let line = '';
+  for (const column of columns) {
+    const cell = shorten(text(column), column.width);
+    const [before, after] = marginsOf(column, displayWidth(cell));
+    line += `${before}${paint(cell)}${after}`;
+  }
+  return `${line.trimEnd()}\n`;
+}
+
+/**
+ * cli-table3 is slow for each cell and quadratic in the number of rows, and it miscounts Thai and Hebrew combining marks.
+ * So it lays out one placeholder for each width of text in a column, and all cells of that width share the result.
+ */
+function marginsOf({ width, numeric, margins }: TerminalColumn, textWidth: number): Margins {
+  const known = margins[textWidth];
+  if (known !== undefined) return known;
+  const sample = new Table({ ...borderless, colWidths: [width + gap.length], colAligns: [numeric ? 'right' : 'left'] });
+  sample.push(['x'.repeat(textWidth)]);
+  const [before = '', after = ''] = sample.toString().split(/x+/);
+  margins[textWidth] = [before, after];
+  return [before, after];
 }
 
 const borderless: Table.TableConstructorOptions = {
@@ -122,18 +146,6 @@ const borderless: Table.TableConstructorOptions = {
   },
   style: { head: [], border: [], 'padding-left': 0, 'padding-right': gap.length },
 };
-
-/**
- * Returns by how many columns cli-table3 overestimates the width. It counts Thai and Hebrew combining marks and would
- * truncate such names.
- */
-function widthError(text: string): number {
-  if (isNarrow(text)) return 0;
-  const probe = new Table(borderless);
-  probe.push([text]);
-  probe.toString();
-  return (probe.options.colWidths[0] ?? 0) - gap.length - displayWidth(text);
-}
 
 /** Picks a number format by column name: sizes for bytes, plain digits for identifiers, else thousands separators. */
 function numberStyle(name: string): (value: Term) => string {

@@ -35,6 +35,18 @@ test('pages long help and every row of a long list', async () => {
 });
 
 test.each([
+  ['gets every part', 'sed s/^/paged:/', 20_000, 0],
+  ['is closed early', 'sed -e s/^/paged:/ -e 5q', 2, 0],
+  ['fails after reading, so that all rows are printed', 'grep -q no-such-row', 0, 20_000],
+])('a table of many parts: the pager %s', async (_, pager, paged, direct) => {
+  const queues = Array.from({ length: 20_000 }, (_, at) => ({ name: `q${at}`, vhost: '/', messages: at }));
+  const { port } = await serve((_, response) => json(response, queues));
+  const { code, stdout } = await typed(`PAGER='${pager}' TOOL --url http://127.0.0.1:${port} --api-only list_queues`);
+  const count = (pattern: RegExp) => stdout.match(pattern)?.length ?? 0;
+  expect([code, count(/paged:q\d+/g), count(/^q\d+/gm)]).toEqual([0, paged, direct]);
+});
+
+test.each([
   'TOOL help',
   'TOOL help --all --no-pager',
   'TOOL help --all | cat',
