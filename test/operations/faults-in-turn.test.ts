@@ -130,6 +130,20 @@ it.each(['gate', 'await-catchup'] as const)('waits for an alarm in %s to clear',
   expect(await runWhile(scene, state, alarm)).toMatchObject({ code: 0 });
 });
 
+it('ends a turn only when new replicas have finished their initial sync', async () => {
+  const scene = open();
+  // Without queues, no other check notices the node's replicas.
+  scene.world.queues.length = 0;
+  const sync = () => {
+    for (const node of scene.world.nodes) node.caughtUpAt = scene.world.timeline.now() + 300_000;
+  };
+  expect(await runWhile(scene, 'await-catchup', sync)).toMatchObject({ code: 0 });
+  const waiting = { event: 'waiting', state: 'await-catchup', reason: 'new replicas are still synchronising' };
+  expect(scene.events).toContainEqual(expect.objectContaining(waiting));
+  const done = scene.events.find((event) => event.event === 'state-done' && event.state === 'await-catchup');
+  expect(done?.event === 'state-done' && done.seconds).toBeGreaterThanOrEqual(300);
+});
+
 it('waits before the drain for replicas that fall behind while leaders move', async () => {
   const scene = open();
   const { second, third } = nodesOf(scene);

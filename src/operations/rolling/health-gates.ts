@@ -201,9 +201,23 @@ export const awaitCatchup: Step = {
   isDone: () => false,
   perform: (context) => {
     const whyBehind = mirrorSynchroniser(context);
-    return context.wait(() => hasCaughtUp(context, whyBehind), { every: 2000, times: 3 });
+    let passed = 0;
+    const ask = async (): Promise<true | string> => {
+      const before = passed;
+      passed = 0; // also if the poll throws
+      const answer = await hasCaughtUp(context, whyBehind);
+      if (answer !== true) return answer;
+      // Starting the node tool takes far longer than the rest of a poll. Its answer is live, so only the last poll asks.
+      if (before + 1 >= catchupPolls && (await initialSyncPending(context.member)))
+        return 'new replicas are still synchronising';
+      passed = before + 1;
+      return true;
+    };
+    return context.wait(ask, { every: 2000, times: catchupPolls });
   },
 };
+
+const catchupPolls = 3;
 
 async function hasCaughtUp(
   context: NodeContext,
@@ -212,12 +226,11 @@ async function hasCaughtUp(
   const { member, engine } = context;
   // After a full stop no further node stops, so no step depends on the mirrors.
   const needsMirrors = engine.plan.options.kind !== 'upgrade-all-at-once' || engine.plan.options.syncMirrors === true;
-  const [critical, mirrors, alarms, withoutLeader, syncing] = await Promise.all([
+  const [critical, mirrors, alarms, withoutLeader] = await Promise.all([
     Promise.all(engine.members.map((reporter) => laggingQueues(reporter, engine))),
     Promise.all(engine.members.map((reporter) => (needsMirrors ? mirrorCritical(reporter) : []))),
     raisedAlarms(member),
     listLeaderlessQueues(member),
-    initialSyncPending(member),
   ]);
   const names = [...new Set(critical.flat().map(({ name }) => name))];
   if (names.length > 0) throw replicasBehindError(engine, critical, names);
@@ -226,7 +239,7 @@ async function hasCaughtUp(
   if (alarms.length > 0) return alarms.join(', ');
   if (withoutLeader.length > 0)
     return `${abbreviateNames(withoutLeader)} ${withoutLeader.length === 1 ? 'has' : 'have'} no leader`;
-  return syncing ? 'new replicas are still synchronising' : true;
+  return true;
 }
 
 /**
