@@ -61,6 +61,7 @@ describe.skipIf(reason)(`the cluster of generate compose${reason ? `: skipped, t
     const options = ['--version', imageSeries, '--definitions', file];
     outputOf('generate', await operator.run('generate', 'compose', path('.'), ...options));
     await compose('up', '-d');
+    await engine.awaitBrokers(['mq1', 'mq2', 'mq3']);
     await becomesHealthy();
   });
   afterAll(async () => {

@@ -85,6 +85,7 @@ describe.skipIf(reason)(`pods of the Cluster Operator${reason ? `: skipped, this
     const services = Object.fromEntries(pods.map((pod) => [pod, prepareService(pod, operator.home)]));
     writeFileSync(project, JSON.stringify({ name: 'shop', services }));
     outputOf('compose', await engine.docker('compose', '-f', project, 'up', '-d'));
+    await engine.awaitBrokers(pods);
     const isHealthy = async () => outputOf('health', await type('rabbitctl health')).includes('ok, 3 of 3 nodes run');
     await until('health to pass', isHealthy, { seconds: 300, every: 5000 });
   });

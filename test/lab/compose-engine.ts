@@ -54,6 +54,18 @@ export class ComposeEngine {
     return tryRun([...this.prefix, 'docker', ...argv]);
   }
 
+  /** Reads the logs, because the node tools that rabbitctl falls back to would slow the first boot. */
+  async awaitBrokers(containers: readonly string[]): Promise<void> {
+    for (const name of containers) {
+      const hasBooted = async () => {
+        const { stdout, stderr } = await this.docker('logs', name);
+        if (stdout.includes('Server startup complete')) return true;
+        throw new Error(`${stdout}${stderr}`.slice(-2000));
+      };
+      await until(`the broker in ${name} to boot`, hasBooted, { seconds: 600, every: 2000 });
+    }
+  }
+
   /** Puts a shell script on the PATH of `prefix`. */
   addProgram(name: string, script: string): void {
     writeFileSync(join(this.#place, 'bin', name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
