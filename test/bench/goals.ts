@@ -2,9 +2,9 @@ import type { Measure } from './measure.js';
 import type { Measured } from './side-by-side.js';
 
 interface Goal {
-  /** The name of a row in rows.ts, and two of its candidates. */
+  /** The name of a row, and two of its candidates. */
   readonly row: string;
-  readonly ours: 'npm' | 'standalone';
+  readonly ours: string;
   readonly against: string;
   readonly time: Exclude<keyof Measure, 'peak'>;
   readonly atMost: number;
@@ -12,13 +12,16 @@ interface Goal {
 
 const users = '`list_users`';
 const queues = '`list_queues name messages`, 10,000 queues';
+const table = '100,000 queues as a table';
 
 const goals: readonly Goal[] = [
-  { row: users, ours: 'npm', against: 'node', time: 'processor', atMost: 3 },
+  { row: users, ours: 'npm', against: 'rabbitmqctl', time: 'wall', atMost: 0.33 },
   { row: users, ours: 'standalone', against: 'rabbitmqctl', time: 'wall', atMost: 1 / 8 },
   { row: users, ours: 'standalone', against: 'rabbitmqadmin', time: 'wall', atMost: 4 },
   { row: queues, ours: 'standalone', against: 'rabbitmqctl', time: 'wall', atMost: 0.5 },
   { row: queues, ours: 'standalone', against: 'rabbitmqadmin', time: 'wall', atMost: 1 },
+  { row: table, ours: 'terminal', against: 'pipe', time: 'processor', atMost: 3 },
+  { row: '`rolling-restart`', ours: 'npm', against: 'bare steps', time: 'wall', atMost: 1.5 },
 ];
 
 export const hasGoal = (name: string): boolean => goals.some(({ row }) => row === name);

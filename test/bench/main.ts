@@ -1,6 +1,6 @@
 // npm run bench: compares the npm release and the executable with rabbitmqctl and rabbitmqadmin v2 on three Debian
 // forky hosts, and prints tables of medians and ratios. It has the same requirements as `npm test`.
-// `-- --queues 10,10000 --connections 10 --rows REGEXP` runs a subset.
+// `-- --queues 10,10000 --connections 10 --rows REGEXP` runs a subset, and `--rounds N` sets the rounds of every row.
 // `-- --goals` measures only the rows that have a speed goal.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,14 +8,16 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { run } from '../lab/child-process.js';
 import { findLab, upLab } from '../lab/lab.js';
+import { until } from '../lab/until.js';
 import { root } from '../surface/source-imports.js';
 import { openConnections } from './connections.js';
 import { floorOf } from './floor.js';
 import { hasGoal, tableOfGoals } from './goals.js';
+import { longTableRow, serveQueues } from './long-table.js';
 import { prepareHost } from './measure.js';
 import { Programs } from './programs.js';
-import { fillWithQueues } from './queues.js';
-import { fixedRows, rowsWithConnections, rowsWithQueues } from './rows.js';
+import { fillWithQueues, withQuorumQueues } from './queues.js';
+import { fixedRows, restartRow, rowsWithConnections, rowsWithQueues } from './rows.js';
 import { type Measured, type Row, sideBySide } from './side-by-side.js';
 import { machine, tableOf } from './table.js';
 
@@ -24,6 +26,7 @@ const { values } = parseArgs({
     queues: { type: 'string', default: '10,10000,100000' },
     connections: { type: 'string', default: '10,1000' },
     rows: { type: 'string', default: '' },
+    rounds: { type: 'string' },
     goals: { type: 'boolean', default: false },
     prefix: { type: 'string', default: 'bench' },
   },
@@ -44,6 +47,11 @@ try {
   const [first, ...more] = values.queues.split(',').map(Number);
   await fillWithQueues(lab, first ?? 10);
   await measure(fixedRows(programs, lab, await floorOf(lab, home)));
+  const server = await serveQueues();
+  await measure([longTableRow(programs, server.url)]).finally(server.close);
+  const plan = programs.ours('rolling-restart', 'plan').npm;
+  const restart = restartRow(programs, lab, () => until('a plan without blockers', plan, { every: 1000 }));
+  if (wanted([restart]).length > 0) await withQuorumQueues(lab, () => measure([restart]));
   for (const connections of values.connections.split(',').map(Number)) {
     const rows = wanted(rowsWithConnections(programs, connections));
     if (rows.length === 0) continue;
@@ -68,7 +76,7 @@ function wanted(rows: readonly Row[]): readonly Row[] {
 
 async function measure(rows: readonly Row[]): Promise<void> {
   for (const row of wanted(rows)) {
-    const result = await sideBySide(row);
+    const result = await sideBySide(values.rounds === undefined ? row : { ...row, rounds: Number(values.rounds) });
     measured.push(result);
     process.stdout.write(`${tableOf(result)}\n`);
   }

@@ -28,10 +28,14 @@ export class Programs {
   /** `node -e 0`: the lower bound for a Node program. */
   readonly node: Candidate = here([process.execPath, '-e', '0'], {});
 
+  npmArgv(...argv: Argv): Argv {
+    return [process.execPath, `${root}/bin/run.js`, ...argv];
+  }
+
   /** Both builds of rabbitctl: the npm release and the executable. */
   ours(...argv: Argv): Record<'npm' | 'standalone', Candidate> {
     return {
-      npm: here([process.execPath, `${root}/bin/run.js`, ...argv], this.#env),
+      npm: here(this.npmArgv(...argv), this.#env),
       standalone: here([`${root}/dist/rabbitctl-linux-x64`, ...argv], this.#env),
     };
   }

@@ -14,6 +14,15 @@ export async function fillWithQueues(lab: Lab, count: number): Promise<void> {
   await until(`${count} queues`, async () => (await counted(lab)) >= count);
 }
 
+/** Runs `work` while the cluster has ten quorum queues. */
+export async function withQuorumQueues(lab: Lab, work: () => Promise<void>): Promise<void> {
+  const paths = Array.from({ length: 10 }, (_, index) => `queues/%2F/bench-quorum-${index}`);
+  const queue = JSON.stringify({ durable: true, arguments: { 'x-queue-type': 'quorum' } });
+  for (const path of paths) await ask(lab, 'PUT', path, queue);
+  await work();
+  for (const path of paths) await ask(lab, 'DELETE', path);
+}
+
 /** Uses the queue list, because the totals in the overview come from statistics and lag. */
 async function counted(lab: Lab): Promise<number> {
   const answer = await ask(lab, 'GET', 'queues?page=1&page_size=1&disable_stats=true');

@@ -81,6 +81,27 @@ export function fixedRows(programs: Programs, lab: Lab, floor: Readonly<Record<s
   ];
 }
 
+/** A rolling restart, against the steps of RabbitMQ's guide with no further check. */
+export function restartRow(programs: Programs, { hosts }: Lab, before: () => Promise<unknown>): Row {
+  const turn = [
+    'rabbitmq-upgrade await_online_quorum_plus_one',
+    'rabbitmq-upgrade drain',
+    'systemctl restart rabbitmq-server',
+    'rabbitmqctl await_startup',
+  ];
+  const steps = hosts.flatMap(({ name }) => turn.map((step) => `SSH ${name} sudo ${step}`));
+  return {
+    name: '`rolling-restart`',
+    rounds: 3,
+    warmUp: false,
+    before,
+    candidates: {
+      npm: programs.ours('rolling-restart', '--yes').npm,
+      'bare steps': programs.shell([...steps, `SSH ${hosts[0]?.name} sudo rabbitmq-queues rebalance all`].join(' && ')),
+    },
+  };
+}
+
 /** Rows that depend on the number of queues. */
 export function rowsWithQueues(programs: Programs, queues: number): readonly Row[] {
   const { node, ours } = bound(programs);

@@ -6,6 +6,8 @@ export interface Row {
   /** Runs before each candidate and is not measured. */
   readonly before?: () => Promise<unknown>;
   readonly rounds?: number;
+  /** False if a run is too long to gain from a warm-up. */
+  readonly warmUp?: boolean;
 }
 
 export interface Measured {
@@ -15,9 +17,9 @@ export interface Measured {
 }
 
 /** Runs the candidates in turn in each round, so that other load affects them equally. The first round is a warm-up. */
-export async function sideBySide({ name, candidates, before, rounds = 21 }: Row): Promise<Measured> {
+export async function sideBySide({ name, candidates, before, rounds = 21, warmUp = true }: Row): Promise<Measured> {
   const runs = new Map(Object.keys(candidates).map((candidate) => [candidate, [] as Measure[]]));
-  for (let round = 0; round <= rounds; round++) {
+  for (let round = warmUp ? 0 : 1; round <= rounds; round++) {
     for (const [candidate, run] of Object.entries(candidates)) {
       await before?.();
       const measure = await run();

@@ -1,4 +1,4 @@
-import { cpus, totalmem } from 'node:os';
+import { cpus, loadavg, totalmem } from 'node:os';
 import type { Lab } from '../lab/lab.js';
 import type { Measured } from './side-by-side.js';
 
@@ -8,7 +8,7 @@ export function machine(lab: Lab): string {
   const memory = Math.round(totalmem() / 2 ** 30);
   const date = new Date().toISOString().slice(0, 10);
   const what = `RabbitMQ ${lab.version}, ${lab.hosts.length} nodes, on the same machine`;
-  return `${date} · ${processor?.model.trim()}, ${cpus().length} cores, ${memory} GiB · Node.js ${process.versions.node} · ${what}`;
+  return `${date} · ${processor?.model.trim()}, ${cpus().length} cores, ${memory} GiB, load ${loadavg()[0]?.toFixed(1)} · Node.js ${process.versions.node} · ${what}`;
 }
 
 /** A Markdown table with one line per program: its medians, and the executable's wall time divided by its own. */
@@ -17,7 +17,8 @@ export function tableOf({ name, rounds, medians }: Measured): string {
   const lines = Object.entries(medians).map(([program, { wall, processor, peak }]) => {
     const ratio = standalone / wall;
     const memory = Number.isNaN(peak) ? '' : `${Math.round(peak)} MiB`;
-    return `| ${program} | ${ms(wall)} | ${ms(processor)} | ${memory} | ${ratio.toFixed(ratio < 0.1 ? 3 : 2)} |`;
+    const relative = Number.isNaN(ratio) ? '' : ratio.toFixed(ratio < 0.1 ? 3 : 2);
+    return `| ${program} | ${ms(wall)} | ${ms(processor)} | ${memory} | ${relative} |`;
   });
   const head = `**${name}**, ${rounds} rounds\n\n| | wall | processor | peak memory | executable against it |\n|---|---:|---:|---:|---:|`;
   return `${head}\n${lines.join('\n')}\n`;
