@@ -34,11 +34,10 @@ Each cell shows how rabbitctl answered on that version, and how many rows passed
 | SSH | rabbitctl used the node tool; these rows show that arguments, output and exit code pass through unchanged |
 | (n) | rows that compare only the exit code: help and random output |
 | differs | rows listed in [differences.md](differences.md) |
-| empty | that version does not have the command, or its rows are not recorded |
+| empty | that version does not have the command |
 
 3.8.9, 3.10.8, 4.0.5 and 4.3.6 are Debian's packages. The other versions are builds from conda-forge, repacked in the layout of
-RabbitMQ's own packages. Their recordings are incomplete: they lack rows that change a cluster's members, and some rows that the node
-tool answers.
+RabbitMQ's own packages.
 `;
 
 const rowsOfCommand = (run: Recorded, name: string): readonly RecordedRow[] =>

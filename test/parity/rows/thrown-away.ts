@@ -45,7 +45,14 @@ export const thrownAwayRows: readonly Row[] = [
     argv: ['change_cluster_node_type', 'ram'],
     setup: joined,
     probes: membersWhenStarted,
-    until: '4.3.0',
+    until: '4.2.0',
+  }),
+  // Khepri has no RAM nodes. The node logs its refusal only the first time, so that call is part of the setup.
+  third({
+    argv: ['change_cluster_node_type', 'ram'],
+    setup: [...joined, { ...on(3, 'change_cluster_node_type', 'ram'), mayFail: true }],
+    probes: membersWhenStarted,
+    ...{ since: '4.2.0', until: '4.3.0' },
   }),
   third({ argv: ['rename_cluster_node', 'rabbit@HOST3', 'rabbit@renamed', 'rabbit@other'] }),
   third({
@@ -54,6 +61,7 @@ export const thrownAwayRows: readonly Row[] = [
     setup: stoppedMember,
     probes: [shell(3, 'ls -d /var/lib/rabbitmq/mnesia/*renam* || true')],
     code: 0,
+    again: /Cannot prepare checkpoint/,
     since: '3.8.10',
     until: '3.13.0',
   }),
