@@ -186,7 +186,7 @@ it('--install adds replicas, and --install-version needs it', () => {
 });
 
 it('refuses an administrator whose name the node tool would read as an option', async () => {
-  const login = { username: '-ops', password: async () => 'secret' };
+  const login = { username: async () => '-ops', password: async () => 'secret' };
   const node = { login, api: { url: 'http://mq1:15672' } };
   const member = { name: 'rabbit@mq1', node } as unknown as Parameters<typeof loginFindings>[0];
   expect(await loginFindings(member, new Map())).toContainEqual(
