@@ -1,8 +1,15 @@
-// npm run demo [SUITE]: demonstrates the main job on three real hosts. Works in a fresh clone.
+// npm run demo [-- [SUITE] [--keep]]: shows the main job on three real brokers. Works in a fresh clone.
 import { command } from '../release/child.mjs';
+import { brokerSource, whatToInstall } from './demo/programs.mjs';
 import { prepare, root } from './prepare.mjs';
 
+if (process.getuid?.() !== 0 && brokerSource() === undefined) {
+  process.stderr.write(whatToInstall);
+  process.exit(69);
+}
 await prepare();
+// Ctrl-C reaches the demo too. Wait until it has stopped its brokers.
+process.on('SIGINT', () => {});
 await command(process.execPath, ['--import', 'tsx', 'test/demo/demo.ts', ...process.argv.slice(2)], {
   cwd: root,
 }).catch(() => {

@@ -1,55 +1,35 @@
 import { spawn } from 'node:child_process';
-import type { Lab } from '../lab/lab.js';
-import { programArgv } from '../program.js';
+import { once } from 'node:events';
+import { delimiter } from 'node:path';
 
 /** Types commands into a real shell, as a person would, and shows their output. */
 export class Shell {
   readonly #env: NodeJS.ProcessEnv;
 
-  constructor(lab: Lab) {
-    this.#env = { ...process.env, RABBITCTL_CONFIG: lab.configFile };
+  /** Programs in `binDirectory` come first. The user's own settings must not point them at another cluster. */
+  constructor(binDirectory: string, variables: NodeJS.ProcessEnv) {
+    const kept = Object.entries(process.env).filter(([name]) => !/^RABBIT(CTL|MQ)_|^(https?|all)_proxy$/i.test(name));
+    this.#env = { ...Object.fromEntries(kept), ...variables, PATH: `${binDirectory}${delimiter}${process.env.PATH}` };
   }
 
   say(line: string): void {
     process.stdout.write(`\n# ${line}\n`);
   }
 
-  /** Throws when the command fails, or when its output is not what was expected. */
-  async run(line: string, expected: string | RegExp): Promise<void> {
-    process.stdout.write(`\n$ ${line}\n`);
-    const { stdout, code } = await this.#type(line);
-    if (code !== 0) throw new Error(`\`${line}\` ended with ${code}`);
-    if (!fits(stdout, expected)) throw new Error(`\`${line}\` printed something else than ${expected}`);
-  }
-
-  /** Statistics update every five seconds. Waits for the expected output, then shows the line as `run` does. */
-  async runOnceIn(line: string, expected: string | RegExp): Promise<void> {
-    const deadline = Date.now() + 20_000;
-    while (Date.now() < deadline && !fits((await this.#type(line, false)).stdout, expected)) {
-      await new Promise((resolve) => setTimeout(resolve, 500));
-    }
-    await this.run(line, expected);
-  }
-
-  /** `rabbitctl` in the line runs the program of this checkout. */
-  #type(line: string, shown = true): Promise<{ readonly stdout: string; readonly code: number | null }> {
-    const program = programArgv([]).map((word) => `"${word}"`);
-    const here = `rabbitctl() { ${program.join(' ')} "$@"; }`;
-    return new Promise((resolve, reject) => {
-      const child = spawn('bash', ['-c', `set -o pipefail\n${here}\n${line}`], {
-        env: this.#env,
-        stdio: ['ignore', 'pipe', 'inherit'],
-      });
-      let stdout = '';
-      child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
-        stdout += chunk;
-        if (shown) process.stdout.write(chunk);
-      });
-      child.once('error', reject);
-      child.once('close', (code) => resolve({ stdout, code }));
+  /** Throws if the command fails or its output does not match. Without `expected`, the command gets our terminal. */
+  async run(line: string, expected?: RegExp): Promise<void> {
+    process.stdout.write(`$ ${line}\n`);
+    const child = spawn('bash', ['-c', `set -o pipefail\n${line}`], {
+      env: this.#env,
+      stdio: ['ignore', expected ? 'pipe' : 'inherit', 'inherit'],
     });
+    let stdout = '';
+    child.stdout?.setEncoding('utf8').on('data', (chunk: string) => {
+      stdout += chunk;
+      process.stdout.write(chunk);
+    });
+    const [code, signal] = await once(child, 'close');
+    if (code !== 0) throw new Error(`\`${line}\` ended with ${signal ?? code}`);
+    if (expected && !expected.test(stdout)) throw new Error(`the output of \`${line}\` does not match ${expected}`);
   }
 }
-
-const fits = (stdout: string, expected: string | RegExp): boolean =>
-  typeof expected === 'string' ? stdout.trim() === expected : expected.test(stdout);

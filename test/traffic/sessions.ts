@@ -2,7 +2,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { type ChannelModel, connect } from 'amqplib';
 
 export interface Brokers {
-  /** The addresses of all nodes, which are tried in turn. */
+  /** The addresses of all nodes, which are tried in turn. The port is 5672 unless an address has one. */
   readonly addresses: readonly string[];
   readonly username: string;
   readonly password: string;
@@ -48,7 +48,7 @@ export class Sessions {
   async once(work: (connection: ChannelModel) => Promise<void>): Promise<void> {
     const { addresses, username, password, vhost = '/' } = this.#brokers;
     const address = addresses[this.#next++ % addresses.length];
-    const url = `amqp://${username}:${password}@${address}:5672/${encodeURIComponent(vhost)}?heartbeat=5`;
+    const url = `amqp://${username}:${password}@${address}/${encodeURIComponent(vhost)}?heartbeat=5`;
     const connection = await connect(url, { timeout: 3000 });
     this.#opened++;
     const broken = new Promise<never>((_, reject) => {

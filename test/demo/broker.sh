@@ -1,0 +1,43 @@
+#!/bin/sh
+# broker install NODE VERSION | start NODE | stop NODE | version NODE | down
+# Controls the demo's brokers. $HOME is the demo's directory, with versions/VERSION and nodes/NODE.
+set -eu
+
+# A zombie still answers kill -0, and some containers never reap one.
+is_running() { [ -s "$1" ] && ps -o stat= -p "$(cat "$1")" | grep -qv Z; }
+
+stop() {
+  ! is_running "$1" || kill "$(cat "$1")"
+  while is_running "$1"; do sleep 0.2; done
+  rm -f "$1"
+}
+
+if [ "$1" = down ]; then
+  # The data is deleted, so the brokers need no clean stop.
+  for file in "$HOME"/nodes/*/pid "$HOME/epmd.pid"; do
+    ! is_running "$file" || kill -9 "$(cat "$file")"
+    stop "$file" 2>/dev/null || true
+  done
+  exec rm -rf "$HOME"
+fi
+
+node=$HOME/nodes/$2
+export RABBITMQ_NODENAME="$2" RABBITMQ_CONF_ENV_FILE="$node/rabbitmq-env.conf"
+PATH=$node/installed/sbin:$node/installed/erlang:$PATH
+unset RABBITMQ_HOME
+
+case $1 in
+install)
+  test -d "$HOME/versions/$3"
+  ln -sfn "$HOME/versions/$3" "$node/installed"
+  ;;
+start)
+  if ! is_running "$node/pid"; then
+    rm -f "$node/pid"
+    rabbitmq-server -detached
+  fi
+  rabbitmqctl -q wait "$node/pid" --timeout 300
+  ;;
+stop) stop "$node/pid" ;;
+version) basename "$(readlink "$node/installed")" ;;
+esac
