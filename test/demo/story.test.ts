@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest';
+import { tryRun } from '../lab/child-process.js';
+import { labUnavailable } from '../lab/debian-packages.js';
+import { runsTier } from '../tiers.js';
+import { brokerSource } from './programs.mjs';
+
+// Where hosts can run, other tests cover the same ground, so only the sweeps repeat it.
+const isWanted = labUnavailable() === undefined ? runsTier('all') : brokerSource() !== undefined;
+
+test.runIf(isWanted)(
+  'the demo clusters three brokers, and rolls through them without losing a message',
+  async () => {
+    const { code, stdout, stderr } = await tryRun([process.execPath, '--import', 'tsx', 'test/demo/demo.ts'], {
+      deadline: 1800,
+    });
+    expect(code, stdout + stderr).toBe(0);
+    expect(stdout).toMatch(/\b[1-9]\d+ messages were confirmed: 0 lost/);
+  },
+  1_900_000,
+);
