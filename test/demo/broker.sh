@@ -23,7 +23,7 @@ fi
 
 node=$HOME/nodes/$2
 export RABBITMQ_NODENAME="$2" RABBITMQ_CONF_ENV_FILE="$node/rabbitmq-env.conf"
-PATH=$node/installed/sbin:$node/installed/erlang:$PATH
+PATH=$node/installed/rabbitmq/sbin:$node/installed/erlang:$PATH
 unset RABBITMQ_HOME
 
 case $1 in

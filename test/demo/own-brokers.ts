@@ -100,7 +100,7 @@ function writeFiles(home: string, installations: readonly Installation[], ports:
   for (const { version, sbin, erlang } of installations) {
     const directory = join(home, 'versions', version);
     mkdirSync(directory, { recursive: true });
-    symlinkSync(sbin, join(directory, 'sbin'));
+    symlinkSync(dirname(sbin), join(directory, 'rabbitmq'));
     symlinkSync(erlang, join(directory, 'erlang'));
   }
   // Other users of this machine can reach loopback ports too, so there is no user guest.
