@@ -85,7 +85,7 @@ export async function startOwnBrokers(first: Installation, later?: Installation)
 
 function rollingLine(later: Installation | undefined): string {
   const start = later
-    ? `rolling-upgrade --to ${later.version} --yes --packages command --install-command 'broker install {node} {version}'`
+    ? `rolling-upgrade --to ${later.version} --yes --skip-trial --packages command --install-command 'broker install {node} {version}'`
     : 'rolling-restart --yes';
   const commands = ['stop', 'start', 'version'].map((action) => `--${action}-command 'broker ${action} {node}'`);
   return `rabbitctl ${start} \\\n    ${commands.join(' ')}`;

@@ -3,6 +3,11 @@ import { type QueueReport, startTraffic } from '../traffic/traffic.js';
 import type { DemoCluster } from './demo-cluster.js';
 import { Shell } from './shell.js';
 
+/** A terminal shows the progress in place. A pipe or a log would get two lines for each state of each node. */
+const withoutStates = process.stdout.isTTY
+  ? ''
+  : " \\\n    2>&1 | grep --line-buffered -Ev '^[0-9:]{8} .*(: |feature flag)|^ {12}'";
+
 /** Clusters three nodes, upgrades them under traffic, and removes one. Throws at the first unexpected result. */
 export async function tellStory(cluster: DemoCluster): Promise<void> {
   const password = randomBytes(12).toString('hex');
@@ -39,7 +44,7 @@ export async function tellStory(cluster: DemoCluster): Promise<void> {
   );
   const queues = [{ name: 'orders', arguments: { 'x-queue-type': 'quorum' } }];
   const traffic = await startTraffic({ addresses, username: 'alice', password, vhost: 'shop', queues });
-  const [rolled] = await Promise.allSettled([shell.run(rollingRun.line)]);
+  const [rolled] = await Promise.allSettled([shell.run(rollingRun.line + withoutStates)]);
   const [report] = (await traffic.stop()) as [QueueReport];
   if (rolled.status === 'rejected') throw rolled.reason;
   const { confirmed, missing, duplicates, longestGap } = report;
