@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -137,7 +138,10 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
     expect(await eventually(() => processesWith('4711.4').length === 0)).toBe(true);
   });
 
-  it('allocates a terminal of the local size', async () => {
+  // Without root, sshd cannot give a terminal to the group tty, and gives up unless the mount already does that.
+  const hasTerminals = process.getuid?.() === 0 || /^devpts .*gid=/m.test(readFileSync('/proc/mounts', 'utf8'));
+
+  it.runIf(hasTerminals)('allocates a terminal of the local size', async () => {
     let seen = '';
     const output = await host.run(['sh', '-c', 'stty size; test -t 0 && test -t 1 && echo both'], {
       terminal: true,
@@ -149,7 +153,7 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
     expect(seen.replaceAll('\r', '')).toBe('24 80\nboth\n');
   });
 
-  it('hangs up the terminal when aborted', async () => {
+  it.runIf(hasTerminals)('hangs up the terminal when aborted', async () => {
     const abort = new AbortController();
     const running = host.run(['sleep', '4711.5'], { terminal: true, signal: abort.signal, onOutput: () => {} });
     expect(await eventually(() => processesWith('sleep 4711.5').length === 1)).toBe(true);
