@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -38,8 +38,10 @@ describe('the input on stdin', () => {
     };
     for (const name of ['3', '4', 'bin', 'etc', 'own/sbin']) await mkdir(join(directory, name), { recursive: true });
     for (const [name, script] of Object.entries(programs)) {
-      await writeFile(join(directory, name), `#!/bin/sh\n${script}\n`, { mode: name === 'bin/sudo' ? 0o4755 : 0o755 });
+      await writeFile(join(directory, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     }
+    // Without root, a write clears the setuid bit.
+    await chmod(join(directory, 'bin/sudo'), 0o4755);
   });
   afterAll(() => rm(directory, { recursive: true, force: true }));
 
