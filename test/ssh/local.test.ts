@@ -87,8 +87,10 @@ describe('this machine', () => {
     );
 
     const others = process.listeners('SIGTERM');
-    const terminated = localHost().run(['sh', '-c', `${script} 4716.1`], { terminal: true });
-    expect(await eventually(() => processesWith('4716.1').length > 0)).toBe(true);
+    const terminated = localHost().run(['sh', '-c', `trap 'kill $!; exit 42' TERM; sleep 4716.$((1)) & wait`], {
+      terminal: true,
+    });
+    expect(await eventually(() => processesWith('sleep 4716.1').length > 0)).toBe(true);
     for (const listener of process.listeners('SIGTERM')) if (!others.includes(listener)) listener('SIGTERM');
     expect(await terminated).toMatchObject({ code: 42 });
     expect(process.listeners('SIGTERM')).toEqual(others);
