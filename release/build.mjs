@@ -10,7 +10,7 @@ import { entryOf } from './entry.mjs';
 import { licencesOf } from './licences.mjs';
 
 /** Node parses a whole file before it runs it, so large libraries that not every command needs get their own files. */
-const beside = ['ssh2', 'undici'];
+const beside = ['amqplib', 'ssh2', 'undici'];
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = `${root}/dist`;

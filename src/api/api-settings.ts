@@ -18,6 +18,8 @@ export interface HttpConnectionSettings {
   readonly connect?: (host: string, port: number) => Promise<Duplex>;
   /** Timeout in ms for the TCP and TLS handshakes; default 10,000. */
   readonly connectDeadline?: number;
+  /** False for AMQP, whose TLS handshake must not announce HTTP. */
+  readonly isHttp?: false;
 }
 
 export const tlsVersions = ['TLSv1.2', 'TLSv1.3'] as const;

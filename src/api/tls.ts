@@ -29,7 +29,7 @@ export async function prepareTls(endpoint: Endpoint, settings: HttpConnectionSet
     servername: isIP(name) ? '' : name,
     checkServerIdentity: (_host: string, certificate: PeerCertificate) => checkServerIdentity(name, certificate),
     rejectUnauthorized: true,
-    ALPNProtocols: ['http/1.1'],
+    ...(settings.isHttp !== false && { ALPNProtocols: ['http/1.1'] }),
   };
   return (connection, signal) => startTls(connection, options, signal);
 }

@@ -1,3 +1,4 @@
+import type { ApiSettings } from '../api/api-settings.js';
 import type { ManagementApi } from '../api/management-api.js';
 import type { Overview } from '../api/overview.js';
 import { shortHost } from '../config/addresses.js';
@@ -8,7 +9,7 @@ import type { Host, Output } from '../ssh/host.js';
 import type { Node, NodeVersion, ToolCallOptions } from './cluster.js';
 import { listenersViaTool, nodeNameViaTool, versionViaTool } from './discovery.js';
 import { allowsFallback } from './fallback.js';
-import { createApiFactory, createNodeHost, type SharedCredentials } from './node-clients.js';
+import { apiSettingsOf, createApiFactory, createNodeHost, type SharedCredentials } from './node-clients.js';
 import { PinnedApi } from './pinned-api.js';
 import { type Retry, reportingTo } from './retry.js';
 
@@ -26,6 +27,7 @@ export interface SharedNodeState extends SharedCredentials {
 export class BrokerNode implements Node {
   readonly host: Host;
   readonly login: Node['login'];
+  readonly apiSettings: () => Promise<ApiSettings>;
   readonly sudo: boolean | undefined;
   /** The API at this node's address, whichever node answers. Sufficient for cluster-wide requests. */
   readonly address: ManagementApi;
@@ -46,6 +48,7 @@ export class BrokerNode implements Node {
     this.login = token.value === undefined ? login : undefined;
     const host = createNodeHost(settings, options);
     this.host = shared.apiOnly ? apiOnlyHost(host) : host;
+    this.apiSettings = () => apiSettingsOf(settings, this.host, options, shared);
     const create = createApiFactory(settings, this.host, options, shared);
     const open = (url: string) => (shared.retry ? reportingTo(shared.retry, create(url)) : create(url));
     this.address = open(settings.api.url.value);

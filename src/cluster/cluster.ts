@@ -1,3 +1,4 @@
+import type { ApiSettings } from '../api/api-settings.js';
 import type { ManagementApi } from '../api/management-api.js';
 import type { ExecOptions, Host, Output } from '../ssh/host.js';
 import type { Retry } from './retry.js';
@@ -29,6 +30,8 @@ export interface Node {
   readonly host: Host;
   /** The user of `api`; undefined with a token. */
   readonly login?: { username(): Promise<string>; password(): Promise<string> } | undefined;
+  /** How `address` connects and logs in. AMQP connects in the same way. */
+  apiSettings?(): Promise<ApiSettings>;
   /** Whether node tools run through sudo; undefined means only if the machine requires it. */
   readonly sudo: boolean | undefined;
   /**

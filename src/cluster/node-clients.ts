@@ -29,36 +29,48 @@ export interface SharedCredentials {
   readonly tokens: Tokens;
 }
 
+type ApiAccess = SharedCredentials & { readonly timeout: number | undefined };
+
 /** Returns a factory for APIs with one node's login, at any address. `timeout` limits each request, in seconds. */
 export function createApiFactory(
-  { api }: NodeSettings,
+  settings: NodeSettings,
   host: Host,
   options: ProcessContext,
-  { timeout, passwords, tokens }: SharedCredentials & { readonly timeout: number | undefined },
+  access: ApiAccess,
 ): (url: string) => ManagementApi {
-  const { value: source, origin } = api.token;
   return (url) =>
     lazyApi(url, options.signal, async () => {
       const open = options.openApi ?? (await import('../api/client.js')).openApi;
-      const username = await passwords.username(api.username);
-      return open({
-        url,
-        username,
-        password: () => passwords.fetch(api.password, username),
-        credentialsGiven: api.credentialsGiven,
-        ...(source && { token: (refused?: string) => tokens.fetch({ value: source, origin }, refused) }),
-        ...omitUndefined({
-          ca: api.ca.value,
-          cert: api.cert.value,
-          key: api.key.value,
-          serverName: api.serverName.value,
-        }),
-        ...omitUndefined({ tlsMinVersion: api.tlsMinVersion.value, proxy: api.proxy.value }),
-        // Use the broker's loopback, so its management port need not be exposed.
-        ...(api.tunnel.value && { connect: (_: string, port: number) => host.connect('localhost', port) }),
-        ...omitUndefined({ deadline: timeoutInMs(timeout), debug: options.debug }),
-      } satisfies ApiSettings);
+      return open({ ...(await apiSettingsOf(settings, host, options, access)), url });
     });
+}
+
+/** The address, login, TLS settings and tunnel of a node's API. */
+export async function apiSettingsOf(
+  { api }: NodeSettings,
+  host: Host,
+  options: ProcessContext,
+  { timeout, passwords, tokens }: ApiAccess,
+): Promise<ApiSettings> {
+  const { value: source, origin } = api.token;
+  const username = await passwords.username(api.username);
+  return {
+    url: api.url.value,
+    username,
+    password: () => passwords.fetch(api.password, username),
+    credentialsGiven: api.credentialsGiven,
+    ...(source && { token: (refused?: string) => tokens.fetch({ value: source, origin }, refused) }),
+    ...omitUndefined({
+      ca: api.ca.value,
+      cert: api.cert.value,
+      key: api.key.value,
+      serverName: api.serverName.value,
+    }),
+    ...omitUndefined({ tlsMinVersion: api.tlsMinVersion.value, proxy: api.proxy.value }),
+    // Use the broker's loopback, so its management port need not be exposed.
+    ...(api.tunnel.value && { connect: (_: string, port: number) => host.connect('localhost', port) }),
+    ...omitUndefined({ deadline: timeoutInMs(timeout), debug: options.debug }),
+  };
 }
 
 function sshSettings(host: string, ssh: NodeSshSettings, { askSecret, debug, warn }: ProcessContext): SshSettings {

@@ -29,7 +29,7 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the npm package', { timeout }, () =>
     await smokeTest(fromTarball, process.execPath);
     expect(readdirSync(fromTarball).filter((name) => !name.startsWith('.'))).toEqual(['rabbitctl']);
     const licences = readFileSync(join(fromTarball, 'rabbitctl/dist/licences.txt'), 'utf8');
-    for (const name of ['@oclif/core', 'ssh2', 'undici']) expect(licences).toContain(`\n${name} `);
+    for (const name of ['@oclif/core', 'amqplib', 'ssh2', 'undici']) expect(licences).toContain(`\n${name} `);
   });
 
   it('lists its bundled libraries in CycloneDX, with the locked versions', () => {
@@ -38,7 +38,7 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the npm package', { timeout }, () =>
     const { packages } = read(join(repository, 'package-lock.json'));
     const purls: readonly string[] = components.map(({ purl }: { purl: string }) => purl);
     expect(bomFormat).toBe('CycloneDX');
-    for (const name of ['@oclif/core', 'ssh2', 'undici', 'asn1'])
+    for (const name of ['@oclif/core', 'amqplib', 'ssh2', 'undici', 'asn1'])
       expect(purls).toContain(`pkg:npm/${name.replace('@', '%40')}@${packages[`node_modules/${name}`].version}`);
     expect(purls.filter((purl) => /\/(vitest|esbuild|typescript|cpu-features)@/.test(purl))).toEqual([]);
   });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { closure, importsOfSources } from './source-imports.js';
 
 const sources = importsOfSources();
-const heavy = ['undici', 'ssh2', 'cli-table3', 'smol-toml'];
+const heavy = ['amqplib', 'undici', 'ssh2', 'cli-table3', 'smol-toml'];
 
 /** Packages that are loaded before a command runs. */
 const packagesWith = (...entries: readonly string[]): readonly string[] =>

@@ -13,6 +13,7 @@ const text = ['result', 'visible', 'colours', 'prose', 'grouped', 'time-text'].m
 /** The imports that each folder may have (ARCHITECTURE.md). Types and `import()` count too. */
 const allowed: Readonly<Record<string, readonly string[]>> = {
   commands: [
+    'amqp/',
     'cli/',
     'cluster/',
     'config/',
@@ -46,6 +47,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...['config/', 'api/', 'ssh/', 'format/', 'errors.ts', 'file-error.ts', 'items.ts', 'make-folder.ts', 'nearest.ts'],
     'clock.ts',
   ],
+  amqp: ['cluster/', 'api/', 'errors.ts', 'file-error.ts', 'clock.ts'],
   checks: belowChecks,
   health: ['checks/', 'watch/', 'clock.ts', ...belowChecks, ...text, 'nearest.ts'],
   doctor: ['checks/', ...belowChecks, ...text],
@@ -62,6 +64,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'ssh/quote.ts',
   ],
   operations: [
+    'amqp/',
     'checks/',
     ...belowChecks,
     ...text,
@@ -134,6 +137,7 @@ const homes: Readonly<Record<string, readonly string[]>> = {
   ssh2: ['src/ssh/connection.ts', 'src/ssh/login.ts', 'src/ssh/one-key.ts'],
   '@oclif/core': ['src/cli/'],
   undici: ['src/api/'],
+  amqplib: ['src/amqp/session.ts'],
   'wrap-ansi': ['src/watch/screen-lines.ts'],
   chalk: ['src/format/colours.ts'],
   'cli-table3': ['src/format/pretty_table.ts', 'src/format/terminal-table.ts'],

@@ -1,0 +1,92 @@
+import type { Duplex } from 'node:stream';
+import { type ApiSettings, type Endpoint, endpointFromUrl, hostAndPort, parseEndpoint } from '../api/api-settings.js';
+import { createConnector } from '../api/connector.js';
+import { ApiUnavailable } from '../api/errors.js';
+import { getListeners, getOverview, type Listener } from '../api/overview.js';
+import type { Cluster } from '../cluster/cluster.js';
+import { ConfigError, Defect, Unavailable, UsageError } from '../errors.js';
+import { hideLogin } from '../hide-secrets.js';
+import { AmqpSession, type SessionOptions } from './session.js';
+
+export interface AmqpOptions extends SessionOptions {
+  /** `amqp://HOST:PORT` or `amqps://HOST:PORT`, from --amqp-url. By default, the node that answers HTTP. */
+  readonly url?: string | undefined;
+}
+
+const addressHint = 'Give the address of the AMQP listener with --amqp-url, or connect through SSH with --tunnel.';
+
+/**
+ * Opens an AMQP connection with the login, TLS settings and SSH tunnel of the cluster's HTTP API. The caller closes it.
+ * Throws Unavailable, NotPermitted, ConfigError, UsageError (`url`) and the errors of the API.
+ */
+export async function openAmqp(cluster: Cluster, options: AmqpOptions): Promise<AmqpSession> {
+  const overview = await getOverview(cluster.api, ['node', 'cluster_name']);
+  const settings = await (await cluster.answering()).apiSettings?.();
+  if (settings === undefined) throw new Defect(`${cluster.name} has no connection settings`);
+  const endpoint =
+    options.url === undefined
+      ? chooseEndpoint(settings, overview.node, await getListeners(cluster.api))
+      : parseAmqpUrl(options.url);
+  // RabbitMQ takes a token as the password, and ignores the user name.
+  const login = { username: settings.username, password: await (settings.token ?? settings.password)() };
+  const socket = await connect(endpoint, settings, options.signal);
+  const session = await AmqpSession.open(socket, hostAndPort(endpoint), login, options);
+  // With forwarded ports, the port that a node reports may lead to another broker.
+  if (overview.cluster_name === undefined || session.clusterName === overview.cluster_name) return session;
+  await session.close();
+  throw new ConfigError(
+    `AMQP at ${hostAndPort(endpoint)} belongs to the cluster "${session.clusterName}", but the HTTP API to "${overview.cluster_name}"`,
+    { hint: addressHint },
+  );
+}
+
+/** Picks the node's AMQP listener, or the usual port if the user may not see the listeners. Throws ConfigError. */
+export function chooseEndpoint(
+  settings: Pick<ApiSettings, 'url' | 'connect'>,
+  node: string | undefined,
+  listeners: readonly Listener[],
+): Endpoint {
+  const api = parseEndpoint(settings.url);
+  const own = listeners.filter((listener) => listener.node === node);
+  if (own.length === 0) return amqpEndpoint(api.host, api.secure);
+  const portOf = (protocol: string) => own.find((listener) => listener.protocol === protocol)?.port;
+  const [plain, tls] = [portOf('amqp'), portOf('amqp/ssl')];
+  if (tls !== undefined && (api.secure || plain === undefined)) return amqpEndpoint(api.host, true, tls);
+  if (plain === undefined)
+    throw new ConfigError(`${node} has no AMQP listener`, {
+      hint: 'A node in maintenance mode accepts no clients. Choose another node with -n.',
+    });
+  const endpoint = amqpEndpoint(api.host, false, plain);
+  if (!api.secure || settings.connect !== undefined) return endpoint;
+  throw new ConfigError(`the HTTP API uses TLS, but ${node} offers AMQP only without TLS`, {
+    hint: `Connect through SSH with --tunnel, or send the password and the messages unencrypted with --amqp-url ${endpoint.origin}`,
+  });
+}
+
+/** Parses the value of --amqp-url. Throws UsageError, whose message never includes a password. */
+export function parseAmqpUrl(text: string): Endpoint {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url === undefined || !/^amqps?:\/\/[^/@?#]+\/?$/.test(text))
+    throw new UsageError(`--amqp-url takes amqp://HOST:PORT or amqps://HOST:PORT, not "${hideLogin(text)}"`, {
+      hint: 'The login is that of the HTTP API, and -p names the virtual host.',
+    });
+  return amqpEndpoint(endpointFromUrl(url).host, url.protocol === 'amqps:', Number(url.port) || undefined);
+}
+
+function amqpEndpoint(host: string, secure: boolean, port = secure ? 5671 : 5672): Endpoint {
+  const endpoint = { host, secure, port, origin: '', prefix: '' };
+  return { ...endpoint, origin: `${secure ? 'amqps' : 'amqp'}://${hostAndPort(endpoint)}` };
+}
+
+async function connect(endpoint: Endpoint, settings: ApiSettings, signal: AbortSignal | undefined): Promise<Duplex> {
+  const { proxy: _onlyForHttp, ...direct } = settings;
+  try {
+    return await createConnector(endpoint, { ...direct, isHttp: false }, signal ?? new AbortController().signal)();
+  } catch (cause) {
+    if (!(cause instanceof ApiUnavailable)) throw cause;
+    // The connector's hints about certificates apply to AMQP too. Its other hints are about HTTP.
+    const hint = cause.why === 'tls' && cause.hint !== undefined && !/HTTP/.test(cause.hint) ? cause.hint : addressHint;
+    const problem = cause.why === 'not-management' ? `another service answers at ${endpoint.origin}` : cause.message;
+    throw new Unavailable(`no AMQP connection: ${problem}`, { hint, cause });
+  }
+}

@@ -1,0 +1,89 @@
+import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { createServer, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import type { Duplex } from 'node:stream';
+import { FileError } from '../errors.js';
+import { PropertyTap } from './property-tap.js';
+
+/**
+ * Offers an open connection to amqplib, which can only dial an address, through a socket in a private directory. So
+ * AMQP gets the same TLS checks and SSH tunnel as HTTP.
+ */
+export class Relay {
+  readonly tap = new PropertyTap();
+  /** Why the connection to the broker broke. amqplib only sees it close. */
+  failure: Error | undefined;
+  readonly #broker: Duplex;
+  #client: Socket | undefined;
+  #isHeld = false;
+
+  constructor(broker: Duplex) {
+    this.#broker = broker;
+    broker.on('error', (error) => {
+      this.failure ??= error;
+    });
+    broker.on('close', () => this.#client?.end());
+  }
+
+  /** Calls `dial` with the path of the socket, which exists only until `dial` ends. Throws FileError and its errors. */
+  async offer<T>(dial: (path: string) => Promise<T>): Promise<T> {
+    const directory = await mkdtemp(join(tmpdir(), 'rabbitctl-')).catch(noSocket);
+    const path = process.platform === 'win32' ? `\\\\.\\pipe\\${basename(directory)}` : join(directory, 'amqp');
+    const server = createServer((client) => (this.#client === undefined ? this.#join(client) : client.destroy()));
+    try {
+      // The system would cut a longer path, which then lies outside the private directory.
+      if (Buffer.byteLength(path) > 103) noSocket(new Error('the path is too long'));
+      await once(server.listen(path), 'listening').catch(noSocket);
+      return await dial(path);
+    } finally {
+      server.close();
+      await rm(directory, { recursive: true, force: true });
+    }
+  }
+
+  /** Stops or resumes reading from the broker. */
+  hold(isHeld: boolean): void {
+    this.#isHeld = isHeld;
+    this.#adjustFlow();
+  }
+
+  destroy(): void {
+    this.#broker.destroy();
+    // Unlike destroy(), end() always reaches amqplib as an event that it handles.
+    this.#client?.end();
+    this.#client?.resume();
+  }
+
+  #join(client: Socket): void {
+    this.#client = client;
+    client.on('error', () => this.#broker.destroy());
+    client.on('drain', () => this.#adjustFlow());
+    if (this.#broker.destroyed) {
+      this.destroy();
+      return;
+    }
+    client.pipe(this.#broker);
+    this.#broker.on('end', () => client.end());
+    this.#broker.on('data', (chunk: Buffer) => {
+      if (client.writableEnded) return;
+      this.tap.write(chunk);
+      if (!client.write(chunk)) this.#broker.pause();
+    });
+    this.#adjustFlow();
+  }
+
+  #adjustFlow(): void {
+    if (this.#isHeld || this.#client?.writableNeedDrain) this.#broker.pause();
+    else this.#broker.resume();
+  }
+}
+
+function noSocket(cause: Error): never {
+  throw new FileError(`the AMQP client needs a socket in ${tmpdir()}, which cannot be created: ${cause.message}`, {
+    hint: 'Set TMPDIR to a writable directory with a short path.',
+    exitCode: 73,
+    cause,
+  });
+}

@@ -1,0 +1,263 @@
+import type { Duplex } from 'node:stream';
+import type { Message as AmqplibMessage, ChannelModel, ConfirmChannel } from 'amqplib';
+import { CheckFailed, CliError, DataError, Defect, NotFound, NotPermitted, Unavailable } from '../errors.js';
+import { type Message, maxHeaderBytes } from './message.js';
+import { publishOptions } from './publish-options.js';
+import { readProperties } from './read-properties.js';
+import { Relay } from './relay.js';
+
+export interface SessionOptions {
+  readonly vhost: string;
+  /** The name in the broker's list of connections, such as `rabbitctl dump-messages`. */
+  readonly name: string;
+  /** Aborts the connecting only: an open session must still return its messages. */
+  readonly signal?: AbortSignal | undefined;
+  /** Told when an alarm blocks publishing. */
+  readonly warn: (line: string) => void;
+}
+
+/** A message that the broker holds for this session until `ack` or `requeue`. */
+export interface Delivery extends Message {
+  readonly tag: number;
+  readonly redelivered: boolean;
+}
+
+/** `refused`: a queue is full or unavailable. `unroutable`: it reached no queue. `unknown`: see `failure`. */
+export type PublishOutcome = 'confirmed' | 'refused' | 'unroutable' | 'unknown';
+
+interface Unconfirmed {
+  readonly routingKey: string;
+  readonly body: Buffer;
+  isReturned: boolean;
+}
+
+/** In ms. */
+const handshakeDeadline = 30_000;
+const closeDeadline = 30_000;
+
+/**
+ * An AMQP connection with one channel. Once either has ended, every method but `close` throws `failure`: NotFound,
+ * NotPermitted, CheckFailed or Unavailable, with the broker's reason.
+ */
+export class AmqpSession {
+  failure: CliError | undefined;
+  /** Resolves when `failure` is set. */
+  readonly failed: Promise<void>;
+  readonly clusterName: string | undefined;
+  readonly #relay: Relay;
+  readonly #connection: ChannelModel;
+  readonly #channel: ConfirmChannel;
+  readonly #unconfirmed = new Set<Unconfirmed>();
+  #isBlocked = false;
+
+  /** Logs in on an open socket, which it closes if that fails. `where` is `HOST:PORT`, for errors. */
+  static async open(
+    socket: Duplex,
+    where: string,
+    login: { readonly username: string; readonly password: string },
+    options: SessionOptions,
+  ): Promise<AmqpSession> {
+    const relay = new Relay(socket);
+    const timer = setTimeout(() => socket.destroy(new Error('no answer within 30 s')), handshakeDeadline);
+    try {
+      const { connect } = await import('amqplib');
+      const address = { hostname: 'localhost', vhost: encodeURIComponent(options.vhost), ...login };
+      const clientProperties = { connection_name: options.name };
+      return await relay.offer(async (path) => {
+        const connection = await connect(address, { path, clientProperties });
+        // The event `close` follows with the same error.
+        connection.on('error', () => {});
+        return new AmqpSession(relay, connection, await connection.createConfirmChannel(), where, options);
+      });
+    } catch (error) {
+      relay.destroy();
+      throw error instanceof CliError ? error : loginError(relay.failure ?? (error as Error), where, options.vhost);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  private constructor(
+    relay: Relay,
+    connection: ChannelModel,
+    channel: ConfirmChannel,
+    where: string,
+    { warn }: SessionOptions,
+  ) {
+    this.#relay = relay;
+    this.#connection = connection;
+    this.#channel = channel;
+    this.clusterName = connection.connection.serverProperties.cluster_name;
+    this.failed = new Promise((resolve) => {
+      const fail = (error?: Error) => {
+        this.failure ??= sessionError(relay.failure ?? error, where);
+        resolve();
+      };
+      channel.on('error', fail);
+      connection.on('close', fail);
+    });
+    connection.on('blocked', (reason) => {
+      this.#isBlocked = true;
+      warn(`The broker blocks publishers (${reason}). Waiting until the alarm ends ...`);
+    });
+    connection.on('unblocked', () => {
+      this.#isBlocked = false;
+    });
+    channel.on('return', (message) => this.#markReturned(message));
+  }
+
+  /** Asks the queue itself, not the statistics. */
+  async count(queue: string): Promise<{ readonly ready: number; readonly consumers: number }> {
+    const { messageCount, consumerCount } = await this.#call((channel) => channel.checkQueue(queue));
+    return { ready: messageCount, consumers: consumerCount };
+  }
+
+  /** Fetches one message with basic.get; undefined if the queue has no ready message. */
+  async get(queue: string): Promise<Delivery | undefined> {
+    const message = await this.#call((channel) => channel.get(queue));
+    return message === false ? undefined : this.#delivery(message);
+  }
+
+  /**
+   * Starts a consumer and returns the function that cancels it. `receive` gets undefined if the broker cancels it.
+   * `prefetch` is at most 65,535.
+   */
+  async consume(
+    queue: string,
+    options: { readonly prefetch: number; readonly arguments?: Readonly<Record<string, unknown>> },
+    receive: (delivery: Delivery | undefined) => void,
+  ): Promise<() => Promise<void>> {
+    await this.#call((channel) => channel.prefetch(options.prefetch));
+    const { consumerTag } = await this.#call((channel) =>
+      channel.consume(queue, (message) => receive(message === null ? undefined : this.#delivery(message)), {
+        arguments: options.arguments,
+      }),
+    );
+    return async () => void (await this.#call((channel) => channel.cancel(consumerTag)));
+  }
+
+  /** Stops or resumes reading from the broker, to bound the memory. Any request resumes it. */
+  hold(isHeld: boolean): void {
+    this.#relay.hold(isHeld);
+  }
+
+  /** Removes the message from its queue; with `andEarlier`, also all earlier deliveries. */
+  ack(tag: number, andEarlier = false): void {
+    if (this.failure) throw this.failure;
+    this.#channel.ack(withTag(tag), andEarlier);
+  }
+
+  /** Returns messages with basic.nack, which a quorum queue of 4.3 does not count against its delivery limit. */
+  requeue(tag: number, andEarlier = false): void {
+    if (this.failure) throw this.failure;
+    this.#channel.nack(withTag(tag), andEarlier, true);
+  }
+
+  /**
+   * Publishes as mandatory, to the message's `exchange` and `routingKey`. It ignores `inexact`, so check that first. The
+   * promise never rejects. Throws DataError at once, with nothing sent, if a property is invalid.
+   */
+  publish(message: Message): Promise<PublishOutcome> {
+    if (this.failure) throw this.failure;
+    const options = publishOptions(message);
+    options.mandatory = true;
+    const sent: Unconfirmed = { routingKey: message.routingKey, body: message.body, isReturned: false };
+    let settle: (outcome: PublishOutcome) => void;
+    const outcome = new Promise<PublishOutcome>((resolve) => {
+      settle = resolve;
+    });
+    try {
+      this.#channel.publish(message.exchange, message.routingKey, message.body, options, (error) => {
+        this.#unconfirmed.delete(sent);
+        if (!error) settle(sent.isReturned ? 'unroutable' : 'confirmed');
+        // A connection that ends fails its messages first, and reports the reason afterwards.
+        else queueMicrotask(() => settle(this.failure ? 'unknown' : 'refused'));
+      });
+    } catch (cause) {
+      if (!(cause instanceof RangeError)) throw cause;
+      throw new DataError(`the headers are larger than ${maxHeaderBytes / 1024} KiB`, { cause });
+    }
+    this.#unconfirmed.add(sent);
+    return outcome;
+  }
+
+  /** Never throws. Returns true if the broker confirmed the close, and so has read every `ack` and `requeue`. */
+  async close(): Promise<boolean> {
+    const timer = setTimeout(() => this.#relay.destroy(), closeDeadline);
+    // amqplib never settles a close that a lost connection interrupts.
+    const attempt = (closing: Promise<void>, lost: Promise<unknown>) =>
+      Promise.race([closing.then(() => true), lost.then(() => false)]).catch(() => false);
+    const ended = new Promise((resolve) => this.#connection.once('close', resolve));
+    this.#relay.hold(false);
+    // A blocked connection reads nothing. Otherwise the channel goes first, or the close could overtake its last frames.
+    const isClean = !this.failure && !this.#isBlocked && (await attempt(this.#channel.close(), this.failed));
+    await attempt(this.#connection.close(), ended);
+    clearTimeout(timer);
+    this.#relay.destroy();
+    return isClean;
+  }
+
+  async #call<T>(request: (channel: ConfirmChannel) => Promise<T>): Promise<T> {
+    if (this.failure) throw this.failure;
+    this.#relay.hold(false);
+    let onClose = () => {};
+    try {
+      // amqplib never settles a get if the connection ends in the middle of the message.
+      return await new Promise<T>((resolve, reject) => {
+        onClose = () => reject(new Error('the channel was closed'));
+        this.#channel.once('close', onClose);
+        request(this.#channel).then(resolve, reject);
+      });
+    } catch (error) {
+      throw this.failure ?? error;
+    } finally {
+      this.#channel.off('close', onClose);
+    }
+  }
+
+  #delivery({ fields, content }: AmqplibMessage): Delivery {
+    const { deliveryTag: tag, exchange, routingKey, redelivered } = fields;
+    const raw = this.#relay.tap.take(tag);
+    if (raw === undefined) throw new Defect(`the properties of delivery ${tag} were not seen`);
+    const { properties, headerTypes, inexact } = readProperties(raw);
+    return { tag, redelivered, exchange, routingKey, properties, headerTypes, inexact, body: content };
+  }
+
+  /** A return has no sequence number, but it precedes its confirm. Among equal messages, the earliest is blamed. */
+  #markReturned({ fields, content }: AmqplibMessage): void {
+    for (const sent of this.#unconfirmed) {
+      if (sent.isReturned || sent.routingKey !== fields.routingKey || !sent.body.equals(content)) continue;
+      sent.isReturned = true;
+      return;
+    }
+    for (const sent of this.#unconfirmed) sent.isReturned = true;
+  }
+}
+
+/** amqplib reads only the tag of a message, so the messages need not stay in memory. */
+const withTag = (deliveryTag: number) => ({ fields: { deliveryTag } }) as AmqplibMessage;
+
+function loginError(cause: Error, where: string, vhost: string): CliError {
+  if (/ACCESS.REFUSED|SASL mechanism/.test(cause.message))
+    return new NotPermitted(`AMQP at ${where} refused the login that the HTTP API accepted`, {
+      hint: 'The listener must offer the mechanism PLAIN, and guest may connect only from localhost. The log of the node has the reason.',
+      cause,
+    });
+  if (/Expected ConnectionOpenOk/.test(cause.message))
+    return new NotPermitted(`AMQP at ${where} refused access to the virtual host "${vhost}"`, {
+      hint: 'The user needs permissions in it, and neither may have reached its limit of connections.',
+      cause,
+    });
+  return new Unavailable(`no AMQP connection to ${where}: ${cause.message}`, {
+    hint: 'Check the port, TLS (amqp or amqps) and the client certificate. --amqp-url gives another address.',
+    cause,
+  });
+}
+
+function sessionError(cause: (Error & { readonly code?: unknown }) | undefined, where: string): CliError {
+  const reason = /with message "(.*)"$/s.exec(cause?.message ?? '')?.[1] ?? cause?.message ?? 'closed';
+  if (cause?.code === 404) return new NotFound(`the broker answered: ${reason}`, { cause });
+  if (cause?.code === 403) return new NotPermitted(`the broker answered: ${reason}`, { cause });
+  if (cause?.code === 405 || cause?.code === 406) return new CheckFailed(`the broker answered: ${reason}`, { cause });
+  return new Unavailable(`the AMQP connection to ${where} ended: ${reason}`, { reached: true, cause });
+}
