@@ -3,7 +3,7 @@ import { ApiRefused, ApiUnavailable } from './errors.js';
 import { type JsonCommandArgument, parseObjectArgument } from './json.js';
 import { type ManagementApi, path } from './management-api.js';
 import { isFound } from './refusals.js';
-import { expectList } from './shapes.js';
+import { expectList, expectObject } from './shapes.js';
 import { getVhost } from './vhosts.js';
 
 /** User policies, or the operator policies that limit them. */
@@ -37,6 +37,11 @@ export async function listPolicies(
   kind: PolicyKind = 'policies',
 ): Promise<readonly Policy[]> {
   return expectList(api, await api.request('GET', vhost === undefined ? path`${kind}` : path`${kind}/${vhost}`));
+}
+
+/** Throws NotFound when there is no such policy or virtual host. */
+export async function getPolicy(api: ManagementApi, vhost: string, name: string, kind: PolicyKind): Promise<Policy> {
+  return expectObject(api, await api.request('GET', path`${kind}/${vhost}/${name}`));
 }
 
 /**

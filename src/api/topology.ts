@@ -120,9 +120,14 @@ export interface Exchange {
   readonly [column: string]: unknown;
 }
 
-/** Streams the exchanges of a virtual host, without statistics. Throws NotFound if the virtual host does not exist. */
-export function exchangeItems(api: ManagementApi, vhost: string, columns?: readonly string[]): Items<Exchange> {
-  return streamItems(api, path`exchanges/${vhost}`, { columns: columnsWithVhost(columns), disable_stats: true });
+/** Streams the exchanges of one virtual host or of all, without statistics. Throws NotFound for a missing virtual host. */
+export function exchangeItems(
+  api: ManagementApi,
+  vhost: string | undefined,
+  columns?: readonly string[],
+): Items<Exchange> {
+  const from = vhost === undefined ? path`exchanges` : path`exchanges/${vhost}`;
+  return streamItems(api, from, { columns: columnsWithVhost(columns), disable_stats: true });
 }
 
 /** Rows that name their virtual host save the request that tests for a decoding proxy. */

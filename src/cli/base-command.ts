@@ -50,6 +50,7 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
   static timeout?: number;
 
   static tool?: Tool;
+  static takesPattern = false;
   static inEveryTool = false;
   static target?: 'node';
   static allNodes = false;

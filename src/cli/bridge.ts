@@ -75,7 +75,7 @@ export interface BridgedLine {
  */
 export function forOclif(argv: readonly string[], flags: Flags, verbatim = false): BridgedLine {
   const rest = [...argv];
-  // Keyed by name, so the last of a repeated option wins.
+  // Keyed by name, so the last of a repeated option wins, unless the option takes several values.
   const options = new Map<string, string>();
   const args: string[] = [];
   const unknown = new Set<string>();
@@ -99,6 +99,8 @@ export function forOclif(argv: readonly string[], flags: Flags, verbatim = false
         const isFlag = ![undefined, 'output'].includes(findFlagName(value ?? '', flags));
         const isOption = inline === undefined && !flags[name]?.dashed && isFlag;
         if (value === undefined || isOption) lacksValue ??= `--${name}`;
+        else if (flags[name]?.multiple)
+          options.set(`${name} ${options.size}`, spellOption(name, value, flags, undefined));
         else options.set(name, spellOption(name, value, flags, options.get(name)));
       }
     }

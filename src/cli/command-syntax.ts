@@ -6,6 +6,10 @@ import { displayedCommandName, programName } from './program.js';
 
 export const takesSecret = (command: CommandClass): boolean => Object.values(command.args).some(({ secret }) => secret);
 
+/** True if a command of a node tool was given --pattern, and so works without that tool. */
+export const usesPattern = (command: CommandClass, flags: Readonly<Record<string, unknown>>): boolean =>
+  command.takesPattern && flags.pattern !== undefined;
+
 /** Returns the command's own options, plus the multi-node and list options that BaseCommand handles. */
 export function ownFlags(command: CommandClass): Flags {
   return {

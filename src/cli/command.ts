@@ -36,6 +36,11 @@ export interface CommandSpec {
   // Where it runs.
   /** The node tool that has this command. Commands that only rabbitctl has name none. */
   readonly tool?: Tool;
+  /**
+   * Also takes --pattern, which its node tool lacks. With that option there is no fallback, `run` handles --dry-run, and
+   * the answer is a table with a shape in src/output/answers/.
+   */
+  readonly takesPattern: boolean;
   /** Is offered under the name of every node tool, although none has it. */
   readonly inEveryTool: boolean;
   /** The command targets `this.node`, with no failover. */

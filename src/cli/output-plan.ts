@@ -2,6 +2,7 @@ import { wantsColour } from '../format/colours.js';
 import { isMachineReadable, requireFormatter } from '../format/formatter.js';
 import type { Result } from '../format/result.js';
 import type { CommandClass } from './command.js';
+import { usesPattern } from './command-syntax.js';
 import { requestedFormatter } from './flags/global.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
@@ -26,7 +27,7 @@ export async function outputPlan(command: CommandClass, input: ParsedInput, proc
   const { flags } = input;
   const requested = requestedFormatter(flags);
   if (requested !== undefined && requested !== command.toolFormatter) requireFormatter(requested);
-  const formatter = requested ?? command.formatter ?? 'string';
+  const formatter = requested ?? (usesPattern(command, flags) ? 'table' : command.formatter) ?? 'string';
   const terminal = proc.stdout.isTTY === true;
   const options = {
     formatter,

@@ -5,7 +5,7 @@ import { outlet } from '../format/outlet.js';
 import type { Result } from '../format/result.js';
 import { mapBatches } from '../items.js';
 import type { Banner, CommandClass, CommandInstance } from './command.js';
-import { takesSecret } from './command-syntax.js';
+import { takesSecret, usesPattern } from './command-syntax.js';
 import { createContext, type SharedState } from './create-context.js';
 import { acceptingRefusals } from './existence.js';
 import { isErrorAfterBanner } from './failure.js';
@@ -37,7 +37,8 @@ export class Run {
   async execute(): Promise<number> {
     const { command, input, cluster } = this.#invocation;
     try {
-      if (input.flags['dry-run'] && !command.showsDryRun) return await this.#dryRun();
+      const showsDryRun = command.showsDryRun || usesPattern(command, input.flags);
+      if (input.flags['dry-run'] && !showsDryRun) return await this.#dryRun();
       if (onManyNodes(command, input.flags)) return await this.#onManyNodes();
       const run = () => (command.mayEndLogin ? this.#watchingLogin() : this.#onTarget());
       return await acceptingRefusals(this.#invocation, () => cluster.retry?.command(run) ?? run());
@@ -179,9 +180,10 @@ export class Run {
   }
 
   #fallbackReason(error: unknown): string | undefined {
+    const { command, input, settings } = this.#invocation;
     // --all-vhosts has a fallback of its own: the same arguments would list only one virtual host.
-    if (this.#rowsPrinted || this.#invocation.input.flags['all-vhosts'] === true) return undefined;
-    return fallbackReason(error, this.#invocation.command, this.#invocation.settings.apiOnly.value);
+    if (this.#rowsPrinted || listsAllVhosts(this.#invocation) || usesPattern(command, input.flags)) return undefined;
+    return fallbackReason(error, command, settings.apiOnly.value);
   }
 
   /**
@@ -223,16 +225,22 @@ export class Run {
 /** Calls the command's `run`: once, or for each virtual host. */
 async function resultOf(instance: CommandInstance, invocation: Invocation): Promise<Result> {
   const { command, input, cluster } = invocation;
-  if (input.flags['all-vhosts'] === true) return (await import('./all-vhosts.js')).listAllVhosts(instance, invocation);
+  if (listsAllVhosts(invocation)) return (await import('./all-vhosts.js')).listAllVhosts(instance, invocation);
   const repeatsNode = command.repeatable && onManyNodes(command, input.flags);
   return repeatsNode && cluster.retry ? cluster.retry.step(() => instance.run(), isTemporary) : instance.run();
 }
 
 /** The command's own banner would name one virtual host. */
-async function bannerOf(instance: CommandInstance, { command, input }: Invocation): Promise<Banner> {
+const bannerOf = async (instance: CommandInstance, invocation: Invocation): Promise<Banner> =>
+  allVhostsBanner(invocation) ?? instance.banner?.();
+
+function allVhostsBanner({ command, input }: Invocation): string | undefined {
   const flag: AllVhostsFlag | undefined = command.flags['all-vhosts'];
-  return input.flags['all-vhosts'] === true ? flag?.banner : instance.banner?.();
+  return input.flags['all-vhosts'] === true ? flag?.banner : undefined;
 }
+
+/** Only the option of lists has a banner. A command that changes something handles --all-vhosts itself. */
+const listsAllVhosts = (invocation: Invocation): boolean => allVhostsBanner(invocation) !== undefined;
 
 const fallbackNotice = (command: CommandClass, reason: string): string =>
   `Asking the node's own ${command.tool}: ${reason}`;

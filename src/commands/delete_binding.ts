@@ -18,7 +18,7 @@ import {
   refuseDefaultExchange,
   requireSourceAndDestination,
 } from '../cli/flags/topology.js';
-import { type DeletionTarget, deleteMatches } from '../cli/support/delete-matches.js';
+import { changeMatches, type Match } from '../cluster/change-matches.js';
 import { warnIfClosed } from '../cluster/visibility.js';
 import { type DataError, NothingToRemove, UsageError } from '../errors.js';
 import { AmqpTable, type Properties } from '../format/erlang/term.js';
@@ -70,7 +70,7 @@ export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
   }
 
   async run(): Promise<Result> {
-    const { flags, note, confirm } = this.context;
+    const { flags } = this.context;
     const { api } = this.cluster;
     const { vhost, source = '', destination = '' } = flags;
     const type = flags['destination-type'] ?? (flags.destination === undefined ? undefined : 'queue');
@@ -81,12 +81,12 @@ export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
         .filter((binding) => flags.source === undefined || binding.source === source)
         .filter((binding) => flags.destination === undefined || binding.destination === destination)
         .filter((binding) => type === undefined || binding.destination_type === type)
-        .map((binding): DeletionTarget => {
+        .map((binding): Match => {
           const ends = endsOf(vhost, binding);
-          const remove = () => unbind(api, ends, binding.properties_key ?? '~');
-          return { shown: describeBinding(binding), row: rowOf(binding), remove };
+          const change = () => unbind(api, ends, binding.properties_key ?? '~');
+          return { shown: describeBinding(binding), row: rowOf(binding), change };
         });
-      return deleteMatches({ flags, note, confirm }, ['binding', 'bindings'], columns, matches);
+      return changeMatches(this.context, { verb: 'Delete', kind: ['binding', 'bindings'], columns }, matches);
     }
     const ends: BindingEnds = { vhost, source, destination, destination_type: type ?? 'queue' };
     const existing = await emptyIfNotFound(api, bindingsBetween(api, ends));

@@ -5,7 +5,7 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming, optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { idempotently, pattern } from '../cli/flags/topology.js';
-import { type DeletionTarget, deleteMatches } from '../cli/support/delete-matches.js';
+import { changeMatches, type Match } from '../cluster/change-matches.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { warnIfClosed } from '../cluster/visibility.js';
 import { NothingToRemove, UsageError } from '../errors.js';
@@ -48,7 +48,7 @@ export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
   }
 
   async run(): Promise<Result> {
-    const { cluster, args, flags, note, confirm } = this.context;
+    const { cluster, args, flags } = this.context;
     if (args.name !== undefined) {
       await deleteOne(cluster, flags, args.name, this.context.note);
       return nothing;
@@ -57,12 +57,12 @@ export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
     const names = await mapNotFound(listExchangeNames(api, flags.vhost), noSuchVhost(flags.vhost));
     const found = names.filter((name) => !/^(?:$|amq\.)/.test(name) && flags.pattern?.test(name));
     const matches = found.map(
-      (name): DeletionTarget => ({
+      (name): Match => ({
         ...{ shown: JSON.stringify(name), row: [name] },
-        remove: () => deleteExchange(api, flags.vhost, name),
+        change: () => deleteExchange(api, flags.vhost, name),
       }),
     );
-    return deleteMatches({ flags, note, confirm }, ['exchange', 'exchanges'], ['name'], matches);
+    return changeMatches(this.context, { verb: 'Delete', kind: ['exchange', 'exchanges'], columns: ['name'] }, matches);
   }
 }
 

@@ -2,43 +2,53 @@ import { commandToType } from '../advice.js';
 import { countReadyMessages, deleteQueue, getQueue } from '../api/queues.js';
 import { hasLineBreak, mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, text, vhost } from '../cli/flags/input.js';
+import { flag, optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
+import { pattern } from '../cli/flags/topology.js';
 import { fallbackReason } from '../cli/node-tool.js';
 import { erlangBinary, evaluateOnAnyNode } from '../cli/support/evaluate.js';
 import { hasFeature } from '../cluster/capabilities.js';
+import { requireNameOrPattern } from '../cluster/change-matches.js';
 import { requireQueueGone } from '../cluster/explain-errors.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
+import { deleteMatchingQueues } from '../cluster/matching-queues.js';
 import { countQuestion } from '../cluster/message-counts.js';
-import { CheckFailed, DataError, NotFound, NotOverHttp } from '../errors.js';
+import { CheckFailed, DataError, NotFound, NotOverHttp, UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { type Result, value } from '../format/result.js';
 
 export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   static override readonly section = 'queues';
-  static override summary = 'Deletes a queue with its messages';
+  static override summary = 'Deletes a queue with its messages, or all queues that match a pattern';
   static override readonly tool = 'rabbitmqctl';
+  static override takesPattern = true;
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override risky = true;
-  static override args = { queue_name: text('name of the queue') };
+  static override args = { queue_name: optional(text('name of the queue')) };
   static override flags = {
     vhost,
     'if-empty': flag('only if the queue has no ready messages; not for quorum queues', 'e'),
     'if-unused': flag('only if the queue has no consumers; not for quorum queues', 'u'),
     force: flag('also delete protected and internal queues (RabbitMQ 4.1 or later)'),
+    pattern: rabbitctlOnly({ ...pattern, description: 'regular expression for queue names' }),
     ...ifExists('queue'),
   };
   static override examples = [
     'rabbitctl delete_queue -p shop orders',
     'rabbitctl delete_queue scratch --if-empty --if-unused',
+    "rabbitctl delete_queue --pattern '^test-' --if-empty --dry-run",
   ];
 
   override validate(): void {
+    requireNameOrPattern('queue_name', this.args.queue_name, this.flags.pattern);
+    if (this.flags.pattern !== undefined && this.flags.force)
+      throw new UsageError('--force cannot be combined with --pattern', { hint: 'Delete protected queues by name.' });
     if (this.args.queue_name === '') throw new DataError('Bad argument: queue name cannot be an empty string');
   }
 
   override banner(): Banner {
     const { args, flags } = this;
+    if (args.queue_name === undefined) return undefined;
     const conditions = [
       ...(flags['if-empty'] ? ['if queue is empty '] : []),
       ...(flags['if-unused'] ? ['if queue is unused '] : []),
@@ -47,6 +57,7 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   }
 
   async run(): Promise<Result> {
+    if (this.flags.pattern !== undefined) return deleteMatchingQueues(this.context, this.flags.pattern);
     try {
       return await this.#deleteOverHttp();
     } catch (error) {
@@ -67,7 +78,7 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   async #deleteOverHttp(): Promise<Result> {
     const { settings, flags, outputFormat, note } = this.context;
     const { api } = this.cluster;
-    const { queue_name: name } = this.args;
+    const { queue_name: name = '' } = this.args;
     const { vhost, force, 'if-empty': ifEmpty, 'if-unused': ifUnused } = flags;
     if (force) throw new NotOverHttp('HTTP cannot delete protected queues');
     if (hasLineBreak(name))
@@ -107,7 +118,7 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   async #checkOnNode(httpError: unknown): Promise<void> {
     const { args, flags } = this;
     const expression = `
-      case rabbit_amqqueue:lookup(rabbit_misc:r(${erlangBinary(flags.vhost)}, queue, ${erlangBinary(args.queue_name)})) of
+      case rabbit_amqqueue:lookup(rabbit_misc:r(${erlangBinary(flags.vhost)}, queue, ${erlangBinary(args.queue_name ?? '')})) of
         {ok, Found} ->
           case amqqueue:get_type(Found) of
             rabbit_stream_queue ->

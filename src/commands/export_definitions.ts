@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { commandToType } from '../advice.js';
 import { exportDefinitions } from '../api/definitions.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { oneOf, parsedOption, rabbitctlOnly, text } from '../cli/flags/input.js';
+import { oneOf, option, parsedOption, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { selectionFlags, someOf } from '../cli/flags/queues.js';
 import { decodeBase64Output, redirectToFile, writeFileAtomically } from '../cli/support/definitions-file.js';
 import type { Transformation } from '../cluster/definitions/transform.js';
@@ -25,12 +26,14 @@ const transformations: readonly Transformation[] = [
 
 export default class ExportDefinitions extends BaseCommand<typeof ExportDefinitions> {
   static override readonly section = 'definitions';
-  static override summary = 'Exports the definitions of the whole cluster to a file, or to stdout';
+  static override summary =
+    'Exports the definitions of the whole cluster or of one virtual host to a file, or to stdout';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override repeatable = true;
   static override args = { file: text('file to write on this machine; - is stdout') };
   static override flags = {
+    'only-vhost': rabbitctlOnly(option('export only this virtual host, without users and permissions')),
     format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat),
     transform: someOf('transformations to apply in this order', transformations),
     'target-version': rabbitctlOnly(
@@ -44,18 +47,33 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   static override examples = [
     'rabbitctl export_definitions backup.json',
     'rabbitctl export_definitions - | jq .queues',
+    'rabbitctl export_definitions shop.json --only-vhost shop',
     'rabbitctl export_definitions new-cluster.json --transform convert_to_quorum_queues --target-version 4.2.0',
   ];
 
   override validate(): void {
-    const { transform, format, drop, output, 'target-version': version } = this.flags;
+    const { transform, format, drop, output, 'only-vhost': only, 'target-version': version } = this.flags;
     if (output !== undefined && format === 'erlang' && this.args.file === '-')
       throw new UsageError('--output cannot be combined with --format erlang', { hint: 'Omit one of them.' });
     if (transform === undefined && (drop ?? version) !== undefined)
       throw new UsageError('--target-version and --drop need --transform');
-    if (transform !== undefined && format === 'erlang') throw new UsageError('--transform needs --format json');
+    if (this.#ownOption !== undefined && format === 'erlang')
+      throw new UsageError(`${this.#ownOption} needs --format json`);
+    if (only !== undefined && (this.#ignoredVhost ?? only) !== only)
+      throw new UsageError('-p and --only-vhost name different virtual hosts', { hint: 'Omit -p.' });
     const directory = dirname(this.args.file);
     if (this.args.file !== '-' && !existsSync(directory)) throw new DataError(`Directory ${directory} does not exist`);
+  }
+
+  /** Every command accepts -p, as in the node tool. */
+  get #ignoredVhost(): string | undefined {
+    return (this.flags as { readonly vhost?: string }).vhost;
+  }
+
+  /** The given option for which rabbitctl rewrites the export. */
+  get #ownOption(): string | undefined {
+    if (this.flags.transform !== undefined) return '--transform';
+    return this.flags['only-vhost'] === undefined ? undefined : '--only-vhost';
   }
 
   override banner(): Banner {
@@ -65,8 +83,9 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   // The node tool would write to the node's disk, so it writes to stdout and rabbitctl writes the file.
   override fallback(): Result {
     const { args, flags, outputFormat, bannerPrinted } = this.context;
-    if (flags.transform !== undefined) {
-      const error = new Unavailable('--transform needs the HTTP API; the node tool has no transformations');
+    if (this.#ownOption !== undefined) {
+      const lacks = flags.transform === undefined ? 'exports only the whole cluster' : 'has no transformations';
+      const error = new Unavailable(`${this.#ownOption} needs the HTTP API; the node tool ${lacks}`);
       return { kind: 'passed', start: () => Promise.reject(error) };
     }
     const inErlang = flags.format === 'erlang' && args.file !== '-';
@@ -81,12 +100,20 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
 
   async run(): Promise<Result> {
     const { cluster, args, flags, signal, note } = this.context;
+    if (this.#ignoredVhost !== undefined && flags['only-vhost'] === undefined) {
+      const instead = commandToType('export_definitions', [args.file === '-' ? 'FILE' : args.file], {
+        'only-vhost': this.#ignoredVhost,
+      });
+      note('Warning: -p is ignored: this exports the whole cluster, with all users and their password hashes.');
+      note(`  To export one virtual host: ${instead}`);
+    }
     if (flags.format === 'erlang') throw new NotOverHttp('HTTP exports JSON only');
     let chunks = exportDefinitions(cluster.api, undefined, { signal });
-    if (flags.transform !== undefined) {
+    if (this.#ownOption !== undefined) {
       const { transformExport } = await import('../cluster/definitions/transform.js');
       chunks = transformExport(chunks, {
-        names: flags.transform,
+        names: flags.transform ?? [],
+        vhost: flags['only-vhost'],
         targetVersion: flags['target-version'],
         drop: flags.drop,
         note,

@@ -1,34 +1,52 @@
 import { purgeQueue } from '../api/queues.js';
 import { isFound, withRefusalExitCode } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
+import { optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
+import { pattern } from '../cli/flags/topology.js';
+import { requireNameOrPattern } from '../cluster/change-matches.js';
 import { noSuchQueue, requireQueueGone } from '../cluster/explain-errors.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
+import { purgeMatchingQueues } from '../cluster/matching-queues.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {
   static override readonly section = 'queues';
-  static override summary = 'Removes all ready messages from a queue';
+  static override summary = 'Removes all ready messages from a queue, or from all queues that match a pattern';
   static override readonly tool = 'rabbitmqctl';
+  static override takesPattern = true;
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override hasData = false;
   static override risky = true;
-  static override args = { queue: text('name of the queue') };
-  static override flags = { vhost, ...ifExists('queue') };
-  static override examples = ['rabbitctl purge_queue -p shop orders'];
+  static override args = { queue: optional(text('name of the queue')) };
+  static override flags = {
+    vhost,
+    pattern: rabbitctlOnly({ ...pattern, description: 'regular expression for queue names' }),
+    ...ifExists('queue'),
+  };
+  static override examples = [
+    'rabbitctl purge_queue -p shop orders',
+    "rabbitctl purge_queue --pattern '^test-' --dry-run",
+  ];
+
+  override validate(): void {
+    requireNameOrPattern('queue', this.args.queue, this.flags.pattern);
+  }
 
   override banner(): Banner {
+    if (this.args.queue === undefined) return undefined;
     return `Purging queue '${this.args.queue}' in vhost '${this.flags.vhost}' ...`;
   }
 
   async run(): Promise<Result> {
-    const { cluster, args, flags } = this;
+    const { cluster, flags } = this;
+    if (flags.pattern !== undefined) return purgeMatchingQueues(this.context, flags.pattern);
+    const { queue = '' } = this.args;
     const purged =
-      args.queue !== '' &&
-      withRefusalExitCode(isFound(fallBackIfForbidden(cluster.api, purgeQueue(cluster.api, flags.vhost, args.queue))));
+      queue !== '' &&
+      withRefusalExitCode(isFound(fallBackIfForbidden(cluster.api, purgeQueue(cluster.api, flags.vhost, queue))));
     if (await purged) return nothing;
-    if (flags['if-exists']) await requireQueueGone(cluster.api, flags.vhost, args.queue);
-    throw noSuchQueue(args.queue, flags.vhost, (await this.version()).rabbitmq);
+    if (flags['if-exists']) await requireQueueGone(cluster.api, flags.vhost, queue);
+    throw noSuchQueue(queue, flags.vhost, (await this.version()).rabbitmq);
   }
 }

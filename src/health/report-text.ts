@@ -21,6 +21,7 @@ export function reportText(report: HealthReport, colour: boolean): string {
   const sections = [
     [heading(report, paint), ...(report.run === undefined ? [] : [visible(runText(report.run))])],
     ...findingSections(report, paint),
+    noteLines(report),
     passed.length === 0
       ? []
       : [paint(paragraph(`${counted(passed.length, 'check')} passed: ${passed.join(', ')}`), 'faint')],
@@ -48,6 +49,11 @@ function findingSections({ findings }: HealthReport, paint: Paint): readonly (re
     }));
   };
   return (['critical', 'warning'] as const).map((level) => groupsAt(level).flatMap((group) => lines(group, paint)));
+}
+
+function noteLines({ notes = [] }: HealthReport): readonly string[] {
+  const lines = notes.flatMap(({ check, message, advice }) => [`  · ${check}: ${message}`, `      ${advice}`]);
+  return lines.length === 0 ? [] : ['notes', ...lines.map(visible)];
 }
 
 function undetectableLines(report: HealthReport, paint: Paint): readonly string[] {

@@ -7,6 +7,7 @@ import {
   type Outcome,
   worstOf,
 } from '../checks/finding.js';
+import type { HealthNote } from '../checks/policy-ties.js';
 import { type AnsweringNode, noView } from '../checks/snapshot.js';
 import { unreportedFeatures } from '../checks/tables/version-requirements.js';
 import { hideInReport } from '../hide-secrets.js';
@@ -25,6 +26,8 @@ export interface HealthReport {
   /** Checks that found nothing, and were made on every node. */
   readonly passed: readonly CheckName[];
   readonly notChecked: readonly NotChecked[];
+  /** Undefined if they were not looked for. */
+  readonly notes?: readonly HealthNote[] | undefined;
 }
 
 export interface NodeHealth {
@@ -108,6 +111,7 @@ export function reportJson(report: HealthReport): object {
     passed,
     not_checked: notChecked.map(notCheckedJson),
     undetectable_features: undetectableFeatures(report),
+    notes: report.notes ?? null,
   };
 }
 

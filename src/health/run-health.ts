@@ -1,4 +1,5 @@
 import { checkNames, type Level, type Thresholds } from '../checks/finding.js';
+import { findPolicyTies } from '../checks/policy-ties.js';
 import { systemClock } from '../clock.js';
 import type { Cluster } from '../cluster/cluster.js';
 import {
@@ -14,8 +15,9 @@ import type { StreamColours } from '../format/colours.js';
 import { folded } from '../format/prose.js';
 import type { Result } from '../format/result.js';
 import { visibleJson, visibleLines } from '../format/visible.js';
+import { hideInReport } from '../hide-secrets.js';
 import { nearest } from '../nearest.js';
-import { reportJson } from './report.js';
+import { type HealthReport, reportJson } from './report.js';
 import { findingsText, nagiosLine, reportText } from './report-text.js';
 import { type HealthOptions, takeHealth } from './take-health.js';
 
@@ -55,15 +57,24 @@ export function runHealth(context: HealthContext): Result {
     start: async (sink) => {
       const print = (text: string) => sink('stdout', Buffer.from(`${text}\n`));
       const report = await takeHealth(cluster, options);
+      const withNotes = async () => ({ ...report, notes: await notesOf(cluster, report, options.skip) });
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
-      else if (outputFormat === 'json') await print(visibleJson(JSON.stringify(reportJson(report), null, 2)));
-      else if (!flags.quiet && !flags.silent) await print(folded(reportText(report, colour.stdout)));
+      else if (outputFormat === 'json')
+        await print(visibleJson(JSON.stringify(reportJson(await withNotes()), null, 2)));
+      else if (!flags.quiet && !flags.silent) await print(folded(reportText(await withNotes(), colour.stdout)));
       else if (report.findings.length > 0) await print(folded(findingsText(report, colour.stdout)));
       const hint = report.nodes.some(({ running }) => running) ? undefined : targetHint(settings, flags.node);
       if (hint && outputFormat === 'text' && !flags.nagios) await print(folded(`\n${hint}`));
       return exitCodeOf[report.level];
     },
   };
+}
+
+/** A critical cluster may let further requests hang, and its operator has no time for notes. */
+async function notesOf({ api }: Cluster, { level, nodes }: HealthReport, skip: readonly string[]) {
+  const version = nodes.find((node) => node.version !== undefined)?.version;
+  if (level === 'critical' || version === undefined || skip.includes('policies')) return undefined;
+  return hideInReport(await findPolicyTies(api, version));
 }
 
 function repeatedly(context: HealthContext, checks: HealthOptions, every: number): Result {
@@ -97,15 +108,17 @@ function limitsOf({ settings, flags }: HealthContext): Thresholds {
 function skippedBy({ settings, flags }: HealthContext): readonly string[] {
   const typed = flags.skip?.split(',').map((name) => name.trim());
   const skip = typed ?? settings.health.skip?.value ?? [];
-  const wrong = skip.find((name) => !checkNames.some((known) => known === name));
+  const wrong = skip.find((name) => !skippable.includes(name));
   if (wrong === undefined) return skip;
-  const hint = `${suggestion(wrong)}Available checks: ${checkNames.join(', ')}.`;
+  const hint = `${suggestion(wrong)}Available checks: ${skippable.join(', ')}.`;
   if (typed !== undefined) throw new UsageError(`--skip: there is no check ${wrong}`, { hint });
   throw new ConfigError(`${settings.health.skip?.origin}: there is no check ${wrong}`, { hint });
 }
 
+const skippable: readonly string[] = [...checkNames, 'policies'];
+
 function suggestion(wrong: string): string {
-  const likely = nearest(wrong, checkNames);
+  const likely = nearest(wrong, skippable);
   return likely === undefined ? '' : `Did you mean ${likely}? `;
 }
 

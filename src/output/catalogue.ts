@@ -23,6 +23,7 @@ import type { DataObject } from './shapes/terms.js';
 interface AnsweringCommand {
   readonly id: string;
   readonly hasData: boolean;
+  readonly takesPattern?: boolean;
   readonly takesOutput: boolean;
 }
 
@@ -50,7 +51,7 @@ function lookUp(command: AnsweringCommand): Variants {
     throw new UsageError(`${nameOf(command)} prints the output of a node tool unchanged, and has no --output`, {
       hint: 'Omit --output. Most node tools accept --formatter json after the name of their command.',
     });
-  const found = command.hasData ? answers[command.id] : done;
+  const found = command.hasData || command.takesPattern ? answers[command.id] : done;
   if (found === undefined) throw new Defect(`${nameOf(command)} has no output shape`);
   return 'variants' in found ? found : { variants: { default: found }, select: () => 'default' };
 }

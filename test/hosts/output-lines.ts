@@ -64,6 +64,8 @@ export const outputLines: readonly OutputLine[] = [
     encode "a" phrase; encrypt_conf_value a phrase; generate haproxy; completion bash; get_messages quorum
     generate client-uris; generate kubernetes; health --every 1s --for 1s
     delete_exchange --pattern ring --dry-run; delete_binding --source ring --pattern . --dry-run
+    delete_queue --pattern . --dry-run; purge_queue --pattern ^quorum --dry-run; delete_vhost --pattern . --dry-run
+    update_policy --pattern . --priority 77 --dry-run
     export_definitions -; rebalance-leaders plan; rebalance-leaders --yes; rolling-restart status
     migrate-queues status
     list_queues --group-shards; declare-sharded-queue plan split --shards 2; delete-sharded-queue plan split --if-exists`,

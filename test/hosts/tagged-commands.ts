@@ -130,6 +130,7 @@ export const writes: Lines = {
   'import_definitions DEFINITIONS': {},
   'clear_global_parameter w': { before: [global] },
   'set_policy w ^w$ {"max-length":7}': {},
+  'update_policy w --set max-length=8': { before: [['PUT', 'policies/%2F/w', limits]] },
   'clear_policy w': { before: [['PUT', 'policies/%2F/w', limits]] },
   'set_operator_policy w ^w$ {"max-length":7}': {},
   'clear_operator_policy w': { before: [['PUT', 'operator-policies/%2F/w', limits]] },

@@ -42,8 +42,14 @@ describe.each(commands.filter(({ definition }) => definition.tool !== undefined)
       .filter(({ name }) => !sameArgument.includes(name))
       .map(({ name, required, repeatable = false }) => ({ name: renamed[name] ?? name, required, repeatable }));
     if (columnsUnnamed.includes(ours.name)) wanted?.push({ name: 'columns', required: false, repeatable: true });
+    // Such a command requires its argument itself, unless --pattern is given.
+    const { takesPattern } = ours.definition;
     expect(
-      ours.args.map(([name, spec]) => ({ name, required: spec.required ?? false, repeatable: spec.multiple ?? false })),
+      ours.args.map(([name, spec]) => ({
+        name,
+        required: spec.required || takesPattern,
+        repeatable: spec.multiple ?? false,
+      })),
     ).toEqual(wanted);
   });
 

@@ -5,8 +5,8 @@ import { commands } from './snapshot.js';
 
 const definitions = commands.map(({ definition }) => definition).filter(({ takesOutput }) => takesOutput);
 
-it('a command has a shape in src/output/answers/ unless it declares hasData = false', () => {
-  const withData = definitions.filter(({ hasData }) => hasData).map(({ id }) => id);
+it('a command has a shape in src/output/answers/ unless it has no data, with or without --pattern', () => {
+  const withData = definitions.filter(({ hasData, takesPattern }) => hasData || takesPattern).map(({ id }) => id);
   expect(Object.keys(answers).toSorted()).toEqual(withData.toSorted());
 });
 

@@ -35,7 +35,7 @@ const rules: readonly (readonly [string, (entry: Entry) => boolean, Readonly<Rec
   ],
   [
     'all-vhosts',
-    ({ name, command }) => name.startsWith('list_') && 'vhost' in command.flags,
+    ({ name, command }) => /^(list_|update_policy$)/.test(name) && 'vhost' in command.flags,
     {
       'describes one named queue, exchange or stream':
         /^list_(policies_that_match|stream_group_consumers|stream_tracking)$/,

@@ -32,7 +32,8 @@ it('the overview lists every command in exactly one section', () => {
 
 it('a snake_case command has a node tool or is HTTP-only, and a kebab-case command has no node tool', () => {
   for (const { name, definition } of commands.filter(({ name }) => /[_-]/.test(name))) {
-    const ofTool = name.includes('_') && !name.startsWith('declare_') && definition.section !== 'queues_and_messages';
+    const ofTool =
+      name.includes('_') && !/^(declare_|update_policy$)/.test(name) && definition.section !== 'queues_and_messages';
     expect([name, definition.tool !== undefined]).toEqual([name, ofTool]);
   }
 });

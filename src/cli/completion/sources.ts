@@ -45,6 +45,7 @@ const flagSources: Readonly<Record<string, CompletionSource>> = {
   'preferred-leader-node': names('node'),
   cluster: names('cluster'),
   vhost: names('vhost'),
+  'only-vhost': names('vhost'),
   policy: names('policy'),
   user: names('user'),
   username: names('user'),

@@ -110,6 +110,13 @@ export const parsedOption = <T>(description: string, parse: Parse<T>, choices?: 
     choices,
   }) as OptionFlag<T | undefined>;
 
+/** An option of rabbitctl that may be repeated, with one value each time. */
+export const repeatedOption = <T>(description: string, parse: Parse<T>) =>
+  ({
+    ...parsedOption(`${description}; may be repeated`, parse),
+    ...{ multiple: true, multipleNonGreedy: true, default: [], rabbitctlOnly: true },
+  }) as unknown as OptionFlag<readonly T[]>;
+
 /** The same option with another default. */
 export const withDefault = <T, const D extends T | undefined>(base: OptionFlag<T>, value: D) =>
   ({ ...base, default: value }) as OptionFlag<undefined extends D ? T | undefined : NonNullable<T>>;

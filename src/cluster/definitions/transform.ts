@@ -7,6 +7,7 @@ import { changePolicies, hasKeys, listOf, policiesOf, withoutKeys } from './docu
 import { isAtLeast } from './quorum/settings.js';
 import { convertExport, convertMirroredQueues, type ExportTarget, groupByReason } from './quorum-export.js';
 import { findRefusals } from './refusals.js';
+import { asVhostExport, selectVhost } from './vhost-export.js';
 
 export type Transformation = keyof typeof transformations;
 
@@ -18,12 +19,17 @@ export interface TransformOptions {
   readonly note: (line: string) => void;
 }
 
-/** Applies transformations to an export, in order. Yields nothing before all have succeeded. Throws DataError. */
+/**
+ * Applies transformations to an export, in order, and reduces it to `vhost` if that is given. Yields nothing before all
+ * have succeeded. Throws DataError.
+ */
 export async function* transformExport(
   chunks: AsyncIterable<Uint8Array>,
-  options: TransformOptions,
+  { vhost, ...options }: TransformOptions & { readonly vhost?: string | undefined },
 ): AsyncGenerator<Uint8Array, void> {
-  yield Buffer.from(printJson(transformDefinitions(asRecord(parseJson(await text(chunks))), options)));
+  const whole = asRecord(parseJson(await text(chunks)));
+  const result = transformDefinitions(vhost === undefined ? whole : selectVhost(whole, vhost), options);
+  yield Buffer.from(printJson(vhost === undefined ? result : asVhostExport(result)));
 }
 
 /** Applies the named transformations in order. */

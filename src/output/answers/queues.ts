@@ -3,6 +3,7 @@ import {
   type Answer,
   type Answers,
   boolean,
+  done,
   doneFields,
   each,
   type Fields,
@@ -56,6 +57,7 @@ const queueResult = {
   ),
 };
 const resized = rows('erlang', { ...queueResult, size: integer });
+const matchingQueues = withMatches({ ...each(text, 'name type'), messages: integer });
 
 /** The commands about queues, their replicas and their messages. */
 export const queueAnswers: Answers = {
@@ -88,19 +90,26 @@ export const queueAnswers: Answers = {
     { index: integer, queue: text },
     (term) => entriesOf(inside('buckets')(term))?.map(([index, queue]) => ({ index, queue })) ?? term,
   ),
-  delete_queue: single('text', { ...doneFields, messages: integer }, (term) => {
-    const message = messageOf(term);
-    return { result: 'ok', message, messages: /deleted with (\d+) (ready )?messages$/.exec(message)?.[1] ?? null };
-  }),
-  delete_exchange: deletion({ name: text }),
-  delete_binding: deletion({
+  delete_queue: withOption(
+    'pattern',
+    matchingQueues,
+    single('text', { ...doneFields, messages: integer }, (term) => {
+      const message = messageOf(term);
+      return { result: 'ok', message, messages: /deleted with (\d+) (ready )?messages$/.exec(message)?.[1] ?? null };
+    }),
+  ),
+  purge_queue: withOption('pattern', matchingQueues, done),
+  delete_vhost: withOption('pattern', withMatches({ name: text, ...each(integer, 'queues messages') }), done),
+  update_policy: withMatches({ ...each(text, 'vhost name'), ...each(table, 'before after') }),
+  delete_exchange: withMatches({ name: text }),
+  delete_binding: withMatches({
     ...each(text, 'source destination destination_type routing_key'),
     arguments: unpacked(table),
   }),
 };
 
 /** `matches` lists the objects that a pattern selected. */
-function deletion(fields: Fields): Answer {
+function withMatches(fields: Fields): Answer {
   return single('text', { ...doneFields, matches: objects(fields) }, (term) => ({
     result: 'ok',
     message: messageOf(term),

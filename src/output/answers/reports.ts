@@ -43,6 +43,7 @@ const health = single('json', {
   findings,
   passed: texts,
   undetectable_features: texts,
+  notes: objects({ ...each(text, 'check message advice'), names: texts }),
   not_checked: notChecked,
 });
 

@@ -1,0 +1,117 @@
+import { commandToType } from '../advice.js';
+import type { ManagementApi } from '../api/management-api.js';
+import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
+import { queueItems } from '../api/queues.js';
+import { exchangeItems } from '../api/topology.js';
+import { type PolicyTarget, patternMatches, policiesThatMatch } from '../cluster/policies.js';
+import { CliError, Interrupted, NotOverHttp } from '../errors.js';
+import { joinNames, queueName } from './finding.js';
+
+/** A remark of `health` that changes neither its level nor its exit code. */
+export interface HealthNote {
+  readonly check: 'policies';
+  readonly message: string;
+  readonly advice: string;
+  /** All affected objects; the message may list only some. */
+  readonly names: readonly string[];
+}
+
+/** Policies of one kind in one virtual host. Only these compete for an object. */
+interface Rivals {
+  readonly kind: PolicyKind;
+  readonly policies: readonly Policy[];
+  /** The objects by the policies that share the highest priority for them. */
+  readonly ties: Map<string, { readonly tied: readonly Policy[]; readonly names: string[] }>;
+}
+
+/**
+ * Finds queues and exchanges for which several policies have the highest priority. RabbitMQ applies one of them, and
+ * does not define which. What cannot be compared becomes a note as well.
+ */
+export async function findPolicyTies(api: ManagementApi, version: string): Promise<readonly HealthNote[]> {
+  try {
+    return await comparePolicies(api, version);
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    const advice = 'Try again, or omit this comparison with --skip policies.';
+    return [{ check: 'policies', message: `priorities were not compared: ${error.message}`, advice, names: [] }];
+  }
+}
+
+async function comparePolicies(api: ManagementApi, version: string): Promise<readonly HealthNote[]> {
+  const rivals = await rivalsByVhost(api);
+  if (rivals.size === 0) return [];
+  const unknown = new Set<string>();
+  const visit = (vhost: string, target: PolicyTarget) => {
+    const isQueue = target.queueType !== undefined;
+    for (const { kind, policies, ties } of rivals.get(vhost) ?? []) {
+      if (!isQueue && (kind === 'operator-policies' || target.name === '')) continue;
+      const name = `${isQueue ? 'queue' : 'exchange'} ${queueName(vhost, target.name)}`;
+      const tied = highest(policies, target, version);
+      if (tied === undefined) unknown.add(name);
+      if (tied === undefined || tied.length < 2) continue;
+      const key = JSON.stringify(tied.map((policy) => policy.name));
+      const tie = ties.get(key) ?? { tied, names: [] };
+      tie.names.push(name);
+      ties.set(key, tie);
+    }
+  };
+  for await (const queues of queueItems(api, undefined, ['type']))
+    for (const { vhost = '', name = '', type = '' } of queues) visit(vhost, { name, queueType: type });
+  for await (const exchanges of exchangeItems(api, undefined, ['name']))
+    for (const { vhost = '', name = '' } of exchanges) visit(vhost, { name });
+  const notes = [...rivals.values()]
+    .flat()
+    .flatMap(({ kind, ties }) => [...ties.values()].map(({ tied, names }) => tieNote(kind, tied, names)));
+  return unknown.size === 0 ? notes : [...notes, unknownNote([...unknown])];
+}
+
+/** Omits virtual hosts in which all priorities differ, so that most clusters need no list of objects. */
+async function rivalsByVhost(api: ManagementApi): Promise<ReadonlyMap<string, readonly Rivals[]>> {
+  const rivals = new Map<string, readonly Rivals[]>();
+  for (const kind of ['policies', 'operator-policies'] as const) {
+    const byVhost = new Map<string, readonly Policy[]>();
+    for (const policy of await listPolicies(api, undefined, kind))
+      byVhost.set(policy.vhost ?? '', [...(byVhost.get(policy.vhost ?? '') ?? []), policy]);
+    for (const [vhost, policies] of byVhost) {
+      if (sharePriority(policies))
+        rivals.set(vhost, [...(rivals.get(vhost) ?? []), { kind, policies, ties: new Map() }]);
+    }
+  }
+  return rivals;
+}
+
+const sharePriority = (policies: readonly Policy[]): boolean =>
+  new Set(policies.map(({ priority = 0 }) => priority)).size < policies.length;
+
+/** The matching policies of the highest priority; empty if no tie is possible, undefined if only the broker knows. */
+function highest(policies: readonly Policy[], target: PolicyTarget, version: string): readonly Policy[] | undefined {
+  const candidates = policies.filter(({ pattern = '' }) => patternMatches(pattern, target.name) !== false);
+  if (!sharePriority(candidates)) return [];
+  try {
+    const matching = policiesThatMatch(candidates, target, version);
+    return matching.filter(({ priority }) => priority === matching[0]?.priority);
+  } catch (error) {
+    if (error instanceof NotOverHttp) return undefined;
+    throw error;
+  }
+}
+
+function tieNote(kind: PolicyKind, tied: readonly Policy[], names: readonly string[]): HealthNote {
+  const policies = tied.map(({ name = '' }) => name).toSorted();
+  const { vhost, priority = 0 } = tied[0] ?? {};
+  const [first = ''] = policies;
+  const operator = kind === 'operator-policies';
+  const raise = commandToType('update_policy', [first], { vhost, operator, priority: String(priority + 1) });
+  return {
+    ...{ check: 'policies', names },
+    message: `the ${operator ? 'operator ' : ''}policies ${joinNames(policies)} have priority ${priority} and match ${joinNames(names)}`,
+    advice: `Only one of them applies, and RabbitMQ does not define which. Merge them, or prefer one: ${raise}`,
+  };
+}
+
+const unknownNote = (names: readonly string[]): HealthNote => ({
+  ...{ check: 'policies', names },
+  message: `policies of equal priority may match ${joinNames(names)}; only the broker can match their keys or patterns`,
+  advice: `Ask it about a queue: ${commandToType('list_policies_that_match', ['QUEUE'], { vhost: 'VHOST' })}`,
+});

@@ -1,0 +1,85 @@
+import { NotFound, UsageError } from '../errors.js';
+import type { Term } from '../format/erlang/term.js';
+import type { Result } from '../format/result.js';
+import { visible } from '../format/visible.js';
+import { withPartialProgress } from './explain-errors.js';
+
+/** An object that a pattern has selected. */
+export interface Match {
+  /** The name shown in prompts and errors. */
+  readonly shown: string;
+  /** What a prompt says after the name: `12 messages`. */
+  readonly detail?: string;
+  readonly row: readonly Term[];
+  /** Throws NotFound if the object was deleted in the meantime, and Kept if it is meant to stay. */
+  readonly change: () => Promise<void>;
+}
+
+/** The server has kept an object for a reason that the user has chosen, such as --if-empty. */
+export class Kept extends Error {}
+
+interface Change {
+  readonly verb: 'Delete' | 'Purge' | 'Update';
+  readonly kind: readonly [one: string, many: string];
+  readonly columns: readonly string[];
+}
+
+export interface ChangeContext {
+  readonly flags: { readonly 'dry-run': boolean };
+  note(line: string): void;
+  confirm(question: string): Promise<boolean>;
+}
+
+/**
+ * Changes a pattern's matches after confirmation, or only lists them with --dry-run. Returns the affected rows. An
+ * error reports the objects changed so far.
+ */
+export async function changeMatches(
+  { flags, note, confirm }: ChangeContext,
+  { verb, kind, columns }: Change,
+  matches: readonly Match[],
+): Promise<Result> {
+  const rows = (changed: readonly Match[]): Result => ({
+    ...{ kind: 'rows', columns, streamed: false },
+    rows: changed.map(({ row }) => row),
+  });
+  if (flags['dry-run'] || matches.length === 0) return rows(matches);
+  const done = `${verb.toLowerCase()}d`;
+  const count = `${matches.length} ${matches.length === 1 ? kind[0] : kind[1]}`;
+  const first = matches.slice(0, 20).map(({ shown, detail }) => visible(`  ${shown}${detail ? `: ${detail}` : ''}`));
+  if (matches.length > first.length) first.push(`  and ${matches.length - first.length} more (--dry-run lists all)`);
+  if (!(await confirm(`${first.join('\n')}\n${verb} ${matches.length === 1 ? 'this' : 'these'} ${count}?`))) {
+    note(`Nothing was ${done}.`);
+    return rows([]);
+  }
+  const changed: Match[] = [];
+  for (const match of matches) {
+    try {
+      await match.change();
+      changed.push(match);
+    } catch (error) {
+      if (error instanceof Kept) note(skipped(match.shown, error.message));
+      if (error instanceof Kept || error instanceof NotFound) continue;
+      throw withPartialProgress(error, `${changed.length} of ${matches.length} were ${done} before the error.`, {
+        message: `${match.shown} could not be ${done}: ${error instanceof Error ? error.message : error}`,
+        details: { [done]: changed.map(({ shown }) => shown) },
+      });
+    }
+  }
+  return rows(changed);
+}
+
+/** The note about a match that stays as it is. */
+export const skipped = (shown: string, reason: string): string => visible(`Skipped ${shown}: ${reason}`);
+
+/** Throws UsageError unless exactly one of the argument and --pattern is given. */
+export function requireNameOrPattern(argument: string, name: string | undefined, pattern: RegExp | undefined): void {
+  if (name === undefined && pattern === undefined)
+    throw new UsageError(`not enough arguments: ${argument} is missing`, {
+      hint: 'Give one name, or select several with --pattern.',
+    });
+  if (name !== undefined && pattern !== undefined)
+    throw new UsageError('a name cannot be combined with --pattern', {
+      hint: '--pattern selects by name. Omit one of them.',
+    });
+}

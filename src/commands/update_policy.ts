@@ -1,0 +1,95 @@
+import { parseJson, printJson } from '../api/json.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
+import {
+  flag,
+  integer,
+  jsonText,
+  naming,
+  option,
+  optional,
+  rabbitctlOnly,
+  repeatedOption,
+  text,
+} from '../cli/flags/input.js';
+import { pattern } from '../cli/flags/topology.js';
+import { changeMatches, type Match, requireNameOrPattern } from '../cluster/change-matches.js';
+import { UsageError } from '../errors.js';
+import type { Result } from '../format/result.js';
+
+export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
+  static override readonly section = 'policies';
+  static override summary = 'Changes single keys of a policy or of several policies, and keeps the other keys';
+  static override needs: Needs = { via: 'http', tag: 'policymaker', readsFirst: true };
+  static override guide = 'docs/bulk-changes.md';
+  static override readonly formatter = 'table';
+  static override showsDryRun = true;
+  static override args = { name: naming('policy', optional(text('name of the policy'))) };
+  static override flags = {
+    vhost: option('virtual host; default /', 'p'),
+    set: repeatedOption('KEY=VALUE to add or change; the value is JSON or plain text', parseSetting),
+    unset: repeatedOption('key to remove', parseKey),
+    priority: rabbitctlOnly(integer('new priority', undefined)),
+    operator: rabbitctlOnly(flag('change operator policies; needs the tag administrator')),
+    pattern: rabbitctlOnly({ ...pattern, description: 'regular expression for the names of the policies' }),
+    'all-vhosts': rabbitctlOnly(flag('look for the policies in every virtual host')),
+  };
+  static override examples = [
+    'rabbitctl update_policy limit --set max-length=50000 --set overflow=reject-publish',
+    'rabbitctl update_policy ceiling --operator --set max-length=100000',
+    "rabbitctl update_policy --pattern '.*' --all-vhosts --unset queue-mode --dry-run",
+  ];
+
+  override validate(): void {
+    const { set, unset, priority, vhost, 'all-vhosts': everywhere } = this.flags;
+    requireNameOrPattern('name', this.args.name, this.flags.pattern);
+    if (everywhere && vhost !== undefined)
+      throw new UsageError('--all-vhosts and --vhost cannot be used together', { hint: 'Omit one of them.' });
+    const keys = [...set.map(([key]) => key), ...unset];
+    if (keys.length === 0 && priority === undefined)
+      throw new UsageError('no change was given', { hint: 'Add --set KEY=VALUE, --unset KEY or --priority NUMBER.' });
+    const repeated = keys.find((key, at) => keys.indexOf(key) < at);
+    if (repeated !== undefined) throw new UsageError(`the key ${repeated} is given twice`);
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags, outputFormat, note, confirm } = this.context;
+    const { planPolicyUpdates } = await import('../cluster/definitions/policy-updates.js');
+    const { updates, changesReach } = await planPolicyUpdates(cluster, note, {
+      ...{ name: args.name, pattern: flags.pattern, set: flags.set, unset: flags.unset, priority: flags.priority },
+      kind: flags.operator ? 'operator-policies' : 'policies',
+      vhost: flags['all-vhosts'] ? undefined : (flags.vhost ?? '/'),
+    });
+    const cell = (values: object) => (outputFormat === 'text' ? printJson(values) : (values as Match['row'][number]));
+    const matches = updates.map(
+      ({ vhost, name, shown, before, after, apply }): Match => ({
+        ...{ shown, detail: `${printJson(before)} → ${printJson(after)}`, change: apply },
+        row: [vhost, name, cell(before), cell(after)],
+      }),
+    );
+    const asks = changesReach || flags.pattern !== undefined || flags['all-vhosts'];
+    return changeMatches(
+      { flags, note, confirm: asks ? confirm : async () => true },
+      { verb: 'Update', kind: ['policy', 'policies'], columns: ['vhost', 'name', 'before', 'after'] },
+      matches,
+    );
+  }
+}
+
+function parseSetting(word: string, name: string): readonly [key: string, value: unknown] {
+  const [, key, value = ''] = /^([^=]+)=(.*)$/s.exec(word) ?? [];
+  if (key === undefined) throw new UsageError(`--${name} takes KEY=VALUE, such as max-length=1000, not "${word}"`);
+  // A second pair would otherwise become a part of the first value.
+  if (/^[^["{][^,]*,\s*[a-z-]+=/.test(value))
+    throw new UsageError(`--${name} takes one key, not "${word}"`, {
+      hint: `Repeat --${name} for each key. If this is one value, put it in double quotes.`,
+    });
+  const isJson = /^(["[{]|(true|false|-?(0|[1-9]\d*)(\.\d+)?)$)/.test(value);
+  return [key, isJson ? jsonText(value, `the value of ${key}`).parse((json) => parseJson(json, true)) : value];
+}
+
+function parseKey(word: string, name: string): string {
+  if (/^[^=,\s]+$/.test(word)) return word;
+  throw new UsageError(`--${name} takes one key, such as max-length, not "${word}"`, {
+    hint: `Repeat --${name} for each key.`,
+  });
+}

@@ -1,0 +1,105 @@
+import { describe, expect, it } from 'vitest';
+import { ApiRefused } from '../../src/api/errors.js';
+import { parseInput } from '../../src/cli/parse.js';
+import deleteQueue from '../../src/commands/delete_queue.js';
+import deleteVhost from '../../src/commands/delete_vhost.js';
+import purgeQueue from '../../src/commands/purge_queue.js';
+import updatePolicy from '../../src/commands/update_policy.js';
+import { serve, serveRaw } from '../api/servers.js';
+import { run } from '../cli/world.js';
+import { administrator, requests, rowsOf, runCommand } from './fakes.js';
+
+const yes = async () => true;
+const writes = (seen: Parameters<typeof requests>[0]) => requests(seen).filter((line) => !line.startsWith('GET'));
+
+it.each([
+  ['update_policy --set a=1', 'name is missing'],
+  ['update_policy p', 'no change was given'],
+  ['update_policy p --pattern ^a --set a=1', 'a name cannot be combined with --pattern'],
+  ['update_policy p --set max-length', 'takes KEY=VALUE'],
+  ['update_policy p --set max-length=1,overflow=drop-head', 'Repeat --set'],
+  ['update_policy p --unset a,b', 'Repeat --unset'],
+  ['update_policy p --set a=1 --unset a', 'the key a is given twice'],
+  ['update_policy p --set a=1 -p / --all-vhosts', 'cannot be used together'],
+  ['delete_queue q --pattern ^a', 'a name cannot be combined with --pattern'],
+  ['delete_queue --pattern ^a --force', '--force cannot be combined'],
+  ['purge_queue', 'not enough arguments: queue is missing'],
+  ['delete_vhost --pattern=', '--pattern is empty'],
+  ['export_definitions - --only-vhost a -p b', 'different virtual hosts'],
+  ['export_definitions - --only-vhost a --format erlang', '--only-vhost needs --format json'],
+])('refuses %s', async (line, reason) => {
+  expect(await run(line.split(' '))).toMatchObject({ code: 64, stderr: expect.stringContaining(reason) });
+});
+
+it.each(['delete_queue', 'purge_queue', 'delete_vhost'])('%s --pattern never reaches a node tool', async (command) => {
+  // A refusal of the default login makes other commands fall back.
+  const api = await serve((_, response) =>
+    response.writeHead(401).end('{"error":"not_authorised","reason":"Login failed"}'),
+  );
+  const ssh = await serveRaw((socket) => socket.destroy());
+  const route = ['--url', `http://127.0.0.1:${api.port}`, '--ssh', `ops@127.0.0.1:${ssh.port}`];
+  const { code, stderr } = await run([command, '--pattern', '^a', '--yes', ...route]);
+  expect([code, stderr, ssh.connections()]).toEqual([77, expect.not.stringContaining('Asking the node'), 0]);
+});
+
+describe('update_policy', () => {
+  const limit = { vhost: '/', name: 'limit', pattern: '^a', definition: { 'max-length': 1 }, priority: 0 };
+  const given = (current: object, flags: object = {}) => ({
+    args: { name: 'limit' },
+    flags: { set: [['max-length', 2]], unset: [], ...flags },
+    answers: { 'GET policies/%2F': [limit], 'GET policies/%2F/limit': current, 'PUT policies/%2F/limit': undefined },
+  });
+
+  it('reads each value as JSON, or else as text', async () => {
+    const values = ['5', '-1', '9007199254740993', '"5"', '["a","b"]', 'true', '7D', '007', 'a=b', ''];
+    const { flags } = await parseInput(updatePolicy, 'update_policy', [
+      ...values.flatMap((value) => ['--set', `k=${value}`]),
+      'limit',
+    ]);
+    const parsed = (flags.set as [string, unknown][]).map(([, value]) => value);
+    expect(parsed).toEqual([5, -1, 9_007_199_254_740_993n, '5', ['a', 'b'], true, '7D', '007', 'a=b', '']);
+  });
+
+  it.each([{ definition: { 'max-length': 1, expires: 5 } }, { pattern: '^b' }, { priority: 1 }])(
+    'does not overwrite the change %j of another client',
+    async (change) => {
+      const { error, seen } = await runCommand(updatePolicy, given({ ...limit, ...change }));
+      expect([error?.message, writes(seen)]).toEqual([expect.stringContaining('another client'), []]);
+    },
+  );
+
+  it('writes nothing if the policy has the values', async () => {
+    const { notes, seen } = await runCommand(updatePolicy, given(limit, { set: [['max-length', 1]], unset: ['ttl'] }));
+    expect([notes, writes(seen)]).toEqual([['No selected policy has the key ttl.', 'Nothing needs to change.'], []]);
+  });
+
+  it('suggests a similar name', async () => {
+    const { error } = await runCommand(updatePolicy, { ...given(limit), args: { name: 'limti' } });
+    expect(error).toMatchObject({ exitCode: 65, hint: expect.stringContaining('Did you mean limit?') });
+  });
+});
+
+it.each([deleteQueue, purgeQueue])('does not take a queue that is down for a deleted one', async (command) => {
+  const down = { vhost: '/', name: 'a', type: 'classic', state: 'down', messages: 0 };
+  const questions: string[] = [];
+  const { error } = await runCommand(command, {
+    ...{ flags: { pattern: /^a/ }, answers: { ...administrator, 'GET queues/%2F': [down], 'GET queues/%2F/a': down } },
+    confirm: async (question) => questions.push(question) > 0,
+  });
+  expect(questions).toEqual([expect.stringContaining('"a": number of messages unknown')]);
+  expect(error?.message).toContain('exists, but is not available');
+});
+
+it('continues after a virtual host that was protected meanwhile, and names members that are down', async () => {
+  const answers = {
+    ...administrator,
+    'GET vhosts': [{ name: '/' }, { name: 'a' }, { name: 'b' }],
+    'GET queues': [],
+    'GET nodes': [{ name: 'rabbit@mq2', running: false }],
+    'DELETE vhosts/a': new ApiRefused('protected', { status: 412, answer: {} }),
+    'DELETE vhosts/b': undefined,
+  };
+  const { result, notes } = await runCommand(deleteVhost, { flags: { pattern: /./ }, answers, confirm: yes });
+  expect(rowsOf(result)).toEqual([['b', 0, 0]]);
+  expect(notes.join('\n')).toMatch(/^Skipped "a": it is protected.*\nWarning: rabbit@mq2 is down/);
+});
