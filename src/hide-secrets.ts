@@ -122,14 +122,17 @@ export function hideInReport<T>(data: T, key = ''): T {
 
 const proseKeys: ReadonlySet<string> = new Set(['message', 'hint', 'advice', 'reason', 'error', 'problems', 'stack']);
 
-/** For the output of a broker that was given secrets. It also hides the `known` values, and whatever may be a piece of one. */
-export function hideInBrokerOutput(text: string, known: readonly string[] = []): string {
-  const withoutKnown = known
+/** Hides these values wherever they stand as whole words. */
+export const hideKnown = (text: string, known: readonly string[]): string =>
+  known
     .toSorted((one, other) => other.length - one.length)
     .map((secret) => new RegExp(`(?<!\\w)${secret.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')}(?!\\w)`, 'g'))
     .reduce((rest, secret) => rest.replace(secret, hidden), text);
+
+/** For the output of a broker that was given secrets. It also hides the `known` values, and whatever may be a piece of one. */
+export function hideInBrokerOutput(text: string, known: readonly string[] = []): string {
   return (
-    hideSecrets(withoutKnown)
+    hideSecrets(hideKnown(text, known))
       .replace(byteList, `$1${hidden}`)
       .replace(/"([^"\\]*(?:\\.[^"\\]*)*)"|\bamqps?:\/\/.*/gi, (whole, quoted?: string) =>
         quoted === undefined ? hideInUri(whole) : `"${hideInUri(quoted)}"`,
@@ -138,6 +141,67 @@ export function hideInBrokerOutput(text: string, known: readonly string[] = []):
       .replace(/(syntax error before: |unterminated \w+ starting with )(?:"|'(?=\w)).*/g, `$1${hidden}`)
   );
 }
+
+/** Hides PEM private keys, also one whose beginning or end is cut off. */
+export const hidePrivateKeys = (text: string): string =>
+  text
+    .replace(
+      /-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*PRIVATE KEY-----|$)/gs,
+      `${hidden} (a private key)`,
+    )
+    .replace(/^.*-----END [A-Z ]*PRIVATE KEY-----/s, `${hidden} (a private key)`);
+
+/** A broker's configuration file without its secrets, and the secrets that are known by their keys. */
+export interface HiddenConfig {
+  readonly text: string;
+  readonly secrets: readonly string[];
+}
+
+/** For rabbitmq.conf and rabbitmq-env.conf. Omits comment lines, because old passwords stay in them. */
+export function hideInSettings(file: string): HiddenConfig {
+  const secrets: string[] = [];
+  const text = hidePrivateKeys(file)
+    .replace(/^[ \t]*#.*\n?/gm, '')
+    .replace(
+      /^([ \t]*(?:export +)?([^\s=]+)[ \t]*=[ \t]*)(\S.*)/gm,
+      (line, start: string, name: string, value: string) => {
+        if (!isSecretSetting(name)) return line.replace(/\s#[^"']*$/, '');
+        secrets.push(value.trim().replace(/^(["'])(.*)\1$/, '$2'));
+        return start + hidden;
+      },
+    )
+    .replace(erlangArgument, (value, name: string) => {
+      if (!isSecretSetting(name)) return value;
+      secrets.push(value.replace(/^[<"'\\]+|[>"'\\]+$/g, ''));
+      return hidden;
+    });
+  return { text: hideSecrets(text), secrets };
+}
+
+/** A value after its name, as in `-ssl_dist_opt server_password VALUE`. */
+const erlangArgument = /(?<=[ \t](\w{1,60})[ \t]{1,20})(?:'[^'\n]*'|\\"[^\n]*?\\"|[^\s=]\S*)/g;
+
+/** For advanced.config, where a secret may have no key at all. Keeps only the strings that are paths, and omits comments. */
+export function hideInErlangConfig(file: string): HiddenConfig {
+  const secrets = [...file.matchAll(keyWithString)].flatMap(([pair, start = '']) =>
+    isSecretKey(start) ? [pair.slice(start.length + 1, -1)] : [],
+  );
+  const text = hideSecrets(file)
+    .replace(/"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'|\$.|%[^\n]*/gs, (token) => {
+      if (token.startsWith('%')) return '';
+      return !token.startsWith('"') || /^"(\/[\w.@-]+){2,}"$/.test(token) ? token : `"${hidden}"`;
+    })
+    .replace(/(\{\s*(\w+)\s*,\s*)(?:'[^']*'|[\w@]+)(?=\s*\})/g, (pair, start: string, key: string) =>
+      isSecretSetting(key) ? start + hidden : pair,
+    )
+    .replace(/<<\s*\d[\d\s,]*>>/g, `<<${hidden}>>`)
+    .replace(byteList, (list, opening: string) => (list.split(',').length > 3 ? opening + hidden : list));
+  return { text, secrets };
+}
+
+/** For a broker's log. The boot banner has an unsalted hash of the cookie. */
+export const hideInLog = (log: string, known: readonly string[]): string =>
+  hideInBrokerOutput(hidePrivateKeys(log), known).replace(/(cookie hash *: *)\S+/g, `$1${hidden}`);
 
 /** Cuts off a node tool's usage error or crash: both repeat the arguments, in any encoding and shortened at any place. */
 export const hideArgumentDump = (output: string): string =>

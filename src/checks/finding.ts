@@ -38,6 +38,8 @@ export interface Finding<Levels extends string> {
 export interface HealthFinding extends Finding<Exclude<Level, 'ok'>> {
   readonly check: CheckName;
   readonly advice: string;
+  /** The result of the node's diagnosis, such as `paused`. */
+  readonly cause?: string;
 }
 
 /** A check that could not run, with the reason. It is not a finding, because the result is unknown. */

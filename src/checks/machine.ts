@@ -1,5 +1,6 @@
 import { commandOnMachine, commandToType } from '../advice.js';
 import { headOf } from '../config/addresses.js';
+import { hidePrivateKeys, hideSecrets } from '../hide-secrets.js';
 import { checkMachineClock } from './clock.js';
 import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
 import type { InspectedMachine, Layout } from './machine-inspection.js';
@@ -140,7 +141,8 @@ function log(node: string, { log: text, probe, facts }: InspectedMachine): reado
   if (text === undefined) return [];
   if (text.trim() === '')
     return [skipped('log', `not checked: the journal and ${logDirectory} have no lines of this node`)];
-  const lines = text
+  // Hide secrets first: a single line of a key, or half a URI, is no longer recognisable.
+  const lines = hideSecrets(hidePrivateKeys(text))
     .split('\n')
     .filter((line) => /\[(error|critical)\]|BOOT FAILED|CRASH REPORT|\.\.\.\{exit,/i.test(line));
   const last = [...new Set(lines.map((line) => line.trim().slice(0, 200)))].slice(-3);

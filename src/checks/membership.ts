@@ -64,7 +64,7 @@ export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<st
       return {
         ...{ check: 'partitions', level: 'critical', node, names: [found.from] },
         message: `does not see ${found.from}: the cluster is partitioned`,
-        advice: `Fix the network (port 25672, both directions) or the Erlang cookie. To find the cause: ${commandToType('doctor')}\nIf the nodes still do not reconnect, restart one side: it loses all changes made during the partition.`,
+        advice: `Fix the network (port 25672, both directions) or the Erlang cookie. With Mnesia, one side must then restart.\nTo find the cause, and that side: ${commandToType('doctor')}`,
       };
   }
 }
@@ -80,15 +80,7 @@ function memberListAdvice({ node, counts, isListed, majority: [via] }: MemberLis
   if (via === undefined) {
     return `Either it was reset, or it removed the others. Find out which side has your data before you stop a node: ${status}`;
   }
-  // The members refuse to forget a node that runs, and refuse a join while they list it.
-  return [
-    'It was probably reset, and the others still list it. If no client uses it, remove it first:',
-    `  ${commandToType('stop-node', [node])}`,
-    `  ${commandToType('remove-node', [node], { node: via })}`,
-    'Then add it again:',
-    `  ${commandToType('start-node', [node])}`,
-    `  ${commandToType('add-node', [node], { node: via, 'with-replicas': true })}`,
-  ].join('\n');
+  return `It was probably reset, and the others still list it. To check that, and to join it again: ${commandToType('repair-node', [node])}`;
 }
 
 /** Finds nodes of the config file that are not members and do not answer. The comparison of views covers those that answer. */

@@ -52,7 +52,7 @@ export default class Health extends BaseCommand<typeof Health> {
     tag: 'monitoring',
     lines: [
       `${httpTo('every node', 'monitoring')}; administrator shows more`,
-      'SSH to every node, with sudo, for clocks and for checks that old versions lack over HTTP; otherwise these are skipped',
+      'SSH to every node, with sudo, for the cause of an outage, clocks, and checks that old versions lack over HTTP; otherwise these are skipped',
     ],
   };
   static override takesRetry = true;

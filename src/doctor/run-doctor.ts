@@ -7,12 +7,15 @@ import { askNodesVia, type NodeAnswers, rowOf, withApi } from '../checks/snapsho
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { addressOfCluster } from '../cluster/load-balancer.js';
 import type { Settings } from '../config/settings.js';
+import { factsUnlessSound } from '../diagnosis/collect-facts.js';
+import { diagnose } from '../diagnosis/diagnose.js';
 import { CliError, Interrupted } from '../errors.js';
 import { type Paint, painter, type StreamColours } from '../format/colours.js';
 import { folded } from '../format/prose.js';
 import type { Result } from '../format/result.js';
 import { visible, visibleJson } from '../format/visible.js';
 import { hideInReport } from '../hide-secrets.js';
+import { withIncident } from './incident-branch.js';
 
 /** The part of the command context that `doctor` uses. */
 export interface DoctorContext {
@@ -30,12 +33,14 @@ export function runDoctor({ cluster, settings, args, outputFormat, colour }: Doc
     verbatim: true,
     start: async (sink) => {
       const nodes = hideInReport(await examine(cluster, settings, args.nodes));
-      const json = () => visibleJson(JSON.stringify({ version: 1, nodes: nodes.map(nodeJson) }, null, 2));
+      const json = () => visibleJson(JSON.stringify(doctorJson(nodes), null, 2));
       await sink('stdout', Buffer.from(`${outputFormat === 'json' ? json() : treeText(nodes, colour.stdout)}\n`));
       return nodes.some((node) => firstFailure(node) !== undefined) ? 69 : 0;
     },
   };
 }
+
+export const doctorJson = (nodes: readonly NodeDiagnosis[]): object => ({ version: 1, nodes: nodes.map(nodeJson) });
 
 const nodeJson = (examined: NodeDiagnosis): object => {
   const first = firstFailure(examined);
@@ -58,7 +63,7 @@ const diagnosisJson = ({ name, level, message, advice }: Diagnosis): object => (
  * Examines nodes read-only: their machines, the connections between them, and HTTP from this machine. Failures become
  * items of the result. Throws DataError for a name that matches no member.
  */
-async function examine(
+export async function examine(
   cluster: Cluster,
   settings: Settings,
   names: readonly string[],
@@ -85,7 +90,11 @@ async function examine(
     answers ??= askNodesVia(peers, entry);
     return (await checkSharedUrl(node, entry ?? node.address, await answers, settings)) ?? own;
   };
-  return Promise.all(targets.map((node) => examineOne(node, inspected, checkHttp)));
+  const [examined, facts] = await Promise.all([
+    Promise.all(targets.map((node) => examineOne(node, inspected, checkHttp))),
+    standalone ? [] : factsUnlessSound(cluster, [...inspected.keys()], settings.apiOnly.value),
+  ]);
+  return examined.map((one) => withIncident(one, diagnose(one.node, facts)));
 }
 
 /** Checks the cluster's one URL in place of a running node that has no URL of its own. Undefined for any other node. */
@@ -121,7 +130,7 @@ async function examineOne(
 }
 
 /** Returns the nodes of the config file plus, if any node answers, the members. */
-async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
+export async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
   try {
     return [...new Set([...cluster.nodes.filter(({ name }) => name.includes('@')), ...(await cluster.members())])];
   } catch (error) {

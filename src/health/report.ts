@@ -115,8 +115,9 @@ export function reportJson(report: HealthReport): object {
   };
 }
 
-export const findingJson = ({ check, level, node, message, advice, value, names }: HealthFinding) => ({
+export const findingJson = ({ check, level, node, message, advice, cause, value, names }: HealthFinding) => ({
   ...{ check, level, node: node ?? null, message, advice },
+  ...(cause !== undefined && { cause }),
   ...(value !== undefined && { value }),
   ...(names !== undefined && { names }),
 });

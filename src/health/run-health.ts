@@ -56,7 +56,7 @@ export function runHealth(context: HealthContext): Result {
     verbatim: true,
     start: async (sink) => {
       const print = (text: string) => sink('stdout', Buffer.from(`${text}\n`));
-      const report = await takeHealth(cluster, options);
+      const report = await takeHealth(cluster, { ...options, diagnoses: !flags.nagios });
       const withNotes = async () => ({ ...report, notes: await notesOf(cluster, report, options.skip) });
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
       else if (outputFormat === 'json')
@@ -96,8 +96,19 @@ function repeatedly(context: HealthContext, checks: HealthOptions, every: number
   };
 }
 
+/** The options of `health` without any flags. Throws ConfigError for an unknown check in the config file. */
+export function configuredOptions(settings: Settings): HealthOptions {
+  const context = { settings, flags: { skip: undefined } };
+  return { limits: limitsOf(context), skip: skippedBy(context), apiOnly: settings.apiOnly.value, diagnoses: true };
+}
+
+interface CheckChoice {
+  readonly settings: Settings;
+  readonly flags: Pick<HealthContext['flags'], ThresholdName | 'skip'>;
+}
+
 /** Precedence: flag, config file, default. */
-function limitsOf({ settings, flags }: HealthContext): Thresholds {
+function limitsOf({ settings, flags }: CheckChoice): Thresholds {
   const entries = thresholdNames.map((name) => [
     name,
     resolveThreshold(name, flags[name] ?? settings.health[name]?.value),
@@ -105,7 +116,7 @@ function limitsOf({ settings, flags }: HealthContext): Thresholds {
   return Object.fromEntries(entries) as Thresholds;
 }
 
-function skippedBy({ settings, flags }: HealthContext): readonly string[] {
+function skippedBy({ settings, flags }: CheckChoice): readonly string[] {
   const typed = flags.skip?.split(',').map((name) => name.trim());
   const skip = typed ?? settings.health.skip?.value ?? [];
   const wrong = skip.find((name) => !skippable.includes(name));

@@ -24,6 +24,7 @@ import type { Cluster, Node } from '../cluster/cluster.js';
 import { addressOfCluster } from '../cluster/load-balancer.js';
 import { thresholdNames } from '../config/health-thresholds.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
+import { withCauses } from './causes.js';
 import { findRuns, withRunAdvice } from './current-run.js';
 import { checkLockOut } from './lock-out.js';
 import { type HealthReport, healthReport, type NodeHealth } from './report.js';
@@ -54,6 +55,8 @@ export interface HealthOptions {
   readonly skip: readonly string[];
   readonly apiOnly: boolean;
   readonly queues?: NamedQueues | undefined;
+  /** Asks the machines why a node is down or apart. That can take longer than a monitoring system waits. */
+  readonly diagnoses?: boolean;
 }
 
 /**
@@ -82,7 +85,8 @@ export async function checkNodes(
   const [runs, ...outcomes] = await Promise.all([findRuns(nodes), ...wanted.map(([, check]) => check(snapshot))]);
   const others = mergeOutcomes([...outcomes, { found: [], notChecked: notAsked(nodes) }]);
   const { found, notChecked } = mergeOutcomes([checkLockOut(runs, others), others]);
-  const outcome = { found: found.map((finding) => withRunAdvice(finding, runs)), notChecked };
+  const explained = options.diagnoses ? await withCauses(found, snapshot, skip) : found;
+  const outcome = { found: explained.map((finding) => withRunAdvice(finding, runs)), notChecked };
   const [first] = answering(nodes);
   return healthReport({
     cluster: cluster.name,

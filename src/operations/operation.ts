@@ -221,7 +221,7 @@ async function needsInstall(node: Node): Promise<boolean> {
 }
 
 /** Returns the cluster of this node, even if it is the only member so far. Other named nodes are not included. */
-async function clusterOfNode(cluster: Cluster, name: string): Promise<Cluster> {
+export async function clusterOfNode(cluster: Cluster, name: string): Promise<Cluster> {
   const [node] = await cluster.named([name]);
   if (node === undefined) return cluster;
   const own: Cluster = {

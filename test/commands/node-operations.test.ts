@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -7,6 +7,7 @@ import createCluster from '../../src/commands/create-cluster.js';
 import doctor from '../../src/commands/doctor.js';
 import drainNode from '../../src/commands/drain-node.js';
 import removeNode from '../../src/commands/remove-node.js';
+import repairNode from '../../src/commands/repair-node.js';
 import replaceNode from '../../src/commands/replace-node.js';
 import restartNode from '../../src/commands/restart-node.js';
 import startCluster from '../../src/commands/start-cluster.js';
@@ -17,6 +18,7 @@ const operations = {
   'add-node': addNode,
   'remove-node': removeNode,
   'replace-node': replaceNode,
+  'repair-node': repairNode,
   'drain-node': drainNode,
   'restart-node': restartNode,
   'create-cluster': createCluster,
@@ -93,6 +95,17 @@ describe('create-cluster', () => {
       code: true,
       stderr: expect.stringContaining(expected),
     });
+  });
+});
+
+describe('support-bundle', () => {
+  it('never replaces a file', async ({ onTestFinished }) => {
+    const folder = mkdtempSync(join(tmpdir(), 'rabbitctl-bundle-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const file = join(folder, 'support.tar.gz');
+    writeFileSync(file, 'old');
+    const { stderr } = await run(['support-bundle', file]);
+    expect([stderr, readFileSync(file, 'utf8')]).toEqual([expect.stringContaining('cannot be written'), 'old']);
   });
 });
 

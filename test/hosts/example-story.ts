@@ -70,6 +70,7 @@ const notInStory: Readonly<Record<string, readonly string[]>> = {
   'they restart, stop, add or reset nodes, which test/upgrade-hosts and test/hosts/lifecycle.test.ts cover': words(`
     add-node create-cluster replace-node rolling-upgrade start-node stop-node force_boot force_reset force_standalone_khepri_boot
     forget_cluster_node shutdown stop`),
+  'test/hosts/repair-node.test.ts and test/hosts/support-bundle.test.ts run them': ['repair-node', 'support-bundle'],
   'they need no node, and test/commands/output-schema.test.ts runs them': ['output-schema'],
   'they need no node, and test/commands/generate-cluster.test.ts covers them': words(
     'generate_compose generate_kubernetes',

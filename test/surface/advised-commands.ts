@@ -41,7 +41,7 @@ export function advisedCommands(): readonly Advised[] {
 }
 
 const hasChecks = (file: string): boolean =>
-  /^src\/(checks|health|doctor)\//.test(file) || /\b(RunFinding|Verdict)\b/.test(parsed(file).text);
+  /^src\/(checks|diagnosis|health|doctor)\//.test(file) || /\b(RunFinding|Verdict)\b/.test(parsed(file).text);
 
 /**
  * The top-level declarations that check or warn, and the functions that give them texts. The hint of an error that they

@@ -21,6 +21,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'operations/',
     'health/',
     'doctor/',
+    'support/',
     'watch/',
     'generate/',
     'output/',
@@ -49,8 +50,10 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   ],
   amqp: ['cluster/', 'api/', 'errors.ts', 'file-error.ts', 'clock.ts'],
   checks: belowChecks,
-  health: ['checks/', 'watch/', 'clock.ts', ...belowChecks, ...text, 'nearest.ts'],
-  doctor: ['checks/', ...belowChecks, ...text],
+  diagnosis: ['checks/', ...belowChecks],
+  support: ['health/', 'doctor/', 'checks/', ...belowChecks, ...text, 'file-error.ts'],
+  health: ['checks/', 'diagnosis/', 'watch/', 'clock.ts', ...belowChecks, ...text, 'nearest.ts'],
+  doctor: ['checks/', 'diagnosis/', ...belowChecks, ...text],
   watch: ['checks/', 'cluster/', 'config/', 'api/', ...text, 'clock.ts', 'errors.ts', 'file-error.ts'],
   generate: [
     'cluster/',
@@ -66,6 +69,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   operations: [
     'amqp/',
     'checks/',
+    'diagnosis/',
     ...belowChecks,
     ...text,
     'clock.ts',
@@ -119,7 +123,7 @@ const operationLayers: readonly (readonly string[])[] = [
   ['install'],
   // The operations. Those of a later row build on those of an earlier one.
   ['rolling', 'add-node', 'remove-node', 'stop-cluster', 'restore', ...standAlone],
-  ['all-at-once', 'backup', 'drain-node', 'start-cluster', 'create-cluster', 'replace-node'],
+  ['all-at-once', 'backup', 'drain-node', 'start-cluster', 'create-cluster', 'replace-node', 'repair-node'],
   // The table of procedures, and the code that starts, resumes and aborts a run with it.
   ['runner'],
   // The entry points for commands: the files directly in `src/operations`.
@@ -143,6 +147,7 @@ const homes: Readonly<Record<string, readonly string[]>> = {
   'cli-table3': ['src/format/pretty_table.ts', 'src/format/terminal-table.ts'],
   yaml: ['src/generate/new-cluster.ts', 'src/output/writers.ts'],
   'smol-toml': ['src/config/toml.ts'],
+  'modern-tar': ['src/support/tar.ts'],
 };
 
 it('only onAbort adds abort listeners, because it supports hundreds per signal', () => {

@@ -76,15 +76,18 @@ function onlyCopies(leaving: LeavingNode, others: readonly MemberSurvey[]): read
   if (only.length === 0) return [];
   const text = only.map((queue) => `${displayName(queue)} (${queue.type}, ${messagesText(queue.messages)})`);
   const message = `queues exist only on this node and would be lost: ${text.join(', ')}`;
-  const start = `The node is down, and its disk may still hold their messages. To count and save them, start it and plan again: ${startCommand(leaving)}`;
+  const start = `The node is down, and its disk may still hold their messages. To count and save them, ${startAdvice(leaving)}`;
   const lines = [message, ...(runs ? rescueAdvice(only, others) : [start])];
   return [
     { level: 'blocker', node: member.name, message: lines.join('\n'), lasting: 'structural', override: 'queue-loss' },
   ];
 }
 
-const startCommand = ({ member: { name }, probe }: LeavingNode): string =>
-  probe?.service === 'active' ? commandToType('start_app', [], { node: name }) : commandToType('start-node', [name]);
+/** A runtime that runs may have paused itself, and start_app would then split the cluster. */
+const startAdvice = ({ member: { name }, probe }: LeavingNode): string =>
+  probe?.service === 'active'
+    ? `bring it back and plan again. To see how: ${commandToType('doctor', [name])}`
+    : `start it and plan again: ${commandToType('start-node', [name])}`;
 
 /** Advises how to save replicated queues, and what to do about classic queues, which cannot be moved. */
 function rescueAdvice(only: readonly QueueCopies[], others: readonly MemberSurvey[]): readonly string[] {

@@ -24,6 +24,16 @@ export function reasonInLog(log: string): string | undefined {
   return firstReason(textSince(configured)) ?? (configured > last ? firstReason(textSince(start)) : undefined);
 }
 
+/** Returns the name of the pattern that matches the newest line; undefined if no line with a time matches any. */
+export function latestInLog<Name extends string>(log: string, patterns: Record<Name, RegExp>): Name | undefined {
+  const names = Object.keys(patterns) as Name[];
+  return timedLines(log)
+    .filter(({ hasTime }) => hasTime)
+    .toSorted((one, other) => one.time - other.time)
+    .flatMap(({ text }) => names.filter((name) => patterns[name].test(text)))
+    .at(-1);
+}
+
 /** A line without a time belongs to the line before it. Lines before the first time always count. */
 function timedLines(log: string): readonly { text: string; time: number; hasTime: boolean }[] {
   let time = Number.POSITIVE_INFINITY;

@@ -81,6 +81,18 @@ export const removeNodeFlags = {
   ...customCommandFlags,
 } as const;
 
+/** Options of `repair-node`. */
+export const repairNodeFlags = {
+  'allow-lost-changes': rabbitctlOnly(
+    flag("continue even if the changes on the node's side of a partition will be lost"),
+  ),
+  'allow-data-loss': rabbitctlOnly(flag('continue even if the data that is moved aside has queues of its own')),
+  'allow-queue-loss': removeNodeFlags['allow-queue-loss'],
+  'allow-version-skew': joinFlags['allow-version-skew'],
+  'sync-cookie': syncCookie,
+  ...nodeFlags,
+} as const;
+
 /** `replace-node OLD NEW`, `replace-node plan OLD NEW`, `replace-node status`. */
 export const replaceArguments = {
   node: words('the old node and the new one; or plan OLD NEW; or status, resume, abort, history [RUN]'),

@@ -13,7 +13,14 @@ export type RunKind =
 export type ShardingKind = 'declare-sharded-queue' | 'delete-sharded-queue';
 
 /** Kinds that act on the nodes named on the command line. */
-export type NodeKind = 'restart-node' | 'drain-node' | 'add-node' | 'remove-node' | 'replace-node' | 'create-cluster';
+export type NodeKind =
+  | 'restart-node'
+  | 'drain-node'
+  | 'add-node'
+  | 'remove-node'
+  | 'replace-node'
+  | 'repair-node'
+  | 'create-cluster';
 
 /** Kinds that act on a whole cluster that may be stopped, with no node to query and no lock. */
 export type StopKind = 'stop-cluster' | 'start-cluster';
@@ -33,6 +40,7 @@ export const commandOf: Readonly<Record<RunKind, string>> = {
   'add-node': 'add-node',
   'remove-node': 'remove-node',
   'replace-node': 'replace-node',
+  'repair-node': 'repair-node',
   'create-cluster': 'create-cluster',
   'stop-cluster': 'stop-cluster',
   'start-cluster': 'start-cluster',
@@ -40,11 +48,11 @@ export const commandOf: Readonly<Record<RunKind, string>> = {
 
 /** Whether the command names one node. */
 export const targetsOneNode = (kind: RunKind): boolean =>
-  kind === 'restart-node' || kind === 'drain-node' || kind === 'add-node' || kind === 'remove-node';
+  ['restart-node', 'drain-node', 'add-node', 'remove-node', 'repair-node'].includes(kind);
 
-/** Whether nodes join or leave in this kind of run. */
+/** Whether nodes may join or leave in this kind of run. */
 export const changesMembers = (kind: RunKind): boolean =>
-  kind === 'add-node' || kind === 'remove-node' || kind === 'replace-node' || kind === 'create-cluster';
+  ['add-node', 'remove-node', 'replace-node', 'repair-node', 'create-cluster'].includes(kind);
 
 /** Whether the cluster may be stopped before, during or after the run. */
 export const mayBeStopped = (kind: RunKind): kind is StopKind => kind === 'stop-cluster' || kind === 'start-cluster';

@@ -17,7 +17,8 @@ export const overrides = {
   'node-cleanup': 'continue even if peer discovery may remove a stopped node',
   'queued-messages': 'continue even if messages remain in the queues',
   'ram-nodes': 'continue even if the cluster has RAM nodes',
-  'data-loss': 'continue even if queues on the joining node will be deleted',
+  'data-loss': 'continue even if queues on the joining node will be lost',
+  'lost-changes': 'continue even if the changes on one side of a partition will be lost',
   'queue-loss': 'continue even if queues that exist only on the leaving node will be lost',
   'message-loss': 'continue even if messages will be deleted',
   'unreached-node': 'continue even if the node is unreachable and may still be running',
@@ -74,6 +75,8 @@ export interface RunOptions {
   readonly overrides: readonly Override[];
   readonly featureFlags: 'ask' | 'enable' | 'leave';
   readonly sharding?: ShardingOptions;
+  /** For repair-node; absent if the node needs no repair. */
+  readonly repair?: RepairOptions;
   /** For migrate-queues: the selected queues, or how a migration to a new virtual host ends. */
   readonly migration?: Readonly<Partial<Record<'vhost' | 'pattern' | 'policy' | 'into', string | undefined>>> & {
     readonly drop?: readonly string[] | undefined;
@@ -104,6 +107,14 @@ export interface RunOptions {
   readonly withReplicas?: boolean;
   /** Also enable khepri_db, which is irreversible. */
   readonly khepri: boolean;
+}
+
+/** The diagnosis that a repair was planned for (`Incident`). */
+export interface RepairOptions {
+  readonly cause: string;
+  readonly remedy: 'start' | 'restart' | 'rejoin';
+  readonly message: string;
+  readonly evidence: readonly string[];
 }
 
 /** The command line of a run on a sharded queue. */

@@ -34,6 +34,7 @@ export const membershipStates = [
   'stop-app',
   'leave',
   'forget',
+  'set-aside',
 ] as const;
 
 /** States of a node that is restored from a backup (docs/backup.md). */
@@ -118,6 +119,7 @@ export const defaultTimeouts: Readonly<Record<StateName, number>> = {
   'stop-app': 300,
   leave: 600,
   forget: 300,
+  'set-aside': 7200,
   import: 600,
   'put-files': 300,
   'put-data': 7200,

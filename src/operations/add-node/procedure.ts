@@ -22,6 +22,7 @@ import { awaitSeenByAll, withoutNodes } from '../membership/agreement.js';
 import { growSteps } from '../membership/grow-steps.js';
 import { type JoinFacts, joinSteps, readJoinFacts } from '../membership/join-steps.js';
 import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../membership/rollback.js';
+import { withDiagnosis } from '../preflight/diagnosed.js';
 import { preflight } from '../preflight/preflight.js';
 import { replicasQuestion } from '../progress/membership-text.js';
 import type { NodePlan } from '../records/plan.js';
@@ -68,7 +69,11 @@ export const addNode: Procedure = {
       ...(baseline !== undefined && { baseline }),
     };
     const bare = options.install ? notJoined.map(({ name }) => name) : [];
-    return withInstallation({ plan, verdicts }, { members, outsiders }, bare);
+    return withInstallation(
+      { plan, verdicts: await withDiagnosis(cluster, options, verdicts) },
+      { members, outsiders },
+      bare,
+    );
   },
   // Asked before the run, so that it can run unattended and `resume` knows the answer.
   choose: async (plan, confirm) => {

@@ -157,6 +157,7 @@ export const nodeConditions: Readonly<Record<NodeState, string>> = {
   'put-files': 'the node is in service with its old settings; some of its files may have been restored',
   'put-data': 'the node is stopped; its data is either unchanged or restored from the backup',
   forget: 'the node is stopped; the other nodes may still list it as a member',
+  'set-aside': 'the node is stopped; its data is complete, in its old place or beside it',
 };
 
 export type WaitOptions = Partial<Pick<PollOptions, 'every' | 'times' | 'helps' | 'timeout' | 'report'>>;

@@ -25,7 +25,7 @@ export async function openRunNodes(cluster: Cluster, options: RunOptions): Promi
   // In create-cluster, the first node is the cluster that the others join.
   const names = options.kind === 'create-cluster' ? named.slice(1) : named;
   const others = members.filter(({ name }) => !names.includes(name));
-  if (others.length === 0) throw noOtherMemberError(names);
+  if (others.length === 0 && options.kind !== 'repair-node') throw noOtherMemberError(names);
   return { members: others, outsiders: await openOutsiders(cluster, names, options) };
 }
 

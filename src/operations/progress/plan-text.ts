@@ -94,7 +94,7 @@ function progressText({ name, standing, leaders, held }: NodePlan, { options, af
   if (standing === 'done')
     return kind === 'stop-cluster' ? 'already down' : kind === 'start-cluster' ? 'already running' : 'already done';
   if (kind === 'start-cluster') return '';
-  if (kind === 'restore' || kind === 'add-node' || kind === 'create-cluster') return '';
+  if (kind === 'restore' || kind === 'add-node' || kind === 'create-cluster' || kind === 'repair-node') return '';
   const leaves = kind === 'remove-node' || name === replacedNode(options);
   if (kind === 'replace-node' && !leaves)
     return afterwards?.membersBefore.includes(name) ? 'already a member' : 'replacement';

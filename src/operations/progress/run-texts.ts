@@ -150,6 +150,12 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
       hint: 'Point your clients to the new node, and update any settings on the other nodes that name the old one',
     }),
   },
+  'repair-node': {
+    course: ({ repair }) => repairCourses[repair?.remedy ?? 'start'],
+    question: (plan) => `Repair ${nameOf(plan)} of ${plan.cluster}?`,
+    nothing: (plan) => `${nameOf(plan)} is a running member, and shows no incident`,
+    done: (plan) => ({ message: `${nameOf(plan)} is a running member again` }),
+  },
   'add-node': {
     course: ({ withReplicas }, plan) =>
       [
@@ -178,6 +184,14 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
     }),
   },
 };
+
+const repairCourses = {
+  start: 'The node is started with its data. Nothing is lost.',
+  restart:
+    'The definitions of each side that runs are saved. The node is stopped, and its data is copied. Its clients are disconnected, and queues that need it are unavailable meanwhile. It then starts with the database of the other side.',
+  rejoin:
+    'The node is stopped, and the others forget it if they still list it. Its data is moved aside. It then starts empty, joins the cluster and gets its replicas.',
+} as const;
 
 /** True if the plan's first node is not yet a member. */
 const joinsFirst = ({ nodes, afterwards }: Plan): boolean =>

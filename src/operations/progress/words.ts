@@ -36,6 +36,7 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   'stop-app': 'stopping RabbitMQ on the node',
   leave: 'leaving the cluster, which resets the node',
   forget: 'removing it from the member list',
+  'set-aside': 'setting its data aside',
   import: 'importing definitions',
   'put-files': 'writing its configuration files',
   'put-data': 'restoring its data',

@@ -60,6 +60,8 @@ export interface Plan {
   readonly sharded?: ShardLayout;
   /** For replace-node: the streams with a replica on the leaving node, as `VHOST\0NAME`. */
   readonly streams?: readonly string[];
+  /** For repair-node: the quorum queues and streams that get a replica on the node, as `VHOST\0NAME`. */
+  readonly replicas?: readonly string[];
   /** For start-cluster: the nodes wait for each other, so they start in parallel. */
   readonly together?: boolean;
   /** For start-cluster after `restore --data`. */

@@ -15,6 +15,7 @@ import { withTimeLimit } from '../engine/wait-until.js';
 import { awaitForgotten, withoutNodes } from '../membership/agreement.js';
 import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
 import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../membership/rollback.js';
+import { withDiagnosis } from '../preflight/diagnosed.js';
 import { preflight } from '../preflight/preflight.js';
 import type { NodePlan } from '../records/plan.js';
 import { recordMembershipSummary, release } from '../steps/after-nodes.js';
@@ -41,7 +42,7 @@ export const removeNode: Procedure = {
       afterwards: predictFaultTolerance(survey, change),
       ...(baseline !== undefined && { baseline: withoutLostQueues(baseline, stillMembers) }),
     };
-    return { plan, verdicts };
+    return { plan, verdicts: await withDiagnosis(cluster, options, verdicts) };
   },
   before: saveInitialDefinitions,
   takeTurn: turnRunner(leaveTurn()),

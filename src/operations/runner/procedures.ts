@@ -7,6 +7,7 @@ import { drainNode } from '../drain-node/procedure.js';
 import type { ClusterProcedure, Procedure } from '../engine/procedure.js';
 import { migrateQueues } from '../migrate-queues/procedure.js';
 import { removeNode } from '../remove-node/procedure.js';
+import { repairNode } from '../repair-node/procedure.js';
 import { replaceNode } from '../replace-node/procedure.js';
 import { restore } from '../restore/procedure.js';
 import { rolling } from '../rolling/procedure.js';
@@ -31,6 +32,7 @@ const procedures: Readonly<Record<RunKind, Procedure | ClusterProcedure>> = {
   'create-cluster': createCluster,
   'stop-cluster': stopCluster,
   'replace-node': replaceNode,
+  'repair-node': repairNode,
   'start-cluster': startCluster,
 };
 

@@ -10,6 +10,8 @@ import { stopwatch, systemClock } from '../../clock.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { mayStartDuringRun } from '../../cluster/runs/lock-record.js';
 import type { Member } from '../../cluster/runs/member.js';
+import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
+import { concernsCluster, explanation, type Incident } from '../../diagnosis/incident.js';
 import { CheckFailed, Interrupted, NotPermitted, TimedOut, Unavailable } from '../../errors.js';
 import type { Result } from '../../format/result.js';
 import { type BrokerProbe, isDown, isKnownDown, uncleanStop, unverifiedMessage } from '../../ssh/broker-service.js';
@@ -41,20 +43,33 @@ export async function startNode(input: BrokerCommandInput): Promise<Result> {
   const { member, probe } = await findBroker(input, 'start');
   // systemd may be starting the broker itself, as after a crash. Its start command then waits for that boot.
   const isStarting = probe.service === 'activating' && input.flags['start-command'] === undefined;
+  // A broker with a start command of its own may be out of sight, so its machine is no evidence before the start.
+  const incident =
+    isDown(probe) && input.flags['start-command'] !== undefined
+      ? undefined
+      : await diagnoseNode(input.cluster, member.name);
+  if (incident?.forbidsStart) throw incidentError(incident);
+  if (incident !== undefined && concernsCluster(incident)) noteIncident(input, incident);
   if (!isDown(probe) && !isStarting) {
     if (await isApplicationRunning(member)) return brokerResult(input, member, probe, 'runs', 'already running');
     throw new CheckFailed(
       `the runtime of ${member.name} is running, but the RabbitMQ application is stopped or starting`,
       {
         node: member.name,
-        hint: `If it was stopped: ${commandToType('start_app', [], { node: member.name })}`,
+        hint:
+          incident?.cause === 'application-stopped'
+            ? incident.advice
+            : `Do not start the application before you know why: ${commandToType('doctor', [member.name])}`,
       },
     );
   }
   try {
     await runBrokerJob(input, member, 'start', member.service.startArgv);
   } catch (error) {
-    if (!(error instanceof CheckFailed)) throw error;
+    if (!(error instanceof CheckFailed || error instanceof TimedOut)) throw error;
+    const found = await diagnoseNode(input.cluster, member.name);
+    if (found !== undefined && concernsCluster(found)) throw incidentError(found, error);
+    if (error instanceof TimedOut) throw error;
     const log = await readLogTail(member.node);
     const reason = reasonInLog(log);
     throw new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
@@ -63,6 +78,19 @@ export async function startNode(input: BrokerCommandInput): Promise<Result> {
     });
   }
   return brokerResult(input, member, await member.service.probe(), 'runs', 'started');
+}
+
+/** Keeps the exit code of a start that has failed or still runs. */
+function incidentError(incident: Incident, cause?: CheckFailed | TimedOut): CheckFailed | TimedOut {
+  const { node, message } = incident;
+  const facts = { node, hint: explanation(incident), cause };
+  return cause instanceof TimedOut
+    ? new TimedOut(`${node} ${message}. Its start continues in the background`, facts)
+    : new CheckFailed(`${node} ${message}`, facts);
+}
+
+function noteIncident({ note }: BrokerCommandInput, incident: Incident): void {
+  for (const line of `warning: ${incident.node} ${incident.message}\n${explanation(incident)}`.split('\n')) note(line);
 }
 
 /** Stops the broker of one node, member or not. Other brokers on its machine keep running. */
@@ -127,8 +155,10 @@ async function findBroker(
   const blocker = brokerFindings({ name, machine: member.node.host.name, probe, action }, options, hint).find(
     ({ level }) => level === 'blocker',
   );
-  if (blocker !== undefined) throw new CheckFailed(`${name}: ${blocker.message.trim()}`, { node: name });
-  return { member, probe };
+  if (blocker === undefined) return { member, probe };
+  const incident = probe.service === 'unknown' ? await diagnoseNode(cluster, name) : undefined;
+  if (incident?.cause === 'renamed') throw incidentError(incident);
+  throw new CheckFailed(`${name}: ${blocker.message.trim()}`, { node: name });
 }
 
 /** Throws if stopping the node would break a majority. Skipped if RabbitMQ is not running there. */

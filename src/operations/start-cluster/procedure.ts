@@ -7,6 +7,7 @@ import type { StoppedMachine } from '../../checks/survey/stopped-machine.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { isApplicationRunning, readLocalView } from '../../checks/views.js';
 import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
+import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { deleteRestoreMarkers } from '../backup-files/node-data.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
@@ -178,8 +179,11 @@ async function start(context: NodeContext): Promise<void> {
     // Starting an active service would do nothing. RabbitMQ may be about to boot.
     await context
       .wait(async () => (await isApplicationRunning(member)) || 'RabbitMQ is not running', { timeout: 60 })
-      .catch((error: unknown) => {
+      .catch(async (error: unknown) => {
         if (!(error instanceof TimedOut)) throw error;
+        const incident = await diagnoseNode(context.engine.cluster, member.name);
+        if (incident?.cause === 'paused')
+          throw new CheckFailed(`${member.name} ${incident.message}`, { node: member.name, hint: incident.advice });
         throw new CheckFailed(
           `the Erlang runtime of ${member.name} is running, but the RabbitMQ application was stopped`,
           {

@@ -92,6 +92,7 @@ const options = object({
     conditional: boolean,
     shards: integer,
   }),
+  repair: object({ ...each(text, 'cause remedy message'), evidence: texts }),
   commands: object({ ...each(texts, 'install stop start version stage'), where: text }),
 });
 
@@ -109,6 +110,7 @@ const plan = single('json', {
     bindings: objects(each(text, 'shard weight')),
   }),
   ...each(integer, 'already_done replicas_missing'),
+  replicas: texts,
   ...each(orElse(texts, []), 'members to_do details'),
   ...{ together: orElse(boolean, false), afterwards, verdicts: objects(verdict) },
 });
@@ -167,7 +169,7 @@ export const operationAnswers: Answers = {
   ...each(
     { variants, select },
     `rolling-upgrade rolling-restart restart-node drain-node add-node remove-node replace-node create-cluster
-    stop-cluster start-cluster restore declare-sharded-queue delete-sharded-queue`,
+    repair-node stop-cluster start-cluster restore declare-sharded-queue delete-sharded-queue`,
   ),
   backup: {
     variants: {

@@ -32,7 +32,7 @@ export const lockOwner = object({ user: text, host: text, pid: integer });
 const used = object(each(integer, 'used limit'));
 const resources = { memory: used, disk: object(each(integer, 'free limit')), file_descriptors: used };
 
-const findings = objects({ ...each(text, 'check level node message advice'), value: number, names: texts });
+const findings = objects({ ...each(text, 'check level node message advice cause'), value: number, names: texts });
 const notChecked = objects(each(text, 'check node reason'));
 
 const health = single('json', {
@@ -132,6 +132,10 @@ export const reportAnswers: Answers = {
   doctor: single('json', {
     version: integer,
     nodes: objects({ node: text, first: diagnosis, branches: objects({ title: text, items: listOf(diagnosis) }) }),
+  }),
+  'support-bundle': single('json', {
+    ...{ version: integer, file: text, bytes: integer },
+    ...{ files: texts, shortened: texts, missing: objects(each(text, 'node item reason')) },
   }),
   'diff-definitions': single('json', { version: integer, equal: boolean, ...each(text, 'first second'), differences }),
   import_definitions: withOption('dry-run', importPreview, done),

@@ -51,14 +51,9 @@ test('blocks on a node with a different member list', async () => {
   ]);
 });
 
-test('advises to stop and remove a node that was reset, before it is added again', async () => {
+test('advises to repair a node that was reset', async () => {
   const [finding = ''] = await found({}, {}, { view: all.slice(2) });
-  expect(finding.match(/rabbitctl .*/g)).toEqual([
-    'rabbitctl stop-node rabbit@mq3',
-    'rabbitctl -n rabbit@mq1 remove-node rabbit@mq3',
-    'rabbitctl start-node rabbit@mq3',
-    'rabbitctl -n rabbit@mq1 add-node --with-replicas rabbit@mq3',
-  ]);
+  expect(finding.match(/rabbitctl .*/g)).toEqual(['rabbitctl repair-node rabbit@mq3']);
 });
 
 test('advises no stop of a node that is alone, unless a majority lists it', async () => {

@@ -55,7 +55,7 @@ withLab('trixie', 'the advice of health about members and replicas', (lab) => {
     const reset = host(command === 'health' ? 0 : 2);
     await reset.reset();
     const report = command === 'health' ? health() : ['add-node', 'plan', reset.node];
-    await follow(['stop-node', 'remove-node', 'start-node', 'add-node --with-replicas'], report, { confirm });
+    await follow('repair-node', report, { confirm });
     expect(await members(reset)).toEqual(all());
     await expectGone(reset.node, health());
   });

@@ -133,6 +133,8 @@ const scripts: readonly (readonly [string, Program])[] = [
       return done;
     },
   ],
+  // A simulated node has no cluster id, so its diagnosis rests on the views.
+  ['rabbitmq-cluster-id-', () => ({ stdout: 'directory /var/lib/rabbitmq/mnesia\n' })],
   ['nodes_running_at_shutdown', (world, node) => ({ stdout: dataOf(world, node) })],
   [
     'sync "$new"',

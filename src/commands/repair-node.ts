@@ -1,0 +1,37 @@
+import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { nodeArguments, repairNodeFlags } from '../cli/flags/operations.js';
+import { httpTo, rootSshTo } from '../cli/support/access.js';
+import type { Result } from '../format/result.js';
+import { validateNodeInput } from '../operations/options/node-arguments.js';
+
+export default class RepairNode extends BaseCommand<typeof RepairNode> {
+  static override readonly section = 'whole_cluster';
+  static override summary =
+    'Diagnoses a node that is down, partitioned, forgotten or empty, and brings it back without deleting its data';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'administrator',
+    lines: [httpTo('every running node', 'administrator'), rootSshTo('every node')],
+  };
+  static override risky = true;
+  static override guide = 'docs/troubleshooting.md';
+  static override args = nodeArguments;
+  static override flags = repairNodeFlags;
+  static override stopsGracefully = true;
+  // Per request: a machine that lost power never answers, and other nodes must then be asked.
+  static override timeout = 30;
+  static override readonly formatter = 'table';
+  static override examples = [
+    'rabbitctl -C prod repair-node plan rabbit@mq3',
+    'rabbitctl -C prod repair-node rabbit@mq3',
+  ];
+
+  override validate(): void {
+    validateNodeInput('repair-node', this.args.node, this.flags);
+  }
+
+  // Loads the implementation lazily.
+  async run(): Promise<Result> {
+    return (await import('../operations/repair-operation.js')).repairOperation(this.context);
+  }
+}

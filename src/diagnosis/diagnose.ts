@@ -1,0 +1,159 @@
+import { headOf, hostOf, shortHost } from '../config/addresses.js';
+import { brokerUnit } from '../ssh/broker-service.js';
+import { isMajority, type MachineFacts, type NodeFacts, ownMembers, runs, usesKhepri, viewOf } from './facts.js';
+import type { Incident } from './incident.js';
+import * as incidents from './incident-texts.js';
+import { compareData, largestSide, type Side, sideOf } from './sides.js';
+
+/**
+ * Says why a node is not a working member of its cluster, from the facts about it and the other nodes. Undefined if
+ * they show nothing wrong with this node: of two sides that do not see each other, the smaller one has the incident.
+ */
+export function diagnose(name: string, all: readonly NodeFacts[]): Incident | undefined {
+  const node = all.find((one) => one.name === name);
+  if (node === undefined) return undefined;
+  const own = sideOf(node, all);
+  const related = all.filter((other) => other !== node && !own?.names.includes(other.name) && areRelated(node, other));
+  const scene = { node, all, peers: largestSide(related, all) };
+  return own === undefined ? diagnoseSilent(scene) : diagnoseRunning(scene, own);
+}
+
+interface Scene {
+  readonly node: NodeFacts;
+  readonly all: readonly NodeFacts[];
+  /** The largest side that runs without the node. */
+  readonly peers: Side | undefined;
+}
+
+const areRelated = (node: NodeFacts, other: NodeFacts): boolean =>
+  ownMembers(node).includes(other.name) ||
+  ownMembers(other).includes(node.name) ||
+  compareData(node, [other]) === 'same';
+
+function diagnoseRunning(scene: Scene, own: Side): Incident | undefined {
+  const { node, peers } = scene;
+  if (peers === undefined || !peers.members.includes(node.name)) return undefined;
+  if (own.members.length === 1) return diagnoseAlone(node, peers);
+  if (own.members.join() !== peers.members.join()) return undefined;
+  const isSplit = [...own.nodes, ...peers.nodes].some((one) => viewOf(one)?.partitions?.length);
+  if (own.names.some((name) => peers.names.includes(name)))
+    return incidents.partialPartition(
+      node,
+      peers.names.filter((name) => !own.names.includes(name)),
+    );
+  if (own.names.length > peers.names.length && isMajority(own.names.length, own.members)) return undefined;
+  const unreached = peers.names.filter((name) => node.runtime?.connected?.includes(name) === false);
+  if (!isSplit || unreached.length > 0) return cookieMismatch(scene) ?? incidents.cutOff(node, peers.names);
+  if (!isMajority(peers.names.length, peers.members)) return incidents.evenPartition(node, own.names, peers.names);
+  return incidents.partitioned(node, own.names, peers.names);
+}
+
+/** The node lists only itself, and the others still list it. It has lost its data, or it has removed them. */
+function diagnoseAlone(node: NodeFacts, peers: Side): Incident {
+  const data = compareData(node, peers.nodes);
+  return data === 'different' && peers.agrees
+    ? incidents.empty(node, peers.names)
+    : incidents.alone(node, peers.names, data === 'same');
+}
+
+function diagnoseSilent(scene: Scene): Incident | undefined {
+  const { node, peers } = scene;
+  const { machine, runtime } = node;
+  // Its HTTP API is the problem, as with a drained node.
+  if (peers?.names.includes(node.name) && machine?.hasProcess !== false && runtime === undefined) return undefined;
+  if (machine === undefined && runtime === undefined) return incidents.unseen(node, peers?.names ?? []);
+  if (machine !== undefined && runtime === undefined && isRenamed(node.name, machine))
+    return incidents.renamed(node, machine);
+  const isPaused = runtime?.paused ?? (machine?.hasProcess === true && machine.lastLogged === 'paused');
+  if (isPaused && runtime?.application !== 'booting') return cookieMismatch(scene) ?? diagnosePaused(scene);
+  return membershipConflict(scene) ?? cookieMismatch(scene) ?? diagnoseWaiting(scene) ?? diagnoseProcess(scene);
+}
+
+/** The package's service names its broker after the host, unless NODENAME has a host part. */
+function isRenamed(name: string, machine: MachineFacts): boolean {
+  const { hostNames, hasProcess, hasFixedName, data, others, unit } = machine;
+  // `hostname -f` fails without DNS.
+  const host = hostNames.some((one) => one.includes('.')) ? hostOf(name) : shortHost(hostOf(name));
+  if (hasProcess || hasFixedName || data === undefined || hostNames.includes(host)) return false;
+  return unit === brokerUnit || hostNames.some((one) => others.includes(`${headOf(name)}@${one}`));
+}
+
+function diagnosePaused({ node, all }: Scene): Incident {
+  const members = ownMembers(node);
+  const stopped = all.filter((other) => members.includes(other.name) && isStopped(other)).map(({ name }) => name);
+  const lacksOnlyStopped = stopped.length > 0 && !isMajority(members.length - stopped.length, members);
+  const unreached = members.filter((name) => name !== node.name && node.runtime?.connected?.includes(name) !== true);
+  return lacksOnlyStopped ? incidents.pausedWithoutPeers(node, stopped) : incidents.paused(node, unreached);
+}
+
+const isStopped = ({ machine }: NodeFacts): boolean =>
+  machine !== undefined && !machine.hasProcess && machine.service !== 'unknown';
+
+/** The node's data and the running nodes disagree on whether it is a member. */
+function membershipConflict({ node, all, peers }: Scene): Incident | undefined {
+  if (peers === undefined) return undefined;
+  const data = compareData(node, peers.nodes);
+  if (peers.members.includes(node.name)) {
+    const isEmpty = data === 'different' && peers.agrees && ownMembers(node).every((name) => name === node.name);
+    return isEmpty ? incidents.empty(node, peers.names) : undefined;
+  }
+  const isListedElsewhere = all.some((other) => runs(other) && ownMembers(other).includes(node.name));
+  const listsPeers = ownMembers(node).some((name) => peers.names.includes(name));
+  if (data === 'same' && !isListedElsewhere && peers.agrees) {
+    if (listsPeers) return incidents.forgotten(node, peers.names);
+    if (usesKhepri(node) && node.runtime?.view === undefined) return incidents.formerMember(node, peers.names);
+  }
+  return listsPeers ? incidents.disowned(node, peers.names, data) : undefined;
+}
+
+function cookieMismatch({ node, peers }: Scene): Incident | undefined {
+  const own = node.machine?.cookie;
+  const known = peers?.members.includes(node.name) ? peers.nodes.filter(({ machine }) => machine?.cookie) : [];
+  if (own === undefined || known.length === 0 || known.some(({ machine }) => machine?.cookie === own)) return undefined;
+  return incidents.cookie(
+    node,
+    known.map(({ name }) => name),
+  );
+}
+
+/** Mnesia waits for a node that ran when this one stopped, because it may have newer tables. Khepri waits for a majority. */
+function diagnoseWaiting({ node, all }: Scene): Incident | undefined {
+  const { machine, runtime } = node;
+  const members = ownMembers(node);
+  const khepri = usesKhepri(node) === true;
+  const isBooting = runtime === undefined ? machine?.hasProcess === true : runtime.application === 'booting';
+  if (!isBooting || (!khepri && machine?.lastLogged !== 'waiting')) return undefined;
+  const outlived = machine?.data?.ranWith.filter((name) => name !== node.name) ?? [];
+  const awaited = khepri || outlived.length === 0 ? members.filter((name) => name !== node.name) : outlived;
+  const factsOf = (name: string) => all.find((other) => other.name === name) ?? { name };
+  const isUp = (other: NodeFacts) => runs(other) || other.runtime?.application === 'booting';
+  const missing = awaited
+    .map(factsOf)
+    .filter((other) => !isUp(other) || runtime?.connected?.includes(other.name) === false);
+  const hasEnough = khepri
+    ? isMajority(members.length - missing.length, members)
+    : awaited.map(factsOf).some((other) => runs(other) && !missing.includes(other));
+  if (missing.length === 0 || hasEnough) return undefined;
+  const namesOf = (isOne: (other: NodeFacts) => boolean) => missing.filter(isOne).map(({ name }) => name);
+  return incidents.waiting(node, khepri, {
+    all: namesOf(() => true),
+    running: namesOf(isUp),
+    stopped: namesOf(isStopped),
+  });
+}
+
+function diagnoseProcess({ node, peers }: Scene): Incident {
+  const { machine, runtime } = node;
+  if (runtime?.application === 'stopped' && runtime.paused === false && machine?.service !== 'activating')
+    return incidents.applicationStopped(node);
+  if (machine?.bootFailure !== undefined || (machine?.lastLogged === 'failed' && machine.service !== 'inactive'))
+    return incidents.bootFailure(node, machine);
+  if (runtime?.application === 'booting' || machine?.service === 'activating') return incidents.starting(node);
+  if (machine === undefined || !isStopped(node)) return incidents.unexplained(node);
+  // With Mnesia, the others cannot boot before the node that stopped last. So they ran apart from it, or were forced.
+  if (usesKhepri(node) === false && peers?.members.includes(node.name) && machine.data?.ranWith.join() === node.name)
+    return incidents.stoppedApart(node, peers.names);
+  const hasCluster =
+    peers !== undefined && (usesKhepri(node) === false || isMajority(peers.names.length, peers.members));
+  return incidents.stopped(node, machine, hasCluster);
+}

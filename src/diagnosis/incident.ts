@@ -1,0 +1,43 @@
+/** docs/troubleshooting.md has a section for each. */
+export type Cause =
+  | 'paused'
+  | 'cut-off'
+  | 'partitioned'
+  | 'waiting'
+  | 'forgotten'
+  | 'empty'
+  | 'renamed'
+  | 'unclear'
+  | PlainCause;
+
+/** The causes that the node's machine shows without a look at its peers' data, and `unknown` for a lack of facts. */
+const plainCauses = ['cookie', 'boot-failure', 'application-stopped', 'starting', 'stopped', 'unknown'] as const;
+type PlainCause = (typeof plainCauses)[number];
+
+/**
+ * What `repair-node` does. `restart` ends a partition, `rejoin` sets the data aside and joins the node anew, and
+ * `start-cluster` hands over to that operation.
+ */
+export type Remedy = 'start' | 'restart' | 'rejoin' | 'start-cluster';
+
+/** Why a node is not a working member. */
+export interface Incident {
+  readonly node: string;
+  readonly cause: Cause;
+  /** Text that follows the node's name: `has paused itself`. */
+  readonly message: string;
+  /** The facts behind the message, a sentence each. */
+  readonly evidence: readonly string[];
+  /** What to do, in one or more lines. */
+  readonly advice: string;
+  /** Absent if a person must act, or if the evidence is unclear. */
+  readonly remedy?: Remedy;
+  /** A start would fail, start another node, or split the cluster. */
+  readonly forbidsStart?: true;
+}
+
+/** True if a check of the node alone would give the wrong advice. */
+export const concernsCluster = ({ cause }: Incident): boolean => !plainCauses.some((plain) => plain === cause);
+
+/** The evidence and the advice, for the lines below the message. */
+export const explanation = ({ evidence, advice }: Incident): string => [...evidence, advice].join('\n');

@@ -1,0 +1,22 @@
+import { type Branch, failure, type NodeDiagnosis } from '../checks/diagnosis.js';
+import { concernsCluster, explanation, type Incident } from '../diagnosis/incident.js';
+
+/** These checks see only symptoms of an incident. Their advice, such as to start the node, would contradict it. */
+const symptomChecks = ['service', 'epmd', 'log', 'port', 'HTTP', 'login'];
+
+/** Puts a node's incident before its checks, unless the checks of its machine already name the cause. */
+export function withIncident(examined: NodeDiagnosis, incident: Incident | undefined): NodeDiagnosis {
+  if (incident === undefined || !(concernsCluster(incident) || incident.cause === 'application-stopped'))
+    return examined;
+  const first: Branch = {
+    title: 'its place in the cluster',
+    items: [failure(incident.cause, incident.message, explanation(incident))],
+  };
+  const others = examined.branches.map(({ title, items }) => ({
+    title,
+    items: items.map(({ advice, ...item }) =>
+      advice === undefined || symptomChecks.includes(item.name) ? item : { ...item, advice },
+    ),
+  }));
+  return { node: examined.node, branches: [first, ...others] };
+}

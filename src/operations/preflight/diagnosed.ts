@@ -1,0 +1,33 @@
+import { commandToType } from '../../advice.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { collectFacts } from '../../diagnosis/collect-facts.js';
+import { diagnose } from '../../diagnosis/diagnose.js';
+import { concernsCluster, explanation } from '../../diagnosis/incident.js';
+
+/** The checks that only see that a joining or leaving node is down or apart. */
+const symptomChecks = ['newcomer', 'leaver', 'membership'];
+
+/** Replaces the blockers about the state of a joining or leaving node with its diagnosis, if that says more. */
+export async function withDiagnosis(
+  cluster: Cluster,
+  { kind, nodes = [] }: RunOptions,
+  verdicts: readonly Verdict[],
+): Promise<readonly Verdict[]> {
+  const symptoms = verdicts.filter(
+    ({ level, check, node = '', override }) =>
+      level === 'blocker' && override === undefined && symptomChecks.includes(check) && nodes.includes(node),
+  );
+  if (symptoms.length === 0) return verdicts;
+  const facts = await collectFacts(cluster, nodes);
+  return verdicts.flatMap((verdict) => {
+    const { check, node = '' } = verdict;
+    const incident = symptoms.includes(verdict) ? diagnose(node, facts) : undefined;
+    if (incident === undefined || !(concernsCluster(incident) || incident.cause === 'boot-failure')) return [verdict];
+    if (symptoms.find((symptom) => symptom.node === node) !== verdict) return [];
+    const removal =
+      kind === 'remove-node' ? `\nTo remove it instead, first stop it: ${commandToType('stop-node', [node])}` : '';
+    return [{ check, level: 'blocker', node, message: `${incident.message}\n${explanation(incident)}${removal}` }];
+  });
+}

@@ -1,0 +1,113 @@
+import { posix } from 'node:path';
+import { queueName } from '../../checks/finding.js';
+import { isReplicated, type QueueCopies } from '../../checks/survey/queue-copies.js';
+import type { QueryableMember } from '../../cluster/runs/member.js';
+import { CheckFailed } from '../../errors.js';
+import { script } from '../../ssh/script.js';
+import { runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
+import type { NodeContext } from '../engine/node-turn.js';
+
+/** A node's data directory, read while the node runs or not. */
+export interface DataContents {
+  readonly directory: string;
+  /** Why the directory cannot be set aside. */
+  readonly obstacles: readonly string[];
+  /** In bytes; NaN if unknown. */
+  readonly size: number;
+  readonly free: number;
+  readonly queues: readonly StoredQueue[];
+}
+
+/** A queue that has files. Without a `vhost`, `name` is that of its folder. */
+export interface StoredQueue {
+  readonly type: string;
+  readonly name: string;
+  readonly vhost?: string;
+}
+
+const contentsScript = script('operations/repair-node/scripts/data-contents.sh');
+const findScript = script('operations/repair-node/scripts/find-kept-data.sh');
+const setAsideScript = script('operations/repair-node/scripts/set-aside.sh');
+
+/** Throws CheckFailed if the directory cannot be read, and the errors of `runAsRoot`. */
+export async function readDataContents({ name, node }: QueryableMember): Promise<DataContents> {
+  const argv = ['sh', '-c', contentsScript, 'rabbitctl', name];
+  const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 300_000 });
+  if (code !== 0) throw new CheckFailed(`the data of ${name} cannot be read`, { node: name, hint: stderr.trim() });
+  return parseDataContents(stdout);
+}
+
+export function parseDataContents(text: string): DataContents {
+  const all = (key: string) => [...text.matchAll(new RegExp(`^${key} (.+)$`, 'gm'))].map(([, value = '']) => value);
+  const queuesOf = (type: string, pattern: RegExp) =>
+    all(type).map((line): StoredQueue => {
+      const [, vhost, name] = pattern.exec(line) ?? [];
+      return vhost === undefined || name === undefined ? { type, name: line } : { type, vhost, name };
+    });
+  return {
+    ...{ directory: all('directory')[0] ?? '', obstacles: all('obstacle') },
+    ...{ size: Number(all('size')[0]) * 1024, free: Number(all('free')[0]) * 1024 },
+    queues: [
+      ...queuesOf('classic', /^VHOST: (.*)\tQUEUE: ([^\t]*)/),
+      ...queuesOf('quorum', /^\{resource,<<"([^"\\]*)"(?:\/utf8)?>>,queue,<<"([^"\\]*)"(?:\/utf8)?>>\}$/),
+      ...all('stream').map((name) => ({ type: 'stream', name })),
+    ],
+  };
+}
+
+/** Names the stored queues of which the cluster has no replica on another node. A name that cannot be read counts too. */
+export function queuesOnlyInData(
+  stored: readonly StoredQueue[],
+  cluster: readonly QueueCopies[],
+  node: string,
+): readonly string[] {
+  const elsewhere = cluster.filter((queue) => isReplicated(queue) && queue.members.some((name) => name !== node));
+  return queuesNotAmong(stored, elsewhere);
+}
+
+/** Names the stored queues that have no namesake of their type among these. */
+export function queuesNotAmong(stored: readonly StoredQueue[], queues: readonly QueueCopies[]): readonly string[] {
+  const isReplicaOf = (one: StoredQueue, { type, vhost, name }: QueueCopies) =>
+    one.type === type &&
+    (type === 'stream'
+      ? one.name.replace(/_\d+$/, '') === streamFolder(vhost, name)
+      : one.vhost === vhost && one.name === name);
+  return stored
+    .filter((one) => !queues.some((queue) => isReplicaOf(one, queue)))
+    .map(({ type, vhost, name }) => `${queueName(vhost, name)} (${type})`);
+}
+
+/** As rabbit_stream_queue:stream_name/1, without the time of creation. */
+const streamFolder = (vhost: string, name: string): string =>
+  Buffer.from(`${vhost}_${name}`)
+    .toString('latin1')
+    .replace(/[^\w=-]/g, '_');
+
+const folderName = (run: string): string => `rabbitctl-repair-${run}`;
+
+/** The folder beside the data directory that keeps the data of one run. */
+export const asideFolder = (directory: string, run: string): string =>
+  posix.join(posix.dirname(directory), folderName(run));
+
+/** Finds the data directory, and whether this run has set the data aside. Throws if the machine cannot say. */
+export async function findData({ name, node }: QueryableMember, run: string) {
+  const argv = ['sh', '-c', findScript, 'rabbitctl', name, folderName(run)];
+  const { code, stdout, stderr } = await runAsRoot(node.host, argv, { deadline: 60_000 });
+  const [directory = '', kept] = stdout.split('\n');
+  if (code !== 0 || directory === '')
+    throw new CheckFailed(`the data of ${name} cannot be found`, { node: name, hint: stderr.trim() });
+  return { directory, aside: asideFolder(directory, run), isSetAside: kept === 'kept' };
+}
+
+/** Moves or copies the data of a stopped node into the run's folder. Throws CheckFailed. */
+export async function setDataAside(context: NodeContext, how: 'move' | 'copy'): Promise<void> {
+  const { member, engine, timeout } = context;
+  const { directory, aside } = await findData(member, engine.run);
+  const argv = ['sh', '-c', setAsideScript, 'rabbitctl', how, directory, aside];
+  const { code, stderr } = await engine.stopwatch.waiting(() =>
+    runAsRabbitmq(member.node.host, argv, { deadline: timeout * 1000 }),
+  );
+  if (code !== 0)
+    throw new CheckFailed(`the data of ${member.name} cannot be set aside`, { node: member.name, hint: stderr.trim() });
+  context.note(`its data is kept in ${aside}: remove that folder once you no longer need it`);
+}

@@ -1,0 +1,204 @@
+import { joinNames } from '../../checks/finding.js';
+import { membership } from '../../checks/preflight/cluster-health.js';
+import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
+import { leavingNodeChecks } from '../../checks/preflight/leaving-node.js';
+import { brokerFindings, reach } from '../../checks/preflight/reach.js';
+import { type Check, type RunFinding, toVerdicts, uncheckedBlocker } from '../../checks/preflight/verdict.js';
+import { takeBaseline } from '../../checks/survey/baseline.js';
+import { type LeavingNode, surveyJoiningNodes, surveyLeavingNode } from '../../checks/survey/joining-and-leaving.js';
+import {
+  copiesIn,
+  isOnlyOn,
+  isReplicated,
+  type QueueCopies,
+  queueKey,
+  queueTitle,
+} from '../../checks/survey/queue-copies.js';
+import type { Survey } from '../../checks/survey/survey.js';
+import { takeSurvey } from '../../checks/survey/take-survey.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { compareDefinitions, objectText } from '../../cluster/definitions/differences.js';
+import { fetchDefinitions } from '../../cluster/definitions/read-definitions.js';
+import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
+import type { Member, RunNodes } from '../../cluster/runs/member.js';
+import type { RepairOptions, RunOptions } from '../../cluster/runs/run-options.js';
+import { Defect } from '../../errors.js';
+import { isDown } from '../../ssh/broker-service.js';
+import type { PlanResult } from '../engine/procedure.js';
+import { withoutNodes } from '../membership/agreement.js';
+import { preflight } from '../preflight/preflight.js';
+import type { NodePlan, Plan } from '../records/plan.js';
+import { withoutLostQueues } from '../remove-node/procedure.js';
+import { asideFolder, type DataContents, queuesNotAmong, queuesOnlyInData, readDataContents } from './node-data.js';
+
+type Checks = Readonly<Record<string, Check>>;
+
+/** Plans the remedy in `options.repair`, and checks what it would lose. Without a remedy, there is nothing to do. */
+export async function planRepair(cluster: Cluster, runNodes: RunNodes, options: RunOptions): Promise<PlanResult> {
+  const { members, outsiders } = runNodes;
+  const [member] = outsiders;
+  if (member === undefined) throw new Defect('repair-node has no node');
+  const { repair } = options;
+  const node: NodePlan = {
+    ...{ name: member.name, standing: repair === undefined ? 'done' : 'to-do', from: '', installed: '' },
+    ...{ changes: [], leaders: null, packages: [], held: false },
+  };
+  const plan: Plan = { cluster: cluster.name, options, nodes: [node], members: members.map(({ name }) => name) };
+  if (repair === undefined) return { plan, verdicts: [] };
+  const evidence = [`${member.name} ${repair.message}.`, ...repair.evidence.map((line) => `  ${line}`)];
+  if (repair.remedy === 'start') {
+    const survey = { members: [], flags: undefined, queues: undefined, user: undefined, problems: [] };
+    const verdicts = await preflight(survey, options, { broker: canBeManaged(member) });
+    return { plan: { ...plan, details: evidence }, verdicts };
+  }
+  const [survey, data, baseline] = await Promise.all([
+    takeSurvey(cluster, members, options),
+    readDataContents(member),
+    // If the baseline is unavailable, the checks report the cause.
+    takeBaseline(cluster, members).catch(() => undefined),
+  ]);
+  const leaving = repair.remedy === 'rejoin' ? await surveyLeavingNode(member, survey.members) : undefined;
+  const verdicts = await preflight(survey, options, {
+    reach,
+    // The other members must be sound. What they say about this node is the incident.
+    membership: async () =>
+      (await membership(withoutNodes(survey, [member.name]), options)).filter(({ node }) => node !== member.name),
+    broker: canBeManaged(member),
+    'data-directory': () => toVerdicts('data-directory', obstacles(data, repair, survey), 'the data can be set aside'),
+    ...(leaving === undefined
+      ? { changes: changesOf(member, cluster, data) }
+      : await rejoinChecks(leaving, members, data, repair)),
+  });
+  const replicas =
+    leaving && replicasToRestore(copiesIn(survey.queues ?? []), member.name, plan.members, leaving.listed);
+  const details = [
+    ...evidence,
+    `Its data in ${data.directory} is ${leaving ? 'moved' : 'copied'} to ${asideFolder(data.directory, 'RUN')}.`,
+    ...(replicas === undefined ? [] : [`Quorum queues and streams that get a replica on it: ${replicas.length}.`]),
+  ];
+  return {
+    verdicts,
+    plan: {
+      ...{ ...plan, details, ...(replicas && { replicas: replicas.map(queueKey) }) },
+      ...(baseline !== undefined && { baseline: withoutLostQueues(baseline, leaving ? [leaving] : []) }),
+    },
+  };
+}
+
+/**
+ * Selects the queues that had a replica on the node. The cluster does not record that for a forgotten node, but it has
+ * left these queues with an even number of replicas, or with one on each remaining member.
+ */
+export function replicasToRestore(
+  queues: readonly QueueCopies[],
+  node: string,
+  peers: readonly string[],
+  isListed: boolean,
+): readonly QueueCopies[] {
+  const hasLostOne = ({ members }: QueueCopies) => members.length % 2 === 0 || members.length === peers.length;
+  return queues.filter(
+    (queue) =>
+      isReplicated(queue) &&
+      !isOnlyOn(queue, node) &&
+      (queue.members.includes(node) || (!isListed && hasLostOne(queue))),
+  );
+}
+
+const canBeManaged =
+  ({ name, node, service }: Member): Check =>
+  async (_, options) => {
+    const broker = { name, machine: node.host.name, probe: await service.probe() };
+    const advice = 'repair-node needs a broker that it can stop and start itself.';
+    return toVerdicts('broker', brokerFindings(broker, options, advice), 'its broker can be stopped and started');
+  };
+
+function obstacles(data: DataContents, { remedy }: RepairOptions, { members }: Survey): readonly RunFinding[] {
+  const limit = Math.max(0, ...members.map(({ disk }) => disk?.freeLimit ?? 0));
+  const megabytes = (bytes: number) => `${Math.ceil(bytes / 1e6)} MB`;
+  const hasSpace = remedy !== 'restart' || data.size + limit < data.free;
+  const space = `a copy needs ${megabytes(data.size)}, ${megabytes(data.free)} are free, and ${megabytes(limit)} must stay free`;
+  return [...data.obstacles, ...(hasSpace ? [] : [space])].map((reason) => ({
+    level: 'blocker',
+    message: `${data.directory} cannot be set aside: ${reason}`,
+  }));
+}
+
+/** Always a blocker: transient and mirrored queues have no record of what they got during the partition. */
+const changesOf =
+  (member: Member, cluster: Cluster, data: DataContents): Check =>
+  async ({ queues = [] }) => {
+    const { name } = member;
+    // Clients may have declared the same queue on both sides. The definitions then agree, and its messages are lost.
+    const kept = copiesIn(queues).filter(({ members }) => members.includes(name));
+    const lost = queuesNotAmong(data.queues, kept);
+    const lines = [
+      'the restart replaces its database with that of the other side',
+      ...(isDown(await member.service.probe())
+        ? ['Its definitions cannot be compared, because it is stopped.']
+        : await definitionChanges(member, cluster)),
+      ...(lost.length === 0 ? [] : [`The messages that it stores for these queues are lost: ${lost.join(', ')}`]),
+      'Also lost: its transient queues and messages, and what mirrored queues got on its side.',
+    ];
+    return [{ check: 'changes', level: 'blocker', node: name, message: lines.join('\n'), override: 'lost-changes' }];
+  };
+
+async function definitionChanges({ name, node }: Member, cluster: Cluster): Promise<readonly string[]> {
+  const options = { without: new Set([lockParameter, planParameter]) };
+  const [kept, lost] = await Promise.all([
+    fetchDefinitions(cluster.api, cluster.name, {}, options),
+    fetchDefinitions(node.api, name, {}, options),
+  ]);
+  const differences = [...compareDefinitions(kept, lost)];
+  if (differences.length === 0) return ['Both sides have the same definitions.'];
+  const line = (change: string, title: string) => {
+    const names = differences.filter((one) => one.change === change).map(({ object }) => objectText(object));
+    return names.length === 0 ? [] : [`${title}: ${joinNames(names)}`];
+  };
+  return [
+    ...line('added', 'Only on its side, and lost'),
+    ...line('changed', 'Different on its side, and overwritten'),
+    ...line('removed', 'Missing on its side, and added'),
+  ];
+}
+
+async function rejoinChecks(
+  leaving: LeavingNode,
+  members: readonly Member[],
+  data: DataContents,
+  { cause }: RepairOptions,
+): Promise<Checks> {
+  const { member } = leaving;
+  const joining = await surveyJoiningNodes([member], members);
+  // A broker that is down or boots has no version and no open port to check.
+  const usable = joining[0]?.runs === true ? ['cookie', 'network', 'newcomer-version'] : ['cookie'];
+  const only = (checks: Checks, names: readonly string[]) =>
+    Object.fromEntries(Object.entries(checks).filter(([name]) => names.includes(name)));
+  return {
+    ...only(joiningNodeChecks(joining), usable),
+    ...only(leavingNodeChecks(leaving), ['majority']),
+    'only-copy': () => toVerdicts('only-copy', soleCopies(leaving), 'the cluster has no queue only on this node'),
+    'own-queues': ({ queues = [] }) => {
+      // The queues of a node with another cluster's data only share their names with this cluster's.
+      const names = queuesOnlyInData(data.queues, cause === 'forgotten' ? copiesIn(queues) : [], member.name);
+      const message = `its data has queues that the cluster will not get, with any messages in them: ${names.join(', ')}`;
+      const found: RunFinding = { level: 'blocker', node: member.name, message, override: 'data-loss' };
+      return toVerdicts(
+        'own-queues',
+        names.length === 0 ? [] : [found],
+        'the cluster has a replicated queue for each queue name in its data',
+      );
+    },
+  };
+}
+
+function soleCopies({ member: { name }, copies, copiesProblem }: LeavingNode): readonly RunFinding[] {
+  if (copies === undefined) {
+    return [
+      copiesProblem ? uncheckedBlocker(copiesProblem) : { level: 'blocker', message: 'no member lists the queues' },
+    ];
+  }
+  const only = copies.filter((queue) => isOnlyOn(queue, name)).map((queue) => `${queueTitle(queue)} (${queue.type})`);
+  if (only.length === 0) return [];
+  const message = `these queues of the cluster exist only on this node, and would be deleted with their bindings: ${only.join(', ')}\nOnly the node's old disk can have their messages.`;
+  return [{ level: 'blocker', node: name, message, override: 'queue-loss' }];
+}

@@ -1,0 +1,58 @@
+import { memberNamed } from '../../cluster/runs/member.js';
+import { type Engine, runClusterState } from '../engine/engine.js';
+import { nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
+import type { Procedure } from '../engine/procedure.js';
+import { withTimeLimit } from '../engine/wait-until.js';
+import { readJoinFacts } from '../membership/join-steps.js';
+import { joiningNodeContext } from '../membership/rollback.js';
+import { release } from '../steps/after-nodes.js';
+import { saveInitialDefinitions } from '../steps/before-nodes.js';
+import { verify } from '../steps/verify.js';
+import { findData } from './node-data.js';
+import { planRepair } from './plan.js';
+import { type RepairFacts, repairSteps } from './steps.js';
+
+/** Brings one node back into a running cluster, with the remedy that its diagnosis names. */
+export const repairNode: Procedure = {
+  plan: planRepair,
+  before: async (engine) => {
+    if (!onlyStarts(engine)) await saveInitialDefinitions(engine);
+  },
+  takeTurn: (engine, member, node, mark) => turnRunner(repairTurn(engine))(engine, member, node, mark),
+  after: async (engine) => {
+    // Other members may still be down after a start.
+    if (!onlyStarts(engine)) await runClusterState(engine, 'verify', (timeout) => verify(engine, timeout));
+    await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
+  },
+  nodeStatus: async ({ node: { name }, done, current, seenBy }) => {
+    const seen = seenBy?.find((view) => view.name === name);
+    const problem =
+      seenBy === undefined ? 'no other node answers' : seen ? 'a member, but not seen running' : 'not a member';
+    return { name, standing: done ? 'done' : current ? 'half-way' : 'to-do', ...(!seen?.running && { problem }) };
+  },
+  // The state before the run was the incident. A start would lose what the operator may now want to keep.
+  planRollback: async (engine, { name }) => {
+    const member = memberNamed(engine, name);
+    const found = member && (await findData(member, engine.run));
+    const data = found?.isSetAside ? `its old data stays in ${found.aside}` : 'its data has not been set aside';
+    return { words: `${name} is neither started nor stopped; ${data}`, go: async () => {} };
+  },
+  stateAfterAbort: async (engine, node) => {
+    const { runs } = await readJoinFacts(joiningNodeContext(engine, node));
+    return { standing: runs ? 'done' : 'to-do', inService: runs };
+  },
+};
+
+const remedyOf = ({ plan }: Engine) => plan.options.repair?.remedy ?? 'start';
+const onlyStarts = (engine: Engine): boolean => remedyOf(engine) === 'start';
+
+function repairTurn(engine: Engine): Turn<RepairFacts> {
+  return {
+    steps: repairSteps[remedyOf(engine)],
+    look: ({ member }) => findData(member, engine.run),
+    isBegun: ({ isSetAside }) => isSetAside,
+    touchesIn: onlyStarts(engine) ? 'start' : 'stop',
+    stopped: async ({ context: { state } }) =>
+      state === 'shrink' ? 'the node is stopped; some replicas may have been removed from it' : nodeConditions[state],
+  };
+}

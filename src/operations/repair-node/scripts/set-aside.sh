@@ -1,0 +1,19 @@
+# $1 is move or copy, $2 the data directory of a stopped node, and $3 the folder that gets it.
+# The data appears there under its own name in the last step, so an interrupted attempt can be repeated.
+how=$1 data=$2 aside=$3
+kept=$aside/$(basename -- "$data")
+[ ! -e "$kept" ] || exit 0
+mkdir -p -m 700 -- "$aside" || exit
+if [ "$how" = move ]; then
+  [ ! -e "$data-feature_flags" ] || mv -- "$data-feature_flags" "$aside/" || exit
+  mv -T -- "$data" "$kept" && sync
+  exit
+fi
+[ ! -e "$data-feature_flags" ] || cp -a -- "$data-feature_flags" "$aside/" || exit
+rm -rf -- "$kept.unfinished"
+if ! cp -a --reflink=auto -- "$data" "$kept.unfinished"; then
+  # Half a copy would keep the disk full.
+  rm -rf -- "$kept.unfinished"
+  exit 1
+fi
+sync && mv -T -- "$kept.unfinished" "$kept"

@@ -1,0 +1,164 @@
+import { existsSync } from 'node:fs';
+import { commandToType } from '../../advice.js';
+import { listAllCopies, queueKey } from '../../checks/survey/queue-copies.js';
+import { isApplicationRunning } from '../../checks/views.js';
+import type { RepairOptions } from '../../cluster/runs/run-options.js';
+import type { NodeState } from '../../cluster/runs/state-name.js';
+import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
+import { explanation } from '../../diagnosis/incident.js';
+import { CheckFailed } from '../../errors.js';
+import { checkBrokerDown, isDown } from '../../ssh/broker-service.js';
+import { Paused } from '../engine/engine.js';
+import { runJob } from '../engine/job.js';
+import type { NodeContext, Step } from '../engine/node-turn.js';
+import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { awaitForgotten, awaitSeenByAll } from '../membership/agreement.js';
+import { awaitSync, growSteps } from '../membership/grow-steps.js';
+import { joinSteps, readJoinFacts } from '../membership/join-steps.js';
+import { leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
+import { writeDefinitions } from '../steps/before-nodes.js';
+import { queuesOnlyInData, readDataContents, setDataAside } from './node-data.js';
+
+/**
+ * Setting the data aside is the last step on the broken node, and the machine shows whether it has happened. Before it,
+ * a resumed run diagnoses the node again. After it, the run never stops or forgets the node again.
+ */
+export interface RepairFacts {
+  readonly isSetAside: boolean;
+}
+
+type RepairStep = Step<RepairFacts>;
+
+const beforeAside = (state: NodeState, perform: RepairStep['perform']): RepairStep => ({
+  ...{ state, perform },
+  isDone: ({ isSetAside }) => isSetAside,
+});
+
+const always = (state: NodeState, perform: RepairStep['perform']): RepairStep => ({
+  state,
+  perform,
+  isDone: () => false,
+});
+
+/** The node leaves and joins within one turn, so a borrowed step asks the peers when it is due. */
+function borrowed<Facts>(step: Step<Facts>, look: (context: NodeContext) => Promise<Facts>): RepairStep {
+  return {
+    ...always(step.state, step.perform),
+    applies: async (context) => (await step.applies?.(context)) !== false && !step.isDone(await look(context)),
+  };
+}
+
+/** The question may have been open for a long time, and a person may have worked on the node of a paused run. */
+const gate = beforeAside('gate', async (context) => {
+  const { engine, member } = context;
+  const { cause, remedy } = engine.plan.options.repair ?? {};
+  await engine.lock.check();
+  // An earlier attempt has made the peers forget it, or has stopped it.
+  if (cause === 'empty' && !(await readJoinFacts(context)).isMember) return;
+  const now = await diagnoseNode(engine.cluster, member.name);
+  if (remedy === 'restart' && now?.cause === 'stopped') return;
+  if (now === undefined || now.cause !== cause || now.remedy !== remedy) {
+    throw new Paused('gate', `the diagnosis has changed: ${member.name} ${now?.message ?? 'shows no incident'}`, {
+      node: member.name,
+      hint: `Abort this run, and plan again: ${commandToType('repair-node', ['abort'])}`,
+    });
+  }
+  if (remedy === 'restart' && !isDown(await member.service.probe())) await saveOwnDefinitions(context);
+});
+
+async function saveOwnDefinitions({ engine, member, timeout, note }: NodeContext): Promise<void> {
+  const file = engine.file('definitions-of-lost-side.json');
+  const side = { ...engine.cluster, api: member.node.api };
+  if (!existsSync(file)) await writeDefinitions({ cluster: side, signal: engine.signal }, file, timeout);
+  note(`the definitions of its side are saved in ${file}`);
+}
+
+const stop = beforeAside('stop', async (context) => {
+  await context.engine.lock.check();
+  await runJob(context, 'stop', context.member.service.stopArgv);
+});
+
+const awaitDown = (context: NodeContext) =>
+  context.wait(async () => checkBrokerDown(await context.member.service.probe()), { every: 1000 });
+
+const proveDown = beforeAside('prove-down', awaitDown);
+
+/** Throws Paused if clients have declared a queue on the node since planning. */
+async function assertNoOwnQueues({ engine, member }: NodeContext): Promise<void> {
+  const { overrides, repair } = engine.plan.options;
+  if (overrides.includes('data-loss')) return;
+  const cluster = repair?.cause === 'forgotten' ? await engine.fromPeers(member, listAllCopies) : [];
+  const names = queuesOnlyInData((await readDataContents(member)).queues, cluster, member.name);
+  if (names.length === 0) return;
+  throw new Paused('set-aside', `the data of ${member.name} has queues of its own: ${names.join(', ')}`, {
+    node: member.name,
+    hint: `To set them aside with their messages: ${commandToType('repair-node', ['resume'], { 'allow-data-loss': true })}`,
+  });
+}
+
+const setAside = (how: 'move' | 'copy') =>
+  beforeAside('set-aside', async (context) => {
+    if (how === 'move') {
+      // A new node of this name must not be taken for the old one.
+      await awaitForgotten(context);
+      await assertNoOwnQueues(context);
+    }
+    await context.engine.lock.check();
+    await awaitDown(context);
+    await setDataAside(context, how);
+  });
+
+const start = always('start', async (context) => {
+  const { engine, member } = context;
+  if ((await member.service.probe()).service === 'active') return;
+  await engine.lock.check();
+  try {
+    await runJob(context, 'start', member.service.startArgv);
+  } catch (error) {
+    const incident = error instanceof CheckFailed ? await diagnoseNode(engine.cluster, member.name) : undefined;
+    if (incident === undefined) throw error;
+    throw new CheckFailed(`${member.name} ${incident.message}`, {
+      node: member.name,
+      hint: explanation(incident),
+      cause: error,
+    });
+  }
+});
+
+const awaitRunning = always('await-rejoin', (context) =>
+  context.wait(
+    async () =>
+      ((await readJoinFacts(context)).runs && (await isApplicationRunning(context.member))) ||
+      'the other nodes do not see it yet',
+    { every: 1000, helps: isRetryableAfterStart },
+  ),
+);
+
+/** The last `shrink` removes all replicas. The one before it prepares a drain, and a stopped node needs none. */
+const forgetSteps = (['shrink', 'forget'] as const)
+  .flatMap((state) => leaveSteps.findLast((step) => step.state === state) ?? [])
+  .map((step): RepairStep => ({ ...borrowed(step, readLeaveFacts), isDone: ({ isSetAside }) => isSetAside }));
+
+const joinAndGrowSteps = [
+  ...joinSteps.filter(({ state }) => state !== 'gate'),
+  ...growSteps(({ plan }) => {
+    const wanted = new Set(plan.replicas);
+    return (queue) => wanted.has(queueKey(queue));
+  }),
+].map((step) => borrowed(step, readJoinFacts));
+
+/** The steps of each remedy. */
+export const repairSteps: Readonly<Record<RepairOptions['remedy'], readonly RepairStep[]>> = {
+  start: [start, awaitRunning],
+  // Without the copy, the start would delete the queues that only this side has.
+  restart: [
+    gate,
+    stop,
+    proveDown,
+    setAside('copy'),
+    start,
+    always('await-rejoin', awaitSeenByAll),
+    always('await-sync', awaitSync),
+  ],
+  rejoin: [gate, stop, proveDown, ...forgetSteps, setAside('move'), start, ...joinAndGrowSteps],
+};

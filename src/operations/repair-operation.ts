@@ -1,0 +1,118 @@
+import { commandToType } from '../advice.js';
+import { getGlobalParameter } from '../api/parameters.js';
+import type { Cluster, Node } from '../cluster/cluster.js';
+import { lockParameter } from '../cluster/runs/lock-record.js';
+import type { RunOptions } from '../cluster/runs/run-options.js';
+import { isFullName } from '../config/addresses.js';
+import { collectFacts } from '../diagnosis/collect-facts.js';
+import { diagnose } from '../diagnosis/diagnose.js';
+import { type NodeFacts, runs } from '../diagnosis/facts.js';
+import { explanation } from '../diagnosis/incident.js';
+import { compareData, largestSide, sideOf } from '../diagnosis/sides.js';
+import { CheckFailed, CliError, Interrupted } from '../errors.js';
+import type { Result } from '../format/result.js';
+import { fullName } from './nodes/open-run-nodes.js';
+import { clusterOfNode, type NodeOperationInput, type OperationInput, operation, withArguments } from './operation.js';
+import { nodeOptionsOf, parseNodeArguments } from './options/node-arguments.js';
+import { stopOptionsOf } from './options/operation-flags.js';
+
+/**
+ * Runs `repair-node` or one of its subcommands. The diagnosis comes first, because it decides which nodes speak for the
+ * cluster. Its task throws CheckFailed if rabbitctl has no remedy.
+ */
+export function repairOperation(context: NodeOperationInput): Result {
+  const { action, nodes, run } = parseNodeArguments('repair-node', context.args.node);
+  const input = withArguments(context, { action, run });
+  const options = () => nodeOptionsOf('repair-node', nodes, context.flags);
+  if (action === 'history') return operation('repair-node', input, options);
+  const [word] = nodes;
+  return {
+    kind: 'passed',
+    verbatim: true,
+    start: async (sink) => {
+      const result = word === undefined ? await openRun(input, options) : await newRun(context, input, word);
+      return result.kind === 'passed' ? result.start(sink) : 70;
+    },
+  };
+}
+
+/** Goes through a node that has the lock. Of two nodes, the emptied one and its peer both list only themselves. */
+async function openRun(input: OperationInput, options: () => RunOptions): Promise<Result> {
+  const facts = await collectFacts(input.cluster, [], { apiOnly: true });
+  const answering = facts.filter(({ view }) => view !== undefined);
+  const locks = await Promise.all((await input.cluster.named(answering.map(({ name }) => name))).map(hasLock));
+  const locked = answering.filter((_, index) => locks[index]);
+  const side = largestSide(locked.length > 0 ? locked : facts, facts);
+  return operation('repair-node', await through(input, side?.nodes[0]), options);
+}
+
+async function hasLock({ api }: Node): Promise<boolean> {
+  try {
+    return (await getGlobalParameter(api, lockParameter)) !== undefined;
+  } catch (error) {
+    // The run reports the error if it has to use this node.
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    return false;
+  }
+}
+
+async function newRun({ flags }: NodeOperationInput, input: OperationInput, word: string): Promise<Result> {
+  const name = await resolveName(input.cluster, word);
+  const facts = await collectFacts(input.cluster, [name]);
+  const incident = diagnose(name, facts);
+  const options = nodeOptionsOf('repair-node', [name], flags);
+  if (incident === undefined)
+    return operation('repair-node', await through(input, soundMember(name, facts)), () => options);
+  const { cause, message, evidence, remedy } = incident;
+  if (remedy === undefined) {
+    throw new CheckFailed(`${name} ${message}`, {
+      node: name,
+      hint: `${explanation(incident)}\nrepair-node cannot do this for you, and has changed nothing.`,
+    });
+  }
+  if (remedy === 'start-cluster') {
+    for (const line of [`${name} ${message}.`, ...evidence, 'The remedy is start-cluster.']) input.note(line);
+    return operation('start-cluster', input, () => stopOptionsOf('start-cluster', flags));
+  }
+  const node = facts.find((one) => one.name === name) ?? { name };
+  const peers = facts.filter(
+    (other) => other !== node && (listsNode(other, name) || compareData(node, [other]) === 'same'),
+  );
+  const peer = largestSide(peers, facts)?.nodes.find((other) => other !== node);
+  const repair = { cause, remedy, message, evidence };
+  return operation('repair-node', await through(input, peer), () => ({ ...options, repair }));
+}
+
+const listsNode = ({ view }: NodeFacts, name: string): boolean => view?.members.includes(name) === true;
+
+async function resolveName(cluster: Cluster, word: string): Promise<string> {
+  const configured = [...cluster.nodes.map(({ name }) => name), ...(cluster.listedNames ?? [])].filter(isFullName);
+  if (isFullName(word) || configured.length > 0) return fullName(word, [...new Set(configured)]);
+  return fullName(
+    word,
+    (await cluster.members()).map(({ name }) => name),
+  );
+}
+
+/** Returns a node without an incident if it is a working member. Throws CheckFailed otherwise. */
+function soundMember(name: string, facts: readonly NodeFacts[]): NodeFacts {
+  const node = facts.find((one) => one.name === name);
+  const side = node && sideOf(node, facts);
+  const isSound = side?.agrees === true && side.names.length >= (largestSide(facts, facts)?.names.length ?? 0);
+  if (node?.view !== undefined && isSound) return node;
+  const state =
+    node !== undefined && runs(node)
+      ? 'runs, but its view or its HTTP API differs from that of the others'
+      : 'does not answer over HTTP';
+  throw new CheckFailed(`${name} ${state}, and shows no incident that repair-node knows`, {
+    node: name,
+    hint: `Nothing was changed. To examine it: ${commandToType('doctor', [name])}`,
+  });
+}
+
+/** Sends the run's requests to this node: the broken node may answer too, with a cluster of its own. */
+async function through(input: OperationInput, entry: NodeFacts | undefined): Promise<OperationInput> {
+  if (entry === undefined) return input;
+  const flags = { ...input.flags, node: input.flags.node && entry.name };
+  return { ...input, flags, cluster: await clusterOfNode(input.cluster, entry.name) };
+}

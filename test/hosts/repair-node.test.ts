@@ -1,0 +1,12 @@
+import { afterAll, test } from 'vitest';
+import { withLab } from '../lab/with-lab.js';
+import { incidentScene } from './advice/incident-scene.js';
+import { lastingPartition } from './advice/incidents.js';
+
+// The other incidents are sweeps: test/hosts/advice/incidents-*.test.ts.
+withLab('trixie', 'repair-node', (lab) => {
+  afterAll(() => lab().reset());
+  const scene = incidentScene(lab);
+
+  test('ends a partition that lasts, and keeps a copy of what the node loses', () => lastingPartition(scene, false));
+});

@@ -1,0 +1,66 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { parseDataContents, queuesOnlyInData } from '../../src/operations/repair-node/node-data.js';
+import { replicasToRestore } from '../../src/operations/repair-node/plan.js';
+import { script } from '../../src/ssh/script.js';
+
+const queue = (name: string, type: string, nodes: string) => ({
+  name,
+  type,
+  vhost: '/',
+  members: [...nodes],
+  online: [...nodes],
+});
+
+it('counts each stored queue as a loss unless the cluster has a replica of it elsewhere', () => {
+  const { queues } = parseDataContents(`classic VHOST: /\tQUEUE: orders\tINDEX: v2\t
+classic msg_stores/vhosts/A/queues/B/
+quorum {resource,<<"/">>,queue,<<"kept">>}
+quorum {resource,<<"/">>,queue,<<"sole">>}
+quorum {resource,<<"shop">>,queue,<<"kept">>}
+stream __event_log_1798499997226000658
+stream __gone_1798499997226000658
+`);
+  const cluster = [
+    queue('orders', 'classic', 'b'),
+    queue('kept', 'quorum', 'bc'),
+    queue('sole', 'quorum', 'a'),
+    queue('event.log', 'stream', 'bc'),
+  ];
+  expect(queuesOnlyInData(queues, cluster, 'a')).toEqual([
+    'orders (classic)',
+    'msg_stores/vhosts/A/queues/B/ (classic)',
+    'sole (quorum)',
+    'kept in shop (quorum)',
+    '__gone_1798499997226000658 (stream)',
+  ]);
+});
+
+it.each([
+  ['still listed', true, ['had']],
+  ['forgotten', false, ['had', 'shrunk']],
+])('gives a node that is %s only the replicas that it has lost', (_, isListed, names) => {
+  const queues = [
+    ...[queue('had', 'quorum', 'abc'), queue('shrunk', 'stream', 'bc'), queue('elsewhere', 'quorum', 'bcd')],
+    ...[queue('single', 'quorum', 'b'), queue('sole', 'quorum', 'a'), queue('classic', 'classic', 'ab')],
+  ];
+  expect(replicasToRestore(queues, 'a', [...'bcde'], isListed).map(({ name }) => name)).toEqual(names);
+});
+
+it.for(['move', 'copy'])('a repeated %s never replaces the data that was set aside', (how, { onTestFinished }) => {
+  const base = mkdtempSync(join(tmpdir(), 'rabbitctl-aside-'));
+  onTestFinished(() => rmSync(base, { recursive: true }));
+  const [data, aside] = [join(base, 'rabbit@mq1'), join(base, 'aside')];
+  const setAside = (content: string) => {
+    mkdirSync(data, { recursive: true });
+    writeFileSync(join(data, 'file'), content);
+    return spawnSync('sh', ['-c', script('operations/repair-node/scripts/set-aside.sh'), 'sh', how, data, aside])
+      .status;
+  };
+  expect([setAside('old'), existsSync(data)]).toEqual([0, how === 'copy']);
+  expect([setAside('new'), existsSync(data)]).toEqual([0, true]);
+  expect(readFileSync(join(aside, 'rabbit@mq1/file'), 'utf8')).toBe('old');
+});
