@@ -70,6 +70,7 @@ export const sweepFiles = [
   'upgrade-hosts/refusals.test.ts',
   'upgrade-hosts/trial',
   'upgrade-hosts/tutorial.test.ts',
+  'upgrade-hosts/via.test.ts',
 ];
 
 /** The first tier that runs a host test file, such as `test/hosts/tls.test.ts`. */

@@ -54,10 +54,14 @@ export async function featuresInDefinitions(
   { node }: NamedNode,
   version: string,
   features: readonly string[],
+  ignores?: ObjectFilter,
 ): Promise<ReadonlyMap<string, string>> {
   const permitted = new Map(features.map((name) => [name, false]));
-  const refused = await refusedDefinitions(node.api, (kind, object) =>
-    findRefusals(kind, object, { version, permitted }).filter(({ feature = '' }) => permitted.has(feature)),
+  const refused = await refusedDefinitions(
+    node.api,
+    (kind, object) =>
+      findRefusals(kind, object, { version, permitted }).filter(({ feature = '' }) => permitted.has(feature)),
+    ignores,
   );
   const texts = new Map<string, string>();
   for (const { feature = '', objects, remedy } of refused) {
@@ -65,6 +69,8 @@ export async function featuresInDefinitions(
   }
   return texts;
 }
+
+export type ObjectFilter = (kind: CheckedKind, object: Fields) => boolean;
 
 export interface LoggedFeature {
   readonly name: string;
@@ -115,10 +121,11 @@ date -d "@$(($(date +%s) - 172800))" +%F || exit
 export async function refusedDefinitions(
   api: ManagementApi,
   judge: (kind: CheckedKind, object: Fields) => readonly Refusal[],
+  ignores?: ObjectFilter,
 ): Promise<readonly (Refusal & { readonly objects: string })[]> {
   const groups = new Map<string, { refusal: Refusal; names: string[] }>();
   const add = (kind: CheckedKind, noun: string, object: { readonly vhost?: string; readonly name?: string }) => {
-    for (const refusal of judge(kind, object)) {
+    for (const refusal of ignores?.(kind, object) ? [] : judge(kind, object)) {
       const group = groups.get(refusal.problem) ?? { refusal, names: [] };
       group.names.push(`${noun} ${queueName(object.vhost, object.name)}`);
       groups.set(refusal.problem, group);

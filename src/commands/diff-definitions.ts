@@ -18,7 +18,7 @@ import {
   type ReadDefinitionsOptions,
   requireDefinitions,
 } from '../cluster/definitions/read-definitions.js';
-import { lockParameter, planParameter } from '../cluster/runs/lock-record.js';
+import { runParameters } from '../cluster/runs/lock-record.js';
 import { UsageError } from '../errors.js';
 import { readingFile } from '../file-error.js';
 import type { Result } from '../format/result.js';
@@ -105,7 +105,7 @@ function runDiff(input: DiffInput, ignore: ReadonlySet<ObjectKind>): Result {
 async function compare(input: DiffInput, ignore: ReadonlySet<ObjectKind>) {
   const { args, flags, cluster, signal } = input;
   const clusters: DiffClusters = { own: cluster, other: (name) => input.otherCluster(name), signal };
-  const readOptions = { without: new Set([lockParameter, planParameter]) };
+  const readOptions = { without: runParameters };
   const [first, second] = await Promise.all([
     loadDiffSource(args.first, clusters, readOptions),
     loadDiffSource(args.second, clusters, readOptions),

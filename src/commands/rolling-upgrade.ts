@@ -4,7 +4,7 @@ import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { runOptionsOf, validateOperationInput } from '../operations/options/operation-flags.js';
 
-const { to, erlang, ...otherUpgradeFlags } = upgradeFlags;
+const { to, erlang, via, 'migrate-queues': migrateQueues, ...otherUpgradeFlags } = upgradeFlags;
 
 export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override readonly section = 'whole_cluster';
@@ -20,7 +20,7 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   };
   static override guide = 'docs/rolling-upgrade.md';
   static override args = rollingArguments;
-  static override flags = { to, erlang, ...rollingFlags, ...otherUpgradeFlags };
+  static override flags = { to, erlang, via, 'migrate-queues': migrateQueues, ...rollingFlags, ...otherUpgradeFlags };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -30,6 +30,7 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
     'rabbitctl -C prod rolling-upgrade plan --to 4.0.9 --trial',
     'rabbitctl -C prod rolling-upgrade --to 4.0.9 --canary 1 --soak 60',
     'rabbitctl -C prod rolling-upgrade --to 4.0.9 --all-at-once --drain-queues',
+    'rabbitctl -C prod rolling-upgrade plan --to 4.3.6 --via auto --migrate-queues --khepri',
     'rabbitctl -C prod rolling-upgrade --erlang 27.3.4',
     'rabbitctl -C prod rolling-upgrade resume',
   ];

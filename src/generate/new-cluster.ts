@@ -7,7 +7,7 @@ import { withoutUndefinedType } from '../cluster/definitions/import.js';
 import { findObstacles, obstacleText } from '../cluster/definitions/import-obstacles.js';
 import { placeDefinitions } from '../cluster/definitions/placement.js';
 import { fileSource, loadDefinitions, requireDefinitions } from '../cluster/definitions/read-definitions.js';
-import { lockParameter, planParameter } from '../cluster/runs/lock-record.js';
+import { runParameters } from '../cluster/runs/lock-record.js';
 import { hasMigration, withoutMigration } from '../cluster/runs/migration-objects.js';
 import { DataError } from '../errors.js';
 
@@ -52,7 +52,7 @@ export async function bootDefinitions(cluster: NewCluster, note: Note): Promise<
 }
 
 async function readObjects(path: string): Promise<DefinedObjects> {
-  const without = new Set(['cluster_name', 'cluster_tags', lockParameter, planParameter]);
+  const without = new Set(['cluster_name', 'cluster_tags', ...runParameters]);
   const source = await fileSource(path);
   const file = requireDefinitions(await loadDefinitions(source, { without }));
   if (file.malformedList !== undefined)

@@ -3,9 +3,15 @@ import { listFeatureFlags } from '../api/feature-flags.js';
 import { checkUpgradePath } from '../checks/tables/upgrade-path.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { CliError, UsageError } from '../errors.js';
-import { aptPackages, aptVersions } from '../ssh/packages/apt.js';
-import { dnfPackages, dnfVersions } from '../ssh/packages/dnf.js';
-import { comparePackageVersions, detectPackageManager, rabbitVersion } from '../ssh/packages/package-manager.js';
+import { aptPackages } from '../ssh/packages/apt.js';
+import { availableVersions } from '../ssh/packages/available-versions.js';
+import { dnfPackages } from '../ssh/packages/dnf.js';
+import {
+  comparePackageVersions,
+  detectPackageManager,
+  isRelease,
+  rabbitVersion,
+} from '../ssh/packages/package-manager.js';
 import type { OperationInput } from './operation.js';
 
 /** The package versions of one node. */
@@ -76,7 +82,7 @@ async function versionsOf(node: Node): Promise<NodeVersions | string> {
     const [{ rabbitmq }, { version }, available] = await Promise.all([
       node.version(),
       (isApt ? aptPackages : dnfPackages)(host).installed(),
-      (isApt ? aptVersions : dnfVersions)(host),
+      availableVersions(host),
     ]);
     return { name, running: rabbitmq, installed: version, available };
   } catch (error) {
@@ -90,7 +96,7 @@ export function nextStep(nodes: readonly NodeVersions[], khepri: boolean): strin
   const isAt = (node: NodeVersions, version: string) =>
     node.installed === version && node.running === rabbitVersion(version);
   const possible = (nodes[0]?.available ?? [])
-    .filter((version) => !/alpha|beta|rc/.test(rabbitVersion(version)))
+    .filter((version) => isRelease(version))
     .filter((version) => nodes.every((node) => canTake(node, version, khepri)))
     .filter((version) => !nodes.every((node) => isAt(node, version)))
     .toSorted(comparePackageVersions);

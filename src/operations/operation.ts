@@ -11,7 +11,6 @@ import { shorten } from '../format/prose.js';
 import type { Result, Sink } from '../format/result.js';
 import { visible, visibleLines } from '../format/visible.js';
 import { hideInReport, hideSecrets } from '../hide-secrets.js';
-import { currentUpgradeKind } from './all-at-once/procedure.js';
 import type { RunConsole } from './engine/engine.js';
 import { readMachine } from './install/machine.js';
 import { fullName } from './nodes/open-run-nodes.js';
@@ -26,6 +25,7 @@ import { changedOptionsOf, fixedOptionsIn } from './runner/changed-options.js';
 import { resumeRun } from './runner/resume-run.js';
 import { showPlan, startRun } from './runner/start-run.js';
 import { showStatus } from './runner/status.js';
+import { currentUpgradeKind } from './runner/upgrade-kind.js';
 
 /** The command input of an operation. */
 export interface OperationInput {
@@ -168,7 +168,7 @@ export function history(console: RunConsole, run: string | undefined, json: bool
         runs.length === 0 ? 'No runs are recorded.' : `Recorded runs: ${runs.map((known) => known.run).join(', ')}.`,
     });
   }
-  const report = runReport(found);
+  const report = runReport(found, runs);
   return { kind: 'value', value: json ? runReportJson(report) : runReportText(report) };
 }
 

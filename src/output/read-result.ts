@@ -150,11 +150,18 @@ async function readLines(
   return code;
 }
 
-/** Collects the events of a run into one report. A run that ended with an error has no last event: its outcome is `failed`. */
+/**
+ * Collects the events of a run into one report. A run that ended with an error has no last event: its outcome is
+ * `failed`. The lists include the events of its parts, each of which also gets a report of its own.
+ */
 function summariseRun(events: readonly Properties[]): Term {
-  const all = (name: string) =>
-    events.filter(({ event }) => event === name).map(without('version', 'time', 'run', 'event'));
-  const { nodes: planned, ...started } = fieldsOf(all('started')[0]);
+  const named = (name: string, among: readonly Properties[]) =>
+    among.filter(({ event }) => event === name).map(without('version', 'time', 'run', 'event'));
+  const all = (name: string) => named(name, events);
+  const ofRun = (wanted: Term | undefined) => events.filter(({ run }) => run === undefined || run === wanted);
+  const [whole, ...parts] = new Set(events.flatMap(({ run }) => (run === undefined ? [] : [run])));
+  const own = ofRun(whole);
+  const { nodes: planned, ...started } = fieldsOf(named('started', own)[0]);
   const finished = new Set(all('node-done').map((event) => fieldsOf(event).node));
   const nodes = (isList(planned) ? planned : []).map((name) => [name, finished.has(name) ? 'done' : null]);
   return {
@@ -165,9 +172,10 @@ function summariseRun(events: readonly Properties[]): Term {
       ended: events.at(-1)?.time ?? null,
     },
     ...started,
-    ...fieldsOf(all('ended').at(-1) ?? { outcome: 'failed', nodes: Object.fromEntries(nodes) }),
+    ...fieldsOf(named('ended', own).at(-1) ?? { outcome: 'failed', nodes: Object.fromEntries(nodes) }),
     ...{ verdicts: all('verdict'), steps: all('state-done'), packages: all('packages') },
     ...{ warnings: all('warning'), notes: all('note'), overrides: all('override') },
+    ...(parts.length > 0 && { parts: parts.map((run) => summariseRun(ofRun(run))) }),
   };
 }
 

@@ -108,7 +108,7 @@ const forAll = [
 ];
 
 /** The operations that neither use another operation nor serve one. */
-const standAlone = ['migrate-queues', 'sharded-queue', 'rebalance-leaders', 'single-node'];
+const standAlone = ['sharded-queue', 'rebalance-leaders', 'single-node'];
 
 /** The folders of `src/operations`, lowest layer first (ARCHITECTURE.md). */
 const operationLayers: readonly (readonly string[])[] = [
@@ -122,8 +122,17 @@ const operationLayers: readonly (readonly string[])[] = [
   ['membership', 'trial'],
   ['install'],
   // The operations. Those of a later row build on those of an earlier one.
-  ['rolling', 'add-node', 'remove-node', 'stop-cluster', 'restore', ...standAlone],
-  ['all-at-once', 'backup', 'drain-node', 'start-cluster', 'create-cluster', 'replace-node', 'repair-node'],
+  ['rolling', 'add-node', 'remove-node', 'stop-cluster', 'restore', 'migrate-queues', ...standAlone],
+  [
+    'all-at-once',
+    'backup',
+    'drain-node',
+    'start-cluster',
+    'create-cluster',
+    'replace-node',
+    'repair-node',
+    'upgrade-via',
+  ],
   // The table of procedures, and the code that starts, resumes and aborts a run with it.
   ['runner'],
   // The entry points for commands: the files directly in `src/operations`.

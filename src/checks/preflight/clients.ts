@@ -29,8 +29,13 @@ export const declarations: Check = async (survey, options) => {
   if (from === undefined || to === undefined || via === undefined || seriesOf(from) === seriesOf(to)) return [];
   const ask = async ({ member }: MemberSurvey) => {
     // The check `deprecated-features` reports the refusals that a setting lifts.
-    const refused = await refusedDefinitions(member.node.api, (kind, object) =>
-      findNewRefusals(kind, object, { version: from }, { version: to }).filter(({ feature }) => feature === undefined),
+    const refused = await refusedDefinitions(
+      member.node.api,
+      (kind, object) =>
+        findNewRefusals(kind, object, { version: from }, { version: to }).filter(
+          ({ feature }) => feature === undefined,
+        ),
+      survey.isGoneByThen,
     );
     const hasMirroring = refused.some(({ rule }) => rule === 'mirroring');
     const gains = hasMirroring ? gainWarnings(await findMirroringPolicies(member.node.api, from)) : [];

@@ -89,14 +89,17 @@ export const deprecatedFeatures: Check = async (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   const [via] = answeringMembers(survey.members);
   if (from === undefined || to === undefined || via === undefined) return [];
-  const reported = await reportedFeatures(via.member);
-  if (reported === undefined) return [];
+  const isForecast = survey.isGoneByThen !== undefined;
+  const all = (await reportedFeatures(via.member)) ?? (isForecast ? [] : undefined);
+  if (all === undefined) return [];
+  const counts = (name: string | undefined) => !isForecast || name !== 'classic_queue_mirroring';
+  const reported = all.filter(({ names }) => counts(names?.[0]));
   const unreported = unreportedFeatures(from);
   // The check `ram-nodes` finds RAM nodes.
   const hidden = [...new Set([...unreported, ...unreportedFeatures(to)])].filter((name) => {
     const denial = deniedSince[name];
     if (denial === undefined || name === 'ram_node_type' || !entersSpan(denial, from, to)) return false;
-    return !isPermitted(name, survey) && !reported.some(({ names }) => names?.includes(name));
+    return counts(name) && !isPermitted(name, survey) && !reported.some(({ names }) => names?.includes(name));
   });
   const found = await Promise.all([
     ...reported.map((feature) => reportedFinding(feature, to, via, survey)),
@@ -127,7 +130,10 @@ async function reportedFinding(
       message: `${name} is in use: Debian's package of ${to} permits it, other builds deny it`,
     };
   }
-  if (name === 'classic_queue_mirroring') return denied(name, to, await mirroringRemedy(via));
+  if (name === 'classic_queue_mirroring') {
+    const inOneRun = commandToType('rolling-upgrade', ['plan'], { to, via: 'auto', 'migrate-queues': true });
+    return denied(name, to, `${await mirroringRemedy(via)}\nOr let the upgrade do this: ${inOneRun}`);
+  }
   return denied(
     name,
     to,
@@ -165,7 +171,7 @@ async function searchFor(
   survey: Survey,
 ): Promise<readonly RunFinding[]> {
   const [defined, logs] = await Promise.all([
-    featuresInDefinitions(via.member, to, features),
+    featuresInDefinitions(via.member, to, features, survey.isGoneByThen),
     askEach(answeringMembers(survey.members), searchLog),
   ]);
   const found: RunFinding[] = [];

@@ -17,6 +17,7 @@ import {
   type PackageTarget,
   rabbitVersion,
 } from '../../ssh/packages/package-manager.js';
+import type { ObjectFilter } from '../features.js';
 import { partitionHandlingOf, settingsOf } from '../tables/config-settings.js';
 import { distinctVersions } from '../versions.js';
 
@@ -81,6 +82,11 @@ export interface Survey {
   /** The authenticated user of the HTTP API. */
   readonly user: CurrentUser | undefined;
   readonly problems: readonly SurveyProblem<ClusterTopic>[];
+  /**
+   * Set if the checks judge a later hop. True for the mirrored queues and mirroring policies, which must be gone by then
+   * and have checks of their own.
+   */
+  readonly isGoneByThen?: ObjectFilter;
 }
 
 /** Returns the node's RABBITMQ_MNESIA_BASE, if it is not the packages' default. */

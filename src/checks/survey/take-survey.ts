@@ -70,7 +70,8 @@ async function surveyOf(member: Member, options: RunOptions): Promise<MemberSurv
   };
 }
 
-async function planPackages(
+/** Chooses the Erlang for a package, and lists the changes. Throws the errors of `chooseErlang`. */
+export async function planPackages(
   { node, packages }: Member,
   installed: InstalledPackages,
   candidate: string,

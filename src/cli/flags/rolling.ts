@@ -1,5 +1,5 @@
 import { UsageError } from '../../errors.js';
-import { likelyMeaning, parseDuration } from '../../quantities.js';
+import { likelyMeaning, parseDuration, plainVersion } from '../../quantities.js';
 import {
   type Arg,
   accumulates,
@@ -85,6 +85,10 @@ export const rollingFlags = {
 export const upgradeFlags = {
   to: rabbitctlOnly(versionOption("RabbitMQ version, or the package's exact version; omit it to list the versions")),
   erlang: rabbitctlOnly(versionOption('Erlang version, such as 27 or 27.3.4; without --to, upgrade only Erlang')),
+  via: rabbitctlOnly(parsedOption('versions on the way to --to, comma-separated; auto chooses them', parseVia)),
+  'migrate-queues': rabbitctlOnly(
+    flag('before the hop to 4.x, convert mirrored queues; keeps clients out of one virtual host at a time'),
+  ),
   'all-at-once': rabbitctlOnly(flag('stop all nodes, upgrade them and start them: one outage, no mixed versions')),
   'drain-queues': rabbitctlOnly(flag('with --all-at-once: first block publishers and wait until the queues are empty')),
   trial: rabbitctlOnly(flag('with plan: also boot the target version in isolation on each node, as a run does')),
@@ -109,8 +113,18 @@ export const upgradeFlags = {
   'allow-failed-trial': rabbitctlOnly(flag('continue even if the trial boot of the target version fails')),
   'allow-no-way-back': rabbitctlOnly(flag('continue even if node data cannot be saved for a rollback')),
   'allow-queued-messages': rabbitctlOnly(flag('with --drain-queues: continue even if messages remain in the queues')),
+  'allow-missing-messages': rabbitctlOnly(
+    flag('with --migrate-queues: continue even if messages expire, or exceed a length limit, while they move'),
+  ),
   'allow-ram-nodes': rabbitctlOnly(flag('continue even if the cluster has RAM nodes')),
 } as const;
+
+function parseVia(word: string, name: string): 'auto' | readonly string[] {
+  if (word === 'auto') return word;
+  const versions = word.split(',').map((version) => plainVersion(version.trim()));
+  if (versions.every((version) => /^(\d+:)?\d+\.\d+\.\d/.test(version))) return versions;
+  throw new UsageError(`--${name} takes auto, or full versions such as 3.13.7,4.2.5, not "${word}"`);
+}
 
 function actionArgument(): Arg<OperationAction> {
   return argument(

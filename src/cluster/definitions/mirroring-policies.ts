@@ -4,7 +4,7 @@
 import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
-import { listPolicies, type Policy, type PolicyKind } from '../../api/policies.js';
+import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../../api/policies.js';
 import { listQueues, type Queue } from '../../api/queues.js';
 import { patternMatches } from '../policies.js';
 import { hasKeys, withoutKeys } from './document.js';
@@ -142,6 +142,18 @@ export const gainWarnings = (found: readonly MirroringPolicy[]): readonly string
         `If only its ha-* keys are removed, the ${policyName(one)} can apply ${printJson(withoutKeys(one.policy.definition, /^ha-/))} to these quorum queues or streams, and a new limit deletes messages: ${someOf(one.gaining)}`,
     );
 
+/** Does what the commands of `commandsFor` do. Throws API errors. */
+export async function endMirroring(
+  api: ManagementApi,
+  { kind, vhost, policy, replacements }: MirroringPolicy,
+): Promise<void> {
+  for (const replacement of replacements.toReversed()) {
+    const { name, pattern, definition, 'apply-to': applyTo } = withDefaults(replacement);
+    await putPolicy(api, vhost, name, { pattern, definition, priority: policy.priority, 'apply-to': applyTo }, kind);
+  }
+  if (!replacements.some(({ name }) => name === policy.name)) await deletePolicy(api, vhost, policy.name, kind);
+}
+
 /** The policy for exchanges comes first, so that they are never without their keys. */
 function commandsFor({ kind, vhost, policy, replacements }: MirroringPolicy): readonly string[] {
   const writes = replacements.toReversed().map((replacement) => {
@@ -159,7 +171,8 @@ function commandsFor({ kind, vhost, policy, replacements }: MirroringPolicy): re
   return [...writes, removal];
 }
 
-const policyName = ({ kind, vhost, policy }: MirroringPolicy): string =>
+/** `policy ha in shop`. */
+export const policyName = ({ kind, vhost, policy }: MirroringPolicy): string =>
   `${kind === 'policies' ? 'policy' : 'operator policy'} ${policy.name} in ${vhost}`;
 
 const someOf = (names: readonly string[]): string =>

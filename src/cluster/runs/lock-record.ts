@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import { accountName } from '../../account.js';
 import { asRecord } from '../../api/shapes.js';
 import { changesMembers, mayBeStopped, type RunKind } from './run-kind.js';
+import type { PartOf } from './run-options.js';
 import type { StateName } from './state-name.js';
 
 /** The value of the global parameter `rabbitctl_lock`: the run, its owner and its progress. Holds no secrets. */
@@ -9,6 +10,7 @@ export interface LockRecord {
   readonly run: string;
   readonly kind: RunKind;
   readonly target?: string;
+  readonly partOf?: PartOf;
   /** Identifies the cluster: a lock imported with another cluster's definitions is ignored. */
   readonly members: readonly string[];
   readonly owner: { readonly user: string; readonly host: string; readonly pid: number };
@@ -29,6 +31,18 @@ export const heartbeatIntervalMs = 10_000;
 
 export const lockParameter = 'rabbitctl_lock';
 export const planParameter = 'rabbitctl_plan';
+const viaParameters = { lock: 'rabbitctl_via_lock', plan: 'rabbitctl_via_plan' };
+/** All locks and stored plans. They are not part of a cluster's definitions. */
+export const runParameters: ReadonlySet<string> = new Set([
+  lockParameter,
+  planParameter,
+  ...Object.values(viaParameters),
+]);
+
+/** An upgrade in several hops has its own lock, because each of its hops takes the usual one. */
+export const parametersOf = (kind: RunKind): { readonly lock: string; readonly plan: string } =>
+  kind === 'upgrade-via' ? viaParameters : { lock: lockParameter, plan: planParameter };
+
 /** The record of each open queue migration is a global parameter whose name starts like this. */
 export const migrationParameterPrefix = 'rabbitctl_migration_';
 

@@ -2,6 +2,7 @@
 export type RunKind =
   | 'upgrade'
   | 'upgrade-all-at-once'
+  | 'upgrade-via'
   | 'restart'
   | 'backup'
   | 'restore'
@@ -29,6 +30,7 @@ export type StopKind = 'stop-cluster' | 'start-cluster';
 export const commandOf: Readonly<Record<RunKind, string>> = {
   upgrade: 'rolling-upgrade',
   'upgrade-all-at-once': 'rolling-upgrade',
+  'upgrade-via': 'rolling-upgrade',
   restart: 'rolling-restart',
   backup: 'backup',
   restore: 'restore',

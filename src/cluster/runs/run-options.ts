@@ -35,6 +35,12 @@ export interface Hook {
   readonly where: 'local' | 'node';
 }
 
+/** The run with `--via` that started this run, and the number of its step, from 1. */
+export interface PartOf {
+  readonly run: string;
+  readonly step: number;
+}
+
 /** A part of a backup. */
 export type RestorePart = 'definitions' | 'configuration' | 'data';
 
@@ -45,6 +51,11 @@ export interface RunOptions {
   readonly target?: string;
   /** The Erlang for an upgrade or a new cluster: `27`, `27.3.4` or a package version. */
   readonly erlang?: string;
+  /** The versions on the way to `target`. `auto`: the newest package of each series that the way needs. */
+  readonly via?: 'auto' | readonly string[];
+  /** Convert the mirrored queues before the hop to 4.x. */
+  readonly migrateQueues?: boolean;
+  readonly partOf?: PartOf;
   /** Node names. Default: all members. */
   readonly nodes?: readonly string[];
   /** Ask for confirmation after this many nodes. */
@@ -81,6 +92,7 @@ export interface RunOptions {
   readonly migration?: Readonly<Partial<Record<'vhost' | 'pattern' | 'policy' | 'into', string | undefined>>> & {
     readonly drop?: readonly string[] | undefined;
     readonly 'skip-federation'?: boolean | undefined;
+    readonly mirrored?: boolean | undefined;
     readonly end?: 'finish' | 'return' | undefined;
   };
   /** Name of the new cluster. */

@@ -53,9 +53,13 @@ const migrationStates = [
   'federate',
 ] as const;
 
+/** States of an upgrade in several hops (docs/upgrade-via.md). The limit of `hop` and `migrate` is that of their checks. */
+const wayStates = ['hop', 'shovel-plugin', 'migrate', 'policies'] as const;
+
 /** States that occur once, before the first node or after the last. */
 export const clusterStates = [
   ...migrationStates,
+  ...wayStates,
   'stage',
   'trial',
   'export',
@@ -132,6 +136,10 @@ export const defaultTimeouts: Readonly<Record<StateName, number>> = {
   'clean-up': 60,
   copy: 60,
   federate: 60,
+  hop: 600,
+  'shovel-plugin': 300,
+  migrate: 600,
+  policies: 60,
   stage: 1800,
   trial: 900,
   export: 600,

@@ -2,16 +2,13 @@ import { onMachineOf } from '../../checks/preflight/all-at-once.js';
 import { initialProgress, type MemberSurvey, type Survey } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
-import { isUpgrade, type RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError, Locked } from '../../errors.js';
-import { type Engine, type RunConsole, runClusterState } from '../engine/engine.js';
+import { type Engine, runClusterState } from '../engine/engine.js';
 import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { nodeConditions, turnRunner } from '../engine/node-turn.js';
 import type { PlanResult, Procedure } from '../engine/procedure.js';
-import { readClusterLock } from '../lock/read-lock.js';
 import { allAtOnceChecks, makePlan } from '../preflight/preflight.js';
-import { runsOf } from '../records/journal.js';
 import { type NodePlan, nothingToDo } from '../records/plan.js';
 import { assertNoDowngrade, awaitCatchup, awaitRejoin, problemOf } from '../rolling/health-gates.js';
 import { hookAfter, hookBefore, rollingStatus } from '../rolling/procedure.js';
@@ -105,14 +102,6 @@ const gate: Action = {
     await context.wait(async () => (await problemOf(context.engine))?.message ?? true);
   },
 };
-
-/** Returns the kind of upgrade that `status`, `resume` and `abort` refer to. Throws the errors of `readClusterLock`. */
-export async function currentUpgradeKind({ cluster, stateDirectory }: RunConsole): Promise<RunKind> {
-  const { names, held } = await readClusterLock(cluster, 'upgrade-all-at-once');
-  if (held !== undefined) return isUpgrade(held.kind) ? held.kind : 'upgrade';
-  const kinds = runsOf(stateDirectory, cluster.name, names).map(({ plan }) => plan.options.kind);
-  return kinds.findLast(isUpgrade) ?? 'upgrade';
-}
 
 /** Plans the nodes in stop order. If any node needs the upgrade, all of them are stopped. */
 async function planAllAtOnce(cluster: Cluster, { members }: RunNodes, options: RunOptions): Promise<PlanResult> {

@@ -38,6 +38,8 @@ export interface Engine extends RunNodes {
    * last failure.
    */
   fromPeers<T>(member: Member, ask: (peer: Member) => Promise<T>): Promise<T>;
+  /** Lends the screen and the keyboard to another run, which is a part of this one. */
+  withConsole<T>(work: (console: RunConsole) => Promise<T>): Promise<T>;
 }
 
 /** A run's environment outside the cluster: the user, the screen and the local machine. */

@@ -38,14 +38,16 @@ export function openEngine(console: RunConsole, run: string, plan: Plan, { membe
     }
     display.show(event);
   };
-  const { kind, target } = plan.options;
+  const { kind, target, partOf } = plan.options;
   const record = {
     ...{ run, kind, members: plan.members, owner: thisOwner(), started: new Date(clock.now()).toISOString() },
     ...(target !== undefined && { target }),
+    ...(partOf !== undefined && { partOf }),
     up: plan.nodes.filter(({ wasUp }) => wasUp).map(({ name }) => name),
   };
   // Without node turns no node goes down, and one address, such as a load balancer's, is enough.
-  const lockMembers = plan.nodes.length > 0 ? members : members.map(({ name }) => ({ name, node: cluster }));
+  const stopsNodes = plan.nodes.length > 0 || kind === 'upgrade-via';
+  const lockMembers = stopsNodes ? members : members.map(({ name }) => ({ name, node: cluster }));
   const lock = new RunLock(lockMembers, record, clock);
   const lockOfKind = (): Engine['lock'] => {
     if (mayBeStopped(kind))
@@ -61,6 +63,8 @@ export function openEngine(console: RunConsole, run: string, plan: Plan, { membe
     readSecret: (prompt) => withRendererSuspended(display.renderer, () => console.readSecret(prompt)),
     file: (name) => join(journal().directory, name),
     fromPeers: (subject, ask) => firstAnswer(members, subject, ask),
+    withConsole: (work) =>
+      withRendererSuspended(display.renderer, () => work({ ...console, look: { ...console.look, isPart: true } })),
     close: () => {
       openedJournal?.close();
       display.close();
@@ -183,6 +187,11 @@ export class Stopwatch {
   /** Seconds spent waiting. Overlapping waits count once. */
   get waited(): number {
     return this.#waited / 1000;
+  }
+
+  /** Adds the seconds that a part of this run has waited. */
+  addWaited(seconds: number): void {
+    this.#waited += seconds * 1000;
   }
 
   async waiting<T>(work: () => Promise<T>): Promise<T> {

@@ -58,7 +58,7 @@ export interface ClusterProcedure extends Pick<Procedure, 'plan' | 'choose'> {
   readonly planAbort: (engine: Engine) => Promise<Abort>;
 }
 
-export type RunProgress = Pick<RunStatus, 'details' | 'queues'>;
+export type RunProgress = Pick<RunStatus, 'details' | 'queues' | 'steps'>;
 
 export interface ClosingWords {
   readonly message: string;
@@ -102,6 +102,8 @@ export interface NodeStatusInput {
 export interface PlanResult {
   readonly plan: Plan;
   readonly verdicts: readonly Verdict[];
+  /** The plan that a trial can try today, if it is not `plan`. */
+  readonly firstHop?: Plan;
 }
 
 export interface Rollback {

@@ -3,8 +3,9 @@ import { getGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { memberNames } from '../../cluster/discovery.js';
-import { type LockRecord, lockParameter, lockRecordOf, planParameter } from '../../cluster/runs/lock-record.js';
-import { mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
+import { type LockRecord, lockParameter, lockRecordOf, parametersOf } from '../../cluster/runs/lock-record.js';
+import { isUpgrade, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError, Unavailable } from '../../errors.js';
 import { discoverMembers } from '../nodes/open-run-nodes.js';
 import { mayBeUnreachable } from '../nodes/unreachable.js';
@@ -28,7 +29,7 @@ export async function readClusterLock(cluster: Cluster, kind: RunKind): Promise<
   if (cluster.awaitsInstall) return { names: cluster.nodes.map(({ name }) => name), held: undefined };
   if (!mayBeStopped(kind)) {
     const [value, members] = await Promise.all([
-      getGlobalParameter(cluster.api, lockParameter),
+      getGlobalParameter(cluster.api, parametersOf(kind).lock),
       cluster.members(),
     ]).catch((error) => rethrowWithStartHint(cluster, error));
     const names = members.map(({ name }) => name);
@@ -44,6 +45,17 @@ export async function readClusterLock(cluster: Cluster, kind: RunKind): Promise<
     if (!mayBeUnreachable(error)) throw error;
     return { names, held: undefined };
   }
+}
+
+/**
+ * Returns the lock that keeps a new run out, if any. Between its steps, an upgrade in several hops keeps out only other
+ * upgrades: the remedy for a blocked hop may be a restart or a migration. Throws like `readClusterLock`.
+ */
+export async function readBlockingLock(cluster: Cluster, { kind }: RunOptions): Promise<LockRecord | undefined> {
+  const { held } = await readClusterLock(cluster, kind);
+  if (held !== undefined) return held;
+  if (kind === 'upgrade-via') return (await readClusterLock(cluster, 'upgrade')).held;
+  return isUpgrade(kind) ? (await readClusterLock(cluster, 'upgrade-via')).held : undefined;
 }
 
 /** During an outage the machines have the current lock. Their files do not count if the cluster has no such run. */
@@ -95,7 +107,9 @@ export async function readStoredPlan(cluster: Cluster, held: LockRecord): Promis
     const onMachines = await readOutagePlan(members, held.run);
     if (onMachines !== undefined) return onMachines;
   }
-  const plan = asRecord(await getGlobalParameter(cluster.api, planParameter)) as unknown as Partial<PlanParameter>;
+  const plan = asRecord(
+    await getGlobalParameter(cluster.api, parametersOf(held.kind).plan),
+  ) as unknown as Partial<PlanParameter>;
   const isOfRun = plan.run === undefined || plan.run === held.run;
   if (isOfRun && Array.isArray(plan.nodes) && plan.options !== undefined) return plan as Plan;
   return {

@@ -6,9 +6,8 @@ import {
   describeLockHolder,
   heartbeatIntervalMs,
   type LockRecord,
-  lockParameter,
   lockRecordOf,
-  planParameter,
+  parametersOf,
 } from '../../cluster/runs/lock-record.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
@@ -32,6 +31,7 @@ export class RunLock {
   readonly #members: readonly LockMember[];
   readonly #names: readonly string[];
   readonly #clock: Clock;
+  readonly #parameters: ReturnType<typeof parametersOf>;
   #record: LockRecord;
   #stopBeating: () => void = () => {};
   /** Heartbeats and announcements must not overtake each other. */
@@ -41,12 +41,13 @@ export class RunLock {
     this.#members = members;
     this.#names = members.map(({ name }) => name);
     this.#clock = clock;
+    this.#parameters = parametersOf(record.kind);
     this.#record = { ...record, beat: 0, heartbeat: '', paused: false };
   }
 
   /** Returns the lock record, or undefined if there is none for this cluster. Throws if no member answers. */
   read(): Promise<LockRecord | undefined> {
-    return this.#ask(async (api) => lockRecordOf(await getGlobalParameter(api, lockParameter), this.#names));
+    return this.#ask(async (api) => lockRecordOf(await getGlobalParameter(api, this.#parameters.lock), this.#names));
   }
 
   /**
@@ -61,7 +62,7 @@ export class RunLock {
     await this.check();
     const { baseline: _, ...rest } = plan;
     const storedPlan: PlanParameter = { ...rest, run: this.#record.run };
-    await this.#ask((api) => putGlobalParameter(api, planParameter, storedPlan));
+    await this.#ask((api) => putGlobalParameter(api, this.#parameters.plan, storedPlan));
     this.#stopBeating = this.#clock.every(
       heartbeatIntervalMs,
       () => void this.#write({}).catch((error) => this.#missed(error)),
@@ -106,8 +107,8 @@ export class RunLock {
     await this.#writing;
     await this.check();
     await this.#ask(async (api) => {
-      await deleteGlobalParameter(api, lockParameter);
-      await deleteGlobalParameter(api, planParameter);
+      await deleteGlobalParameter(api, this.#parameters.lock);
+      await deleteGlobalParameter(api, this.#parameters.plan);
     });
   }
 
@@ -127,7 +128,7 @@ export class RunLock {
     const record = this.#record;
     const put = async (api: ManagementApi) => {
       if (!taken) await this.#demandOurs(api);
-      await putGlobalParameter(api, lockParameter, record);
+      await putGlobalParameter(api, this.#parameters.lock, record);
     };
     const written = this.#writing.then(() => this.#ask(put));
     this.#writing = written.catch(() => undefined);
@@ -135,7 +136,7 @@ export class RunLock {
   }
 
   async #demandOurs(api: ManagementApi): Promise<void> {
-    const held = lockRecordOf(await getGlobalParameter(api, lockParameter), this.#names);
+    const held = lockRecordOf(await getGlobalParameter(api, this.#parameters.lock), this.#names);
     const { run, owner } = this.#record;
     if (held?.run === run && held.owner.pid === owner.pid && held.owner.host === owner.host) return;
     if (held !== undefined) throw lockedBy(held);
@@ -169,7 +170,7 @@ export class RunLock {
 
 /** Returns the error for a lock that another run holds. */
 export function lockedBy(held: LockRecord): Locked {
-  const command = commandOf[held.kind] ?? held.kind;
+  const command = held.partOf === undefined ? (commandOf[held.kind] ?? held.kind) : commandOf['upgrade-via'];
   const title = held.target === undefined ? command : `${command} to ${held.target}`;
   const takeOver = commandToType(command, ['resume'], { 'take-over': true });
   return new Locked(`${title} ${held.run} has locked this cluster: ${describeLockHolder(held)}`, {

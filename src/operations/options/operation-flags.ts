@@ -1,11 +1,13 @@
 import { resolve } from 'node:path';
 import { commandToType } from '../../advice.js';
+import { compareVersions } from '../../cluster/capabilities.js';
 import type { RunKind, StopKind } from '../../cluster/runs/run-kind.js';
 import { type Hook, type Override, overrides, type RunOptions } from '../../cluster/runs/run-options.js';
 import { defaultTimeouts, type StateName } from '../../cluster/runs/state-name.js';
 import { UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
 import type { CommandTemplates } from '../../ssh/packages/command.js';
+import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 
 /** The subcommands of every operation. */
 export const actions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;
@@ -15,6 +17,8 @@ export type Action = (typeof actions)[number];
 export interface OperationFlags {
   readonly to?: string | undefined;
   readonly erlang?: string | undefined;
+  readonly via?: RunOptions['via'];
+  readonly 'migrate-queues'?: boolean;
   readonly nodes: readonly string[] | undefined;
   readonly canary: number | undefined;
   readonly soak: number | undefined;
@@ -106,10 +110,12 @@ export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
   if (flags.trial && flags['skip-trial']) throw new UsageError('--trial and --skip-trial cannot be used together');
   checkAllAtOnce(flags);
   checkErlang(flags);
+  const via = viaOf(flags);
   const commands = commandsOf(kind, flags);
   const hook = (argv: readonly string[] | undefined): Hook | undefined => argv && { argv, where: flags['hook-on'] };
   return {
-    kind: flags['all-at-once'] ? 'upgrade-all-at-once' : kind,
+    kind: via !== undefined ? 'upgrade-via' : flags['all-at-once'] ? 'upgrade-all-at-once' : kind,
+    ...(via !== undefined && { via, migrateQueues: flags['migrate-queues'] === true }),
     ...(flags['drain-queues'] === true && { drainQueues: true }),
     ...definedFields({
       target: flags.to,
@@ -152,6 +158,30 @@ function checkErlang({ erlang, packages }: OperationFlags): void {
       hint: 'With --packages command, omit --erlang and let your --install-command install Erlang.',
     });
   }
+}
+
+/** `--migrate-queues` alone makes a way with one hop. */
+function viaOf(flags: OperationFlags): RunOptions['via'] {
+  const via = flags.via ?? (flags['migrate-queues'] ? [] : undefined);
+  if (via === undefined) return undefined;
+  const option = flags.via === undefined ? '--migrate-queues' : '--via';
+  if (!flags.to) throw new UsageError(`${option} needs --to, the version at the end of the way`);
+  const conflicts = [
+    flags.nodes !== undefined && '--nodes: all nodes must finish a hop before the next step',
+    flags['all-at-once'] && '--all-at-once: run one such upgrade for each hop',
+    flags['feature-flags'] === 'leave' && '--feature-flags leave: each hop needs the flags of the version before it',
+  ];
+  const conflict = conflicts.find(Boolean);
+  if (conflict) throw new UsageError(`${option} cannot be used with ${conflict}`);
+  const versions = [...(via === 'auto' ? [] : via), flags.to].map(rabbitVersion);
+  if (versions.slice(1).some((version, index) => compareVersions(versions[index] ?? '', version) >= 0))
+    throw new UsageError('--via takes versions in rising order, all below that of --to');
+  if (via === 'auto' && flags.packages === 'command') {
+    throw new UsageError('--via auto needs apt or dnf to list the versions', {
+      hint: 'With --packages command, name them: --via 3.13.7,4.2.5',
+    });
+  }
+  return via;
 }
 
 function checkAllAtOnce(flags: OperationFlags): void {

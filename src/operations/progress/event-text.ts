@@ -84,21 +84,19 @@ export type RunEndedEvent = Extract<RunEvent, { event: 'ended' }>;
 
 export interface EndedFacts {
   readonly commands: RunCommands;
+  readonly isPart?: boolean;
   /** The current state of each half-done node. */
   readonly states: ReadonlyMap<string, StateName>;
 }
 
 /** Returns a run's final summary: outcome, state of each node, next steps and duration. */
 export function endedText(ended: RunEndedEvent, facts: EndedFacts): string {
-  return paragraphs(
-    [folded(headline(ended)), progressLines(ended, facts.states)],
-    closingParagraphs(ended, facts.commands),
-  );
+  return paragraphs([folded(headline(ended)), progressLines(ended, facts.states)], closingParagraphs(ended, facts));
 }
 
 /** Like `endedText` without the nodes, which are already shown above it. */
-export function endedTextBelowNodes(ended: RunEndedEvent, { commands }: EndedFacts): string {
-  return paragraphs([folded(headline(ended))], closingParagraphs(ended, commands));
+export function endedTextBelowNodes(ended: RunEndedEvent, facts: EndedFacts): string {
+  return paragraphs([folded(headline(ended))], closingParagraphs(ended, facts));
 }
 
 function headline({ outcome, reason, node, message }: RunEndedEvent): string {
@@ -145,10 +143,10 @@ const progressLabels: Readonly<Record<NodeProgress, string>> = {
   'to-do': 'untouched',
 };
 
-const closingParagraphs = (ended: RunEndedEvent, commands: RunCommands): readonly string[] => [
+const closingParagraphs = (ended: RunEndedEvent, { commands, isPart }: EndedFacts): readonly string[] => [
   ...(ended.afterwards === undefined ? [] : [paragraph(afterwardsText(ended.afterwards, 'now'))]),
   ...(ended.hint === undefined ? [] : [folded(ended.hint)]),
-  ...(ended.outcome === 'paused' ? [nextStepsText(commands)] : []),
+  ...(ended.outcome === 'paused' && !isPart ? [nextStepsText(commands)] : []),
   ...(ended.seconds > 0 ? [durationText(ended)] : []),
 ];
 

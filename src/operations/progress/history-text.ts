@@ -1,8 +1,10 @@
+import type { PartOf } from '../../cluster/runs/run-options.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
 import type { Package } from '../../ssh/packages/package-manager.js';
 import type { RunEvent } from '../records/event.js';
 import type { RecordedRun } from '../records/journal.js';
+import { stepTitle, type Way } from '../records/way.js';
 import type { RunEndedEvent } from './event-text.js';
 import { type Json, plainJson } from './plain-json.js';
 import { changesText, packageChanges, packagesText, runTitle } from './words.js';
@@ -28,7 +30,7 @@ function row({ run, plan, events }: RecordedRun): readonly Json[] {
   const { kind, target } = plan.options;
   const last = splitSessions(events).at(-1)?.ended;
   const done = new Set(events.flatMap((event) => (event.event === 'node-done' ? [event.node] : [])));
-  const seconds = splitSessions(events).reduce((sum, session) => sum + session.seconds, 0);
+  const seconds = totalSeconds(splitSessions(events));
   return [
     ...[run, events[0]?.time ?? '', kind, plan.cluster, target ?? ''],
     ...[last?.outcome ?? 'unfinished', last?.reason ?? ''],
@@ -72,6 +74,18 @@ export interface RunReport {
   readonly nodes: readonly NodeReport[];
   /** Warnings and overridden blockers, as `TIME NODE: TEXT`. */
   readonly warnings: readonly string[];
+  /** The upgrade in several hops that started this run. */
+  readonly partOf?: PartOf;
+  /** The runs that this run started on this machine. */
+  readonly parts?: readonly PartReport[];
+}
+
+interface PartReport {
+  readonly run: string;
+  readonly step: number;
+  readonly title: string;
+  readonly outcome: string;
+  readonly seconds: number;
 }
 
 export interface NodeReport {
@@ -90,8 +104,8 @@ export interface StateReport {
   readonly waited?: number;
 }
 
-/** Builds a run's report from its journal. */
-export function runReport({ run, plan, events }: RecordedRun): RunReport {
+/** Builds a run's report from its journal. `others` are searched for its parts. */
+export function runReport({ run, plan, events }: RecordedRun, others: readonly RecordedRun[] = []): RunReport {
   const states = statesOf(events);
   const nodes = plan.nodes.map(({ name }): NodeReport => {
     const packages = (when: 'before' | 'after') =>
@@ -108,8 +122,30 @@ export function runReport({ run, plan, events }: RecordedRun): RunReport {
   return {
     ...{ version: 1, run, title: runTitle({ ...plan.options, cluster: plan.cluster }) },
     ...{ sittings: splitSessions(events), cluster: states.get('') ?? [], nodes, warnings: warningsOf(events) },
+    ...(plan.options.partOf !== undefined && { partOf: plan.options.partOf }),
+    ...(plan.way !== undefined && { parts: partsOf(run, plan.way, others) }),
   };
 }
+
+const partsOf = (whole: string, { steps }: Way, runs: readonly RecordedRun[]): readonly PartReport[] =>
+  runs.flatMap(
+    ({
+      run,
+      plan: {
+        options: { partOf },
+      },
+      events,
+    }) => {
+      const step = partOf?.run === whole ? steps[partOf.step - 1] : undefined;
+      if (partOf === undefined || step === undefined) return [];
+      const sessions = splitSessions(events);
+      const outcome = sessions.at(-1)?.ended?.outcome ?? 'unfinished';
+      return [{ run, step: partOf.step, title: stepTitle(step), outcome, seconds: totalSeconds(sessions) }];
+    },
+  );
+
+const totalSeconds = (sessions: readonly RunSession[]): number =>
+  sessions.reduce((sum, { seconds }) => sum + seconds, 0);
 
 /** Returns the report as JSON. */
 export const runReportJson = (report: RunReport): Json => plainJson(report);
@@ -117,7 +153,11 @@ export const runReportJson = (report: RunReport): Json => plainJson(report);
 /** Returns the report as text. */
 export function runReportText(report: RunReport): string {
   const paragraphs = [
-    [`${report.title}, run ${report.run}`, ...report.sittings.map(sessionText)],
+    [
+      `${report.title}, run ${report.run}${report.partOf ? `, step ${report.partOf.step} of run ${report.partOf.run}` : ''}`,
+      ...report.sittings.map(sessionText),
+    ],
+    ...(report.parts?.length ? [['its runs on this machine', ...report.parts.map(partText)]] : []),
     ...report.nodes.map(nodeText),
     ...(report.cluster.length > 0 ? [['cluster-wide steps', ...report.cluster.map(stateText)]] : []),
     ...(report.warnings.length > 0 ? [['warnings', ...report.warnings.map((text) => `  ${text}`)]] : []),
@@ -155,6 +195,9 @@ function sessionText({ started, ended, seconds }: RunSession): string {
     ended === undefined ? 'no end was recorded' : [ended.outcome, ended.reason].filter(Boolean).join(', ');
   return `  ${localTime(started)}  ${outcome}, ${duration(seconds)}${ended === undefined ? '' : `: ${ended.message}`}`;
 }
+
+const partText = ({ run, step, title, outcome, seconds }: PartReport): string =>
+  `  ${run}  step ${step}, ${title}: ${outcome}, ${duration(seconds)}`;
 
 function nodeText({ name, done, states, before, after }: NodeReport): readonly string[] {
   if (states.length === 0) return [`${name}  ${done ? 'already done' : 'untouched'}`];

@@ -35,6 +35,8 @@ export interface DisplayStyle {
   shorten(text: string, columns: number): string;
   /** The full command lines to resume, abort and inspect the run. */
   readonly commands: RunCommands;
+  /** The run is a part of another, which prints these commands. */
+  readonly isPart?: boolean;
 }
 
 export interface RunCommands {
@@ -105,8 +107,7 @@ function linesRenderer(screen: Screen, look: DisplayStyle): Renderer {
       if (event.event === 'waiting' && repeats(event)) return;
       print(eventLines(event, board, look, paint));
       if (event.event === 'state-done') waits.delete(`${event.node ?? ''} ${event.state}`);
-      if (event.event === 'ended')
-        print(['', ...safeLines(endedText(event, { commands: look.commands, states: board.states }), look)]);
+      if (event.event === 'ended') print(['', ...safeLines(endedText(event, { ...look, states: board.states }), look)]);
     },
     suspend: () => {},
     resume: () => {},
@@ -168,7 +169,7 @@ class LiveView implements Renderer {
     this.#leave(Number.POSITIVE_INFINITY);
     this.#state = 'closed';
     if (ended === undefined) return;
-    const facts = { commands: this.look.commands, states: this.#board.states };
+    const facts = { ...this.look, states: this.#board.states };
     this.screen.write(['', ...safeLines(endedTextBelowNodes(ended, facts), this.look), ''].join('\r\n'));
   }
 

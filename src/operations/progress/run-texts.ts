@@ -39,6 +39,17 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
     question: ({ nodes, cluster }) =>
       `Stop and upgrade ${counted(nodes.length, 'node')} of ${cluster}, all at once? The cluster will be unavailable to clients.`,
   },
+  'upgrade-via': {
+    ...rolling('Upgrade'),
+    course: (options) =>
+      `Each hop is a run of its own. It checks the cluster again${options.trial ? ' and tries its version in isolation' : ''}, and a new blocker pauses the upgrade before the hop changes a node. Each node in turn: ${turnText({ ...options, kind: 'upgrade' })} Your confirmation covers all steps.`,
+    question: ({ cluster, options, way }) => {
+      const outages = way?.steps.filter(({ state }) => state === 'migrate').length ?? 0;
+      const closing =
+        outages === 0 ? '' : ` The clients of ${counted(outages, 'virtual host')} will be kept out for a while.`;
+      return `Take ${counted(way?.steps.length ?? 0, 'step')} to upgrade ${cluster} to ${options.target}?${closing}`;
+    },
+  },
   restart: rolling('Restart'),
   backup: {
     course: (options) =>

@@ -37,6 +37,9 @@ export interface RunStatus {
   /** The progress of a run without node turns, as lines of text. */
   readonly details?: readonly string[];
   readonly queues?: readonly QueueStatus[];
+  /** For an upgrade in several hops: its steps, and the run of the current step if that is open. */
+  readonly steps?: readonly StepStatus[];
+  readonly part?: RunStatus;
   /** The run's custom commands run on the operator's machine. Not part of the JSON. */
   readonly hasLocalCommands?: boolean;
 }
@@ -46,6 +49,13 @@ export interface RunStatus {
  * elsewhere or its lock was removed. `status` suggests commands accordingly, and `resume` enforces it.
  */
 export type Claim = 'ours' | 'take-over' | 'gone';
+
+export interface StepStatus {
+  readonly state: StateName;
+  readonly title: string;
+  /** Absent if the cluster does not show it. */
+  readonly standing?: NodeProgress;
+}
 
 /** A queue that holds messages of `queue` during a migration. */
 export interface QueueStatus {
@@ -73,21 +83,26 @@ export interface NodeStatus {
 }
 
 /** Returns the status as JSON (docs/runs.md), versioned by `version`. */
-export const statusJson = ({ hasLocalCommands: _, ...status }: RunStatus): Json => plainJson({ version: 1, ...status });
+export const statusJson = ({ hasLocalCommands: _, part, ...status }: RunStatus): Json =>
+  plainJson({ version: 1, ...status, part: part && statusJson(part) });
 
 /** Returns the status as text, with the possible next steps. */
 export function statusText(status: RunStatus, commands: RunCommands): string {
-  const paragraphs = [
-    [headline(status), ...owner(status), ...stateLines(status)],
-    status.details ?? table(status),
-    ...status.nodes.flatMap((node) => rollbackText(node, status)),
-    nextText(status, commands),
-  ];
-  return paragraphs
+  return [...statusParagraphs(status), nextText(status, commands)]
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.join('\n'))
     .join('\n\n');
 }
+
+const statusParagraphs = (status: RunStatus): readonly (readonly string[])[] => [
+  [headline(status), ...owner(status), ...stateLines(status)],
+  status.steps?.map(stepLine) ?? status.details ?? table(status),
+  ...status.nodes.flatMap((node) => rollbackText(node, status)),
+  ...(status.part === undefined ? [] : statusParagraphs(status.part)),
+];
+
+const stepLine = ({ title, standing }: StepStatus, index: number): string =>
+  `  ${`${index + 1}.`.padEnd(3)} ${(standing === undefined ? 'unknown' : progressLabels[standing]).padEnd(8)}  ${title}`;
 
 const headline = (status: RunStatus): string => `${runTitle(status)}, run ${status.run}`;
 
@@ -157,7 +172,9 @@ function nextText(status: RunStatus, { resume, abort }: RunCommands): readonly s
   const takeOverFlag = claim === 'take-over' ? ' --take-over' : '';
   // A run that never stored its plan cannot be resumed.
   return [
-    ...(nodes.length === 0 && status.details === undefined ? [] : [`To resume:  ${resume}${takeOverFlag}`]),
+    ...(nodes.length === 0 && (status.details ?? status.steps) === undefined
+      ? []
+      : [`To resume:  ${resume}${takeOverFlag}`]),
     `To abort:   ${abort}${takeOverFlag}`,
   ];
 }

@@ -1,4 +1,4 @@
-import { commandOf, isUpgrade, type RunKind } from '../../cluster/runs/run-kind.js';
+import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { counted } from '../../format/prose.js';
 import { isErlangPackage } from '../../ssh/packages/erlang-packages.js';
@@ -49,6 +49,10 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   'clean-up': 'removing temporary objects',
   copy: 'creating the new virtual host with converted definitions',
   federate: 'linking the new queues to the old ones',
+  hop: 'checking the cluster, and upgrading it to the next version',
+  'shovel-plugin': 'enabling the shovel plugin on every node',
+  migrate: 'checking a virtual host, and converting its mirrored queues',
+  policies: 'ending the mirroring in the old policies',
   stage: 'downloading packages on all hosts',
   trial: 'booting the new version in isolation on all hosts',
   export: 'exporting definitions',
@@ -80,7 +84,9 @@ export function runTitle(run: {
   erlang?: string | undefined;
 }): string {
   const command = `${commandOf[run.kind] ?? run.kind}${run.kind === 'upgrade-all-at-once' ? ' --all-at-once' : ''}`;
-  const goal = [run.target, isUpgrade(run.kind) && run.erlang && `Erlang ${run.erlang}`].filter(Boolean).join(' with ');
+  const goal = [run.target, commandOf[run.kind] === commandOf.upgrade && run.erlang && `Erlang ${run.erlang}`]
+    .filter(Boolean)
+    .join(' with ');
   return `${command} of ${run.cluster}${goal && ` to ${goal}`}`;
 }
 

@@ -88,6 +88,8 @@ export interface RunResult {
   readonly message: string;
   readonly hint?: string;
   readonly afterwards?: FaultTolerance;
+  /** Seconds spent waiting for the cluster, if the run has started. */
+  readonly waited?: number;
   /** The error that stopped the run, if any. */
   readonly error?: CliError;
 }

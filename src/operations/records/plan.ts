@@ -10,6 +10,7 @@ import {
   type Package,
   type PackageChange,
 } from '../../ssh/packages/package-manager.js';
+import type { Way } from './way.js';
 
 /** The plan for one node. */
 export interface NodePlan {
@@ -74,6 +75,8 @@ export interface Plan {
   readonly replicasMissing?: number;
   /** For migrate-queues: the confirmed work, as JSON text that keeps large numbers exact. */
   readonly task?: string;
+  /** For an upgrade in several hops. */
+  readonly way?: Way;
   /** Extra lines shown before the confirmation prompt. */
   readonly details?: readonly string[];
 }

@@ -26,7 +26,7 @@ import {
   requireDefinitions,
 } from '../../cluster/definitions/read-definitions.js';
 import { fitsLogin } from '../../cluster/password-hash.js';
-import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
+import { runParameters } from '../../cluster/runs/lock-record.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { hasMigration, withoutMigration } from '../../cluster/runs/migration-objects.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -98,7 +98,7 @@ async function versionVerdicts(
 }
 
 /** The run's lock does not count as a definition. */
-const readOptions = { without: new Set([lockParameter, planParameter]) };
+const readOptions = { without: runParameters };
 
 export interface BackupDefinitions extends PlacedDefinitions {
   readonly source: DefinitionsSource;

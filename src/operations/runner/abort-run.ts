@@ -55,7 +55,7 @@ export async function abortRun(
   }
 }
 
-async function planAbort(engine: Engine, takeOver: boolean): Promise<Abort> {
+export async function planAbort(engine: Engine, takeOver: boolean): Promise<Abort> {
   const procedure = procedureOf(engine.plan.options.kind);
   if (hasTurns(procedure)) return planNodeRollbacks(engine, procedure, takeOver);
   if (isPlanMissing(engine.plan)) return { lines: [], go: async () => ({ message: 'it had changed nothing' }) };
@@ -110,7 +110,7 @@ async function describeService({ members, plan }: Engine, planned: readonly stri
   return `${planned.length === 0 ? '' : `${describe(planned)}; `}not checked: ${names.join(', ')}`;
 }
 
-async function rollBackAndRelease(engine: Engine, abort: Abort, takeOver: boolean): Promise<number> {
+export async function rollBackAndRelease(engine: Engine, abort: Abort, takeOver: boolean): Promise<number> {
   try {
     const { nodes = {}, ...words } = await abort.go();
     engine.emit({ event: 'state', state: 'release' });

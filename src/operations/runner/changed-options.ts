@@ -25,6 +25,7 @@ const fixedOptions: Partial<OperationFlags> = {
   ...{ 'start-command': undefined, 'version-command': undefined, 'commands-on': 'node', hold: false },
   ...{ 'parallel-stage': 5, 'feature-flags': 'ask', khepri: false, 'sync-mirrors': false, 'with-replicas': false },
   ...{ trial: false, 'skip-trial': false, 'all-at-once': false, 'drain-queues': false },
+  ...{ via: undefined, 'migrate-queues': false },
 };
 
 /** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */
@@ -41,9 +42,11 @@ export const fixedOptionsIn = (flags: Partial<OperationFlags>): readonly string[
 export function withChangedOptions(plan: Plan, events: readonly RunEvent[], changed: ChangedOptions): Plan {
   const { options } = plan;
   const timeouts = events.map((event) => (event.event === 'note' ? event.timeouts : undefined));
-  const overrides = events.flatMap((event) =>
+  const journaled = events.flatMap((event) =>
     event.event === 'override' && event.queues === undefined ? [event.override as Override] : [],
   );
+  // What an earlier `resume` allowed for one hop must not cover the later ones. The run of that hop has kept it.
+  const overrides = plan.way?.overrides ?? [...options.overrides, ...journaled];
   const accepted = events.flatMap((event) => (event.event === 'override' ? (event.queues ?? []) : []));
   const gone = accepted.map(({ vhost, name }) => `${vhost}\0${name}`);
   return {
@@ -52,7 +55,7 @@ export function withChangedOptions(plan: Plan, events: readonly RunEvent[], chan
     options: {
       ...options,
       timeouts: Object.assign({}, options.timeouts, ...timeouts, changed.timeouts) as RunOptions['timeouts'],
-      overrides: [...new Set([...options.overrides, ...overrides, ...changed.overrides])],
+      overrides: [...new Set([...overrides, ...changed.overrides])],
     },
   };
 }

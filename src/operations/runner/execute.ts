@@ -27,7 +27,7 @@ export async function execute(engine: Engine, resumed: boolean): Promise<RunResu
   const { seconds, waited, asleep } = engine.stopwatch;
   const nodes = Object.fromEntries(progress);
   emit({ event: 'ended', ...fields, nodes, seconds, waited, ...(asleep > 0 && { asleep }) });
-  return ended;
+  return { ...ended, waited };
 }
 
 async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>, resumed: boolean): Promise<RunResult> {

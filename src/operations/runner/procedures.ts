@@ -15,10 +15,13 @@ import { declareShardedQueue } from '../sharded-queue/declare.js';
 import { deleteShardedQueue } from '../sharded-queue/delete.js';
 import { startCluster } from '../start-cluster/procedure.js';
 import { stopCluster } from '../stop-cluster/procedure.js';
+import { upgradeVia } from '../upgrade-via/procedure.js';
 
 const procedures: Readonly<Record<RunKind, Procedure | ClusterProcedure>> = {
   upgrade: rolling,
   'upgrade-all-at-once': allAtOnce,
+  // Its parts are runs of the other kinds, so they need this table.
+  'upgrade-via': upgradeVia(() => import('./part-runs.js')),
   restart: rolling,
   backup,
   restore,

@@ -4,8 +4,8 @@ import {
   heartbeatIntervalMs,
   isDeadHere,
   type LockRecord,
-  lockParameter,
   lockRecordOf,
+  parametersOf,
 } from '../../cluster/runs/lock-record.js';
 import { commandOf, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -126,7 +126,7 @@ async function assertOwnerGone(
   const now =
     held.kind === 'upgrade-all-at-once'
       ? (await readClusterLock(cluster, held.kind)).held
-      : lockRecordOf(await getGlobalParameter(cluster.api, lockParameter), names);
+      : lockRecordOf(await getGlobalParameter(cluster.api, parametersOf(held.kind).lock), names);
   if (now === undefined || now.beat === held.beat) return;
   throw new Locked(`run ${held.run} is still active: ${held.owner.user} on ${held.owner.host} is running it`, {
     hint: 'Stop that process first (it pauses at a resumable point), then take over.',

@@ -5,9 +5,9 @@ import type { RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import { isPlanMissing } from '../lock/run-lock.js';
 import { openRunNodes } from '../nodes/open-run-nodes.js';
-import { exitCodeOf } from '../records/event.js';
+import { exitCodeOf, type RunResult } from '../records/event.js';
 import type { Plan } from '../records/plan.js';
-import { journalChangedOptions, nothingChanged } from './changed-options.js';
+import { type ChangedOptions, journalChangedOptions, nothingChanged } from './changed-options.js';
 import { execute } from './execute.js';
 import { lockMachine } from './lock-machine.js';
 import { confirmPrograms, findResumableRun, notePrograms, type ResumableRun } from './resumable-run.js';
@@ -28,21 +28,30 @@ export async function resumeRun(
   try {
     const found = await findResumableRun(console, kind, takeOver, changed, adopted);
     assertPlanStored(found, takeOver);
-    // Scripts resume without --yes.
-    if (console.person && !(await confirmPrograms(console, found))) return exitCodeOf({ outcome: 'paused' }, false);
-    const { run, plan } = found;
-    const runNodes = await openRunNodes(console.cluster, plan.options);
-    const engine = openEngine(console, run, plan, runNodes);
-    try {
-      await engine.lock.take(plan);
-      notePrograms(engine, found);
-      journalChangedOptions(engine, changed);
-      return exitCodeOf(await execute(engine, true), console.detailedExitCodes);
-    } finally {
-      engine.close();
-    }
+    return exitCodeOf(await continueRun(console, found, changed), console.detailedExitCodes);
   } finally {
     machineLock.release();
+  }
+}
+
+/** Takes the lock of a run whose owner is gone, and executes the rest of its plan. Throws Locked. */
+export async function continueRun(
+  console: RunConsole,
+  found: ResumableRun,
+  changed: ChangedOptions,
+): Promise<RunResult> {
+  // Scripts resume without --yes.
+  if (console.person && !(await confirmPrograms(console, found)))
+    return { outcome: 'paused', message: 'the programs of the stored plan were not allowed' };
+  const { run, plan } = found;
+  const engine = openEngine(console, run, plan, await openRunNodes(console.cluster, plan.options));
+  try {
+    await engine.lock.take(plan);
+    notePrograms(engine, found);
+    journalChangedOptions(engine, changed);
+    return await execute(engine, true);
+  } finally {
+    engine.close();
   }
 }
 

@@ -8,7 +8,7 @@ import { counted } from '../../format/prose.js';
 import type { RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import type { PlanResult } from '../engine/procedure.js';
-import { readClusterLock } from '../lock/read-lock.js';
+import { readBlockingLock } from '../lock/read-lock.js';
 import { lockedBy } from '../lock/run-lock.js';
 import { openRunNodes } from '../nodes/open-run-nodes.js';
 import { blockersIn, planJson, planText } from '../progress/plan-text.js';
@@ -34,10 +34,11 @@ export async function startRun(console: RunConsole, options: RunOptions): Promis
   const machineLock = await lockMachine(console, options.kind);
   try {
     // Check the lock before the survey: a node that another run took out of service is not a fault to repair.
-    const { held } = await readClusterLock(cluster, options.kind);
+    const held = await readBlockingLock(cluster, options);
     if (held !== undefined) throw lockedBy(held);
     const procedure = procedureOf(options.kind);
-    const { plan, verdicts: found } = await procedure.plan(cluster, runNodes, options);
+    const planned = await procedure.plan(cluster, runNodes, options);
+    const { plan, verdicts: found } = planned;
     const earlier = [
       ...leftoverHoldWarnings(stateDirectory, plan),
       ...(await checkReplacementIsNew(stateDirectory, cluster, plan)),
@@ -47,28 +48,39 @@ export async function startRun(console: RunConsole, options: RunOptions): Promis
     const early = earlyResult(plan, verdicts);
     if (early?.outcome === 'blocked' && options.trial === true) {
       // This run never reaches the state `trial`, and the plan should show every blocker.
-      const tried = await withTrial(console, runNodes, { plan, verdicts });
+      const tried = await withTrial(console, runNodes, { ...planned, verdicts });
       return endWithoutRunning(console, run, tried.plan, tried.verdicts, earlyResult(plan, tried.verdicts) ?? early);
     }
     if (early !== undefined) return endWithoutRunning(console, run, plan, verdicts, early);
-    const shown = await withTrialWarnings(console, runNodes, { plan, verdicts });
+    const shown = await withTrialWarnings(console, runNodes, { ...planned, verdicts });
     console.print(`${planText(plan, shown.verdicts)}\n`);
     if (!(await console.confirm(runTextsOf(options.kind).question(plan))))
       return endWithoutRunning(console, run, plan, [], declined);
     const chosen = console.person ? await procedure.choose?.(plan, (question) => console.confirm(question)) : undefined;
-    const engine = openEngine(console, run, { ...(chosen ?? plan), jobsByNode: true }, runNodes);
-    try {
-      await engine.lock.take(engine.plan);
-      for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
-      for (const override of options.overrides) {
-        engine.emit({ event: 'override', override, message: `--allow-${override} was given` });
-      }
-      return exitCodeOf(await execute(engine, false), console.detailedExitCodes);
-    } finally {
-      engine.close();
-    }
+    const ended = await runPlan(console, run, runNodes, { plan: chosen ?? plan, verdicts });
+    return exitCodeOf(ended, console.detailedExitCodes);
   } finally {
     machineLock.release();
+  }
+}
+
+/** Takes the lock and executes a confirmed plan. Throws Locked. */
+export async function runPlan(
+  console: RunConsole,
+  run: string,
+  runNodes: RunNodes,
+  { plan, verdicts }: PlanResult,
+): Promise<RunResult> {
+  const engine = openEngine(console, run, { ...plan, jobsByNode: true }, runNodes);
+  try {
+    await engine.lock.take(engine.plan);
+    for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
+    for (const override of plan.options.overrides) {
+      engine.emit({ event: 'override', override, message: `--allow-${override} was given` });
+    }
+    return await execute(engine, false);
+  } finally {
+    engine.close();
   }
 }
 
@@ -117,8 +129,8 @@ export async function showPlan(
   trial = false,
 ): Promise<number> {
   const runNodes = await openRunNodes(console.cluster, options);
-  const [{ held }, { plan, verdicts: found }] = await Promise.all([
-    readClusterLock(console.cluster, options.kind),
+  const [held, { plan, verdicts: found }] = await Promise.all([
+    readBlockingLock(console.cluster, options),
     procedureOf(options.kind)
       .plan(console.cluster, runNodes, options)
       .then((planned) => (trial ? withTrial : withTrialWarnings)(console, runNodes, planned)),
@@ -137,17 +149,19 @@ export async function showPlan(
 
 /** Adds a warning for each node that will have no trial. */
 async function withTrialWarnings({ signal }: RunConsole, { members }: RunNodes, planned: PlanResult) {
-  const { plan, verdicts } = planned;
-  return { plan, verdicts: [...verdicts, ...(await missingTrialWarnings({ plan, members, signal }, verdicts))] };
+  const { plan, verdicts, firstHop = plan } = planned;
+  const warnings = await missingTrialWarnings({ plan: firstHop, members, signal }, verdicts);
+  return { plan, verdicts: [...verdicts, ...warnings] };
 }
 
 /** Adds the verdicts of a trial boot to a plan. */
 async function withTrial(console: RunConsole, { members }: RunNodes, planned: PlanResult): Promise<PlanResult> {
-  const { plan, verdicts } = planned;
+  const { plan, verdicts, firstHop = plan } = planned;
   if (nothingToDo(plan)) return planned;
   console.print('Trying the new version in isolation on each node ...\n\n');
-  const tried = await trialVerdicts({ cluster: console.cluster, signal: console.signal, members, plan }, (node, line) =>
-    console.print(`${node}: ${line}\n`),
+  const tried = await trialVerdicts(
+    { cluster: console.cluster, signal: console.signal, members, plan: firstHop },
+    (node, line) => console.print(`${node}: ${line}\n`),
   );
   const details = [
     ...(plan.details ?? []),

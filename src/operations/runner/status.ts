@@ -68,10 +68,12 @@ async function buildStatus(
   if (!hasTurns(procedure)) {
     if (claim === 'gone' && procedure.withoutRun)
       return { ...summary, nodes: [], ...(await procedure.withoutRun(cluster)) };
+    const part = plan.way === undefined ? undefined : await statusOfPart(console, summary.run);
     return {
       ...summary,
       nodes: [],
       ...(!isPlanMissing(plan) && (await procedure.progress(cluster, plan, summary.run))),
+      ...(part !== undefined && { part }),
     };
   }
   const runNodes = await openRunNodes(cluster, plan.options);
@@ -91,6 +93,11 @@ async function buildStatus(
   });
   const hasLocalCommands = plan.options.commands?.where === 'local';
   return { ...summary, nodes: await Promise.all(nodes), hasLocalCommands };
+}
+
+async function statusOfPart(console: RunConsole, whole: string): Promise<RunStatus | undefined> {
+  const { held } = await readClusterLock(console.cluster, 'upgrade');
+  return held?.partOf?.run === whole ? (await statusOf(console, held.kind)).status : undefined;
 }
 
 function summariseRun(

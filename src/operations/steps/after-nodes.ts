@@ -8,6 +8,7 @@ import { computeFaultTolerance, listAllCopies, replicasMissingOn } from '../../c
 import { viewFrom } from '../../checks/views.js';
 import { type Member, memberNamed, type QueryableMember } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { type CliError, TimedOut } from '../../errors.js';
 import { allowsUnreachedNode, type Engine, maySkipNode, runClusterState } from '../engine/engine.js';
 import { jobName } from '../engine/job.js';
@@ -121,13 +122,16 @@ async function clearJobUnits({ launcher, name }: Member, engine: Engine): Promis
  * Enables the disabled stable flags one by one, after a prompt that lists them. khepri_db always has its own prompt,
  * because it irreversibly migrates all metadata. Reports the flags that stay disabled.
  */
-async function enableFlags(engine: Engine, timeout: number): Promise<void> {
-  const { options } = engine.plan;
+export async function enableFlags(
+  engine: Engine,
+  timeout: number,
+  options: Pick<RunOptions, 'featureFlags' | 'khepri'> = engine.plan.options,
+): Promise<void> {
   const disabled = await listDisabledFlags(engine);
   const stable = disabled
     .filter(({ name, stability }) => stability === 'stable' && name !== 'khepri_db')
     .map(({ name }) => name);
-  if (stable.length > 0 && (await shouldEnable(engine, stable))) {
+  if (stable.length > 0 && (await shouldEnable(engine, stable, options.featureFlags))) {
     for (const name of stable) await enable(engine, name, timeout);
   }
   const khepri = disabled.find(({ name }) => name === 'khepri_db');
@@ -149,8 +153,11 @@ async function enableFlags(engine: Engine, timeout: number): Promise<void> {
 const khepriQuestion =
   'khepri_db moves all metadata from Mnesia to Khepri, cannot be undone, and needs every node. Back up first. Enable it now?';
 
-async function shouldEnable(engine: Engine, names: readonly string[]): Promise<boolean> {
-  const { featureFlags } = engine.plan.options;
+async function shouldEnable(
+  engine: Engine,
+  names: readonly string[],
+  featureFlags: RunOptions['featureFlags'],
+): Promise<boolean> {
   if (featureFlags === 'enable') return true;
   const question = `These feature flags are disabled, and enabling them cannot be undone:\n  ${names.join('\n  ')}\nEnable them?`;
   if (featureFlags === 'ask' && (await engine.confirm(question))) return true;

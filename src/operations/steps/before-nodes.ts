@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { exportDefinitions, type Fields } from '../../api/definitions.js';
 import { parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
-import { lockParameter, migrationParameterPrefix, planParameter } from '../../cluster/runs/lock-record.js';
+import { migrationParameterPrefix, runParameters } from '../../cluster/runs/lock-record.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { belongsToMigration, migrationKinds, temporaryPrefix } from '../../cluster/runs/migration-objects.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
@@ -118,13 +118,12 @@ async function forEachLimited<T>(
 /** Exported definitions without the lock, the plan and the temporary objects of a run: an import would revive it. */
 export function withoutLock(definitions: string): string {
   // Without such objects, keep the server's exact text.
-  const marks = [lockParameter, planParameter, migrationParameterPrefix, temporaryPrefix];
+  const marks = [...runParameters, migrationParameterPrefix, temporaryPrefix];
   if (!marks.some((mark) => definitions.includes(mark))) return definitions;
   const parsed = { ...asRecord(parseJson(definitions, true)) };
   for (const kind of migrationKinds) {
     const isOfRun = (item: Fields) =>
-      belongsToMigration(kind, item) ||
-      (kind === 'global_parameters' && (item.name === lockParameter || item.name === planParameter));
+      belongsToMigration(kind, item) || (kind === 'global_parameters' && runParameters.has(String(item.name)));
     const list = parsed[kind];
     if (Array.isArray(list)) parsed[kind] = list.filter((item) => !isOfRun(asRecord(item)));
   }

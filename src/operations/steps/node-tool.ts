@@ -15,8 +15,17 @@ export async function runStepTool(
   const { engine, timeout } = context;
   // The first Ctrl-C waits for the command, because an interrupted node could end up in no cluster. A second one ends
   // the process.
-  const options = { deadline: timeout * 1000 };
-  const { code, stdout, stderr } = await engine.stopwatch.waiting(() => target.node.tool(tool, args, options));
+  await engine.stopwatch.waiting(() => runToolOrThrow(target, tool, args, timeout));
+}
+
+/** Like `runStepTool`, outside a node's turn. `timeout` is in seconds. */
+export async function runToolOrThrow(
+  target: QueryableMember,
+  tool: string,
+  args: readonly string[],
+  timeout: number,
+): Promise<void> {
+  const { code, stdout, stderr } = await target.node.tool(tool, args, { deadline: timeout * 1000 });
   if (code === 0) return;
   const output = stderr.trim() || stdout.trim();
   throw new CheckFailed(`${tool} ${args[0] ?? ''} failed on ${target.name} with code ${code}`, {

@@ -13,6 +13,7 @@ import {
   objects,
   optionalText,
   orElse,
+  prepared,
   rows,
   type Shape,
   single,
@@ -65,8 +66,7 @@ const event: Shape = {
   read: (term, reading, path) => events.get(String(fieldsOf(term).event))?.read(term, reading, path),
 };
 
-/** The final report of a run; `summariseRun` collects it from the events. */
-export const runReport = object({
+const reportFields = {
   ...{ version: integer, ...each(text, 'run kind cluster target erlang started ended'), resumed: boolean },
   ...ended,
   verdicts: objects(verdict),
@@ -75,7 +75,12 @@ export const runReport = object({
   warnings: objects({ ...eventFields.warning }),
   notes: objects({ ...eventFields.note }),
   overrides: objects({ ...eventFields.override }),
-});
+};
+
+/** The final report of a run; `summariseRun` collects it from the events. */
+export const runReport = object(reportFields, { parts: objects(reportFields) });
+
+const partOf = object({ run: text, step: integer });
 
 const options = object({
   ...each(text, 'kind target erlang packages backup_dir feature_flags cluster_name definitions'),
@@ -86,6 +91,7 @@ const options = object({
   ...each(boolean, 'hold cold_backup with_secrets sync_mirrors sync_cookie with_replicas khepri trial'),
   ...each(object({ argv: texts, where: text }), 'hook_before hook_after'),
   drain_queues: boolean,
+  ...{ via: prepared(texts, (via) => (via === 'auto' ? [via] : via)), migrate_queues: boolean },
   timeouts: mapOf(number),
   sharding: object({
     ...each(text, 'vhost name queue_arguments exchange_arguments'),
@@ -109,6 +115,14 @@ const plan = single('json', {
     shards: objects(each(text, 'name node definition')),
     bindings: objects(each(text, 'shard weight')),
   }),
+  way: object({
+    overrides: texts,
+    steps: objects({
+      ...each(text, 'state from to target erlang wanted_erlang vhost'),
+      ...each(texts, 'flags required_flags details'),
+      ...{ khepri: boolean, queues: integer, outage_seconds: number, policies: objects(each(text, 'kind vhost name')) },
+    }),
+  }),
   ...each(integer, 'already_done replicas_missing'),
   replicas: texts,
   ...each(orElse(texts, []), 'members to_do details'),
@@ -126,6 +140,11 @@ const statusFields = {
   }),
 };
 
+const migrationStatusFields = {
+  ...statusFields,
+  queues: objects({ ...each(text, 'queue vhost name type'), messages: integer }),
+};
+
 const states = objects({ ...each(text, 'state began'), ...each(number, 'seconds waited') });
 
 const variants = {
@@ -140,6 +159,7 @@ const variants = {
     ...{ version: integer, run: text, title: text, cluster: states, warnings: texts },
     sittings: objects({ started: text, ended: object({ ...stamp, ...ended }), seconds: number }),
     nodes: objects({ name: text, done: boolean, states, before: packages, after: packages }),
+    ...{ part_of: partOf, parts: objects({ ...each(text, 'run title outcome'), step: integer, seconds: number }) },
   }),
 } satisfies Variants['variants'];
 
@@ -168,9 +188,19 @@ const queues = objects(each(text, 'vhost name type leader'));
 export const operationAnswers: Answers = {
   ...each(
     { variants, select },
-    `rolling-upgrade rolling-restart restart-node drain-node add-node remove-node replace-node create-cluster
+    `rolling-restart restart-node drain-node add-node remove-node replace-node create-cluster
     repair-node stop-cluster start-cluster restore declare-sharded-queue delete-sharded-queue`,
   ),
+  'rolling-upgrade': {
+    variants: {
+      ...variants,
+      status: single('json', {
+        ...statusFields,
+        ...{ steps: objects(each(text, 'state title standing')), part: object(migrationStatusFields) },
+      }),
+    },
+    select,
+  },
   backup: {
     variants: {
       ...variants,
@@ -183,10 +213,7 @@ export const operationAnswers: Answers = {
     },
   },
   ...each(variants.run, 'migrate-queues:run migrate-queues:finish migrate-queues:resume migrate-queues:abort'),
-  'migrate-queues:status': single('json', {
-    ...statusFields,
-    queues: objects({ ...each(text, 'queue vhost name type'), messages: integer }),
-  }),
+  'migrate-queues:status': single('json', migrationStatusFields),
   'migrate-queues:history': {
     variants: { default: variants.history, RUN: variants['history RUN'] },
     select: ({ args }) => (args.run === undefined ? 'default' : 'RUN'),

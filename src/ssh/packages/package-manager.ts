@@ -113,6 +113,9 @@ export function rabbitVersion(version: string): string {
   return upstream?.replace('~', '-') ?? version;
 }
 
+/** False for the package of an alpha, a beta or a release candidate. */
+export const isRelease = (version: string): boolean => !/alpha|beta|rc/.test(rabbitVersion(version));
+
 /** Resolves `target` to a package version: an exact match, or the first package of that RabbitMQ version. */
 export function findVersion(versions: readonly string[], target: string): string | undefined {
   return (

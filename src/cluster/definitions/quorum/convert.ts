@@ -35,7 +35,7 @@ export interface VhostObjects {
 
 export interface ConversionOptions extends ConversionTarget {
   /** Chooses among the classic queues; all by default. `policies` names the queue's policy and operator policy. */
-  readonly selects?: (name: string, policies: readonly string[]) => boolean;
+  readonly selects?: (name: string, policies: readonly string[], mirrored: boolean) => boolean;
 }
 
 /** The policies of a queue, and their merged definition (`effective_policy_definition`). */
@@ -91,7 +91,9 @@ export function convertVhost(objects: VhostObjects, options: ConversionOptions):
   const drafts = objects.queues
     .filter((queue) => typeOfQueue(queue) === 'classic')
     .map((queue) => draftQueue(queue, policies, options))
-    .filter(({ queue: { name, before } }) => selects(name, [before.policy ?? [], before.operatorPolicy ?? []].flat()));
+    .filter(({ queue: { name, before, mirrored } }) =>
+      selects(name, [before.policy ?? [], before.operatorPolicy ?? []].flat(), mirrored),
+    );
   const converted = drafts.filter(({ queue }) => queue.outcome === 'converted');
   const bystanders = objects.queues
     .map((queue) => ({ name: queue.name ?? '', type: typeOfQueue(queue) }))

@@ -20,6 +20,8 @@ export interface Selection {
   readonly pattern?: string | undefined;
   /** The name of the queues' policy or operator policy. */
   readonly policy?: string | undefined;
+  /** Only the queues that a policy mirrors. */
+  readonly mirrored?: boolean | undefined;
   /** The new virtual host. Without it, the queues are converted in place. */
   readonly into?: string | undefined;
   readonly 'skip-federation'?: boolean | undefined;
@@ -50,8 +52,8 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
   const { version } = survey;
   const { into, policy, drop } = selection;
   const pattern = new RegExp(selection.pattern ?? '');
-  const selects = (name: string, policies: readonly string[]) =>
-    pattern.test(name) && (policy === undefined || policies.includes(policy));
+  const selects = (name: string, policies: readonly string[], mirrored: boolean) =>
+    pattern.test(name) && (policy === undefined || policies.includes(policy)) && (mirrored || !selection.mirrored);
   const conversion = convertVhost(vhost, { version, drop, selects });
   const byName = new Map(vhost.queues.map((queue) => [queue.name, queue]));
   const queues = conversion.queues.map((queue) => {

@@ -1,0 +1,124 @@
+// Plans the steps that end the mirroring before the hop to 4.x.
+
+import { commandToType } from '../../advice.js';
+import { printJson } from '../../api/json.js';
+import { asRecord } from '../../api/shapes.js';
+import type { ObjectFilter } from '../../checks/features.js';
+import { joinNames, queueName } from '../../checks/finding.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import {
+  findMirroringPolicies,
+  type MirroringPolicy,
+  policyName,
+} from '../../cluster/definitions/mirroring-policies.js';
+import type { RunNodes } from '../../cluster/runs/member.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { duration } from '../../format/time-text.js';
+import { parseMigration, readMigrations } from '../migrate-queues/plan/record.js';
+import { planRun } from '../migrate-queues/run-plan.js';
+import type { MigrationStep, PoliciesStep, WayStep } from '../records/way.js';
+import { migrationOptions, withVersion } from './part-runs.js';
+
+export interface MirroringPlan {
+  readonly steps: readonly WayStep[];
+  readonly verdicts: readonly Verdict[];
+  /** The objects that these steps replace, or that the verdicts report. */
+  readonly covers: ObjectFilter;
+}
+
+/** `from` is the last version with mirrored queues on the way; undefined if the way does not cross to 4.x. */
+export async function planMirroredQueues(
+  cluster: Cluster,
+  runNodes: RunNodes,
+  options: RunOptions,
+  from: string | undefined,
+): Promise<MirroringPlan> {
+  const policies = from === undefined ? [] : await findMirroringPolicies(cluster.api, from);
+  const queues = new Set(policies.flatMap(({ vhost, convertible }) => convertible.map((name) => `${vhost}\0${name}`)));
+  const covers: ObjectFilter = (kind, { vhost, name, definition }) =>
+    kind === 'queues' ? queues.has(`${vhost}\0${name}`) : 'ha-mode' in asRecord(definition);
+  const withoutSteps = (...verdicts: readonly Verdict[]) => ({ steps: [], verdicts, covers });
+  if (from === undefined) {
+    const message = '--migrate-queues has no effect: this way has no hop from 3.x to 4.x';
+    return options.migrateQueues ? withoutSteps({ check, level: 'warning', message }) : withoutSteps();
+  }
+  if (policies.length === 0) return withoutSteps({ check, level: 'ok', message: 'no policy has ha-mode' });
+  if (!options.migrateQueues) return withoutSteps(mirroringBlocker(policies));
+  const open = await readMigrations(cluster);
+  if (open.length > 0) {
+    const message = `the migration of ${joinNames(open.map(({ vhost }) => vhost))} is unfinished. End it first: ${commandToType('migrate-queues status')}`;
+    return withoutSteps({ check, level: 'blocker', message });
+  }
+  const migrations = [];
+  for (const vhost of new Set(policies.filter(({ convertible }) => convertible.length > 0).map(({ vhost }) => vhost)))
+    migrations.push(await planVhost(withVersion(cluster, from), runNodes, migrationOptions(options, vhost), from));
+  const plugin: WayStep = {
+    state: 'shovel-plugin',
+    from,
+    details: ['Shovels move the messages. The plugin stays enabled.'],
+  };
+  return {
+    steps: [
+      ...(migrations.length > 0 ? [plugin] : []),
+      ...migrations.map(({ step }) => step),
+      policiesStep(policies, from),
+    ],
+    verdicts: [...migrations.flatMap(({ verdicts }) => verdicts), ...policies.flatMap(routingBlocker)],
+    covers,
+  };
+}
+
+const check = 'mirroring';
+
+function mirroringBlocker(policies: readonly MirroringPolicy[]): Verdict {
+  const queues = new Set(
+    policies.flatMap(({ vhost, convertible }) => convertible.map((name) => queueName(vhost, name))),
+  );
+  const lines = [
+    `RabbitMQ 4 has no mirrored queues, and refuses ha-mode: ${joinNames(policies.map(policyName))}`,
+    ...(queues.size > 0 ? [`Mirrored queues: ${joinNames([...queues])}`] : []),
+    `Add --migrate-queues to convert them on the way, or do it yourself first: ${commandToType('migrate-queues plan')}`,
+  ];
+  return { check, level: 'blocker', override: 'deprecated-features', message: lines.join('\n') };
+}
+
+async function planVhost(cluster: Cluster, runNodes: RunNodes, options: RunOptions, from: string) {
+  const { plan, verdicts } = await planRun(cluster, runNodes, options);
+  const { vhost, queues, predictedSeconds } = parseMigration(plan.task);
+  const outage = `Outage: all clients of ${vhost} are kept out for about ${duration(predictedSeconds ?? 0)}, with today's backlog.`;
+  const details = [...(queues.length > 0 ? [outage] : []), ...(plan.details ?? [])];
+  const step: MigrationStep = {
+    state: 'migrate',
+    from,
+    vhost,
+    queues: queues.length,
+    outageSeconds: predictedSeconds,
+    details,
+  };
+  const ownRun = `\n--pattern, --drop and --into belong to a migration of its own, before this upgrade: ${commandToType('migrate-queues plan', [], { vhost })}`;
+  const withOwnRun = (verdict: Verdict) =>
+    /--(pattern|drop|into)\b/.test(verdict.message) ? { ...verdict, message: verdict.message + ownRun } : verdict;
+  // Earlier steps enable the plugin and the feature flags.
+  return { step, verdicts: verdicts.filter(({ check }) => check !== 'plugins' && check !== 'flags').map(withOwnRun) };
+}
+
+function policiesStep(policies: readonly MirroringPolicy[], from: string): PoliciesStep {
+  const details = policies.flatMap((one) => [
+    `The ${policyName(one)} is ${one.replacements.length === 0 ? 'deleted.' : 'replaced with:'}`,
+    ...one.replacements.map((policy) => `  ${policy.name}, for ${policy['apply-to']}: ${printJson(policy.definition)}`),
+    ...(one.staying.length > 0
+      ? [`  These queues stay classic and will have no mirror: ${joinNames(one.staying)}`]
+      : []),
+  ]);
+  const names = policies.map(({ kind, vhost, policy }) => ({ kind, vhost, name: policy.name }));
+  return { state: 'policies', from, policies: names, details };
+}
+
+/** Only the operator can tell whether the exchanges may get another policy. */
+export function routingBlocker(policy: MirroringPolicy): readonly Verdict[] {
+  if (policy.hidden.length === 0) return [];
+  const list = commandToType('list_policies', [], { vhost: policy.vhost });
+  const message = `without the ${policyName(policy)}, its exchanges may get a lower policy that changes their routing: ${joinNames(policy.hidden)}\nSettle which policy these exchanges should have, then limit the mirroring policy with --apply-to queues. To see the policies: ${list}`;
+  return [{ check, level: 'blocker', message }];
+}

@@ -1,0 +1,194 @@
+import { clients, declarations } from '../../checks/preflight/clients.js';
+import { erlang } from '../../checks/preflight/erlang.js';
+import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
+import { khepri, khepriObstacle } from '../../checks/preflight/khepri.js';
+import { config, ramNodes } from '../../checks/preflight/settings.js';
+import { answeringMembers, type Check, type Verdict } from '../../checks/preflight/verdict.js';
+import { packages, path } from '../../checks/preflight/versions.js';
+import { hasKhepri, runningVersions, type Survey, sourceVersion, targetVersion } from '../../checks/survey/survey.js';
+import { flagsRequiredBefore } from '../../checks/tables/version-requirements.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { RunNodes } from '../../cluster/runs/member.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { Defect } from '../../errors.js';
+import { rabbitVersion } from '../../ssh/packages/package-manager.js';
+import type { PlanResult } from '../engine/procedure.js';
+import { applyOverrides, makePlan, preflight, rollingUpgradeChecks } from '../preflight/preflight.js';
+import { nothingToDo } from '../records/plan.js';
+import { type FlagsStep, type Hop, stepTitle, type WayStep } from '../records/way.js';
+import { erlangReach, forecastHops, type HopForecast, majorOf } from './forecast.js';
+import { planMirroredQueues } from './mirrored-queues.js';
+import { hopOptions } from './part-runs.js';
+import { chooseTargets, readRunningVersions } from './route.js';
+
+/** Plans every step, with all checks for the first hop, and those for the later ones that have their facts today. */
+export async function planWay(cluster: Cluster, runNodes: RunNodes, options: RunOptions): Promise<PlanResult> {
+  const { members } = runNodes;
+  const { versions: running } = await readRunningVersions(members);
+  const targets = await chooseTargets(members, running, options);
+  const forecasts = await forecastHops(cluster, members, optionsOfHops(targets, options));
+  const [first, last] = [forecasts[0], forecasts.at(-1)];
+  if (first === undefined || last === undefined) throw new Defect('a way has no hop');
+  const today = first.survey;
+  const hops = forecasts.map((forecast) => hopOf(forecast, hasKhepri(today)));
+  const intoFour = hops.find(({ from, to }) => from !== '' && isBefore(from, '4.0.0') && !isBefore(to, '4.0.0'));
+  const mirroring = await planMirroredQueues(cluster, runNodes, options, intoFour?.from);
+  const flagsFirst = flagsStep(today, hops[0], options);
+  const later = (survey: Survey): Survey => ({ ...survey, isGoneByThen: mirroring.covers });
+
+  const firstHop = await makePlan(cluster, members, first.options, { checks: firstHopChecks(flagsFirst) });
+  const ofHops = forecasts.map(async (forecast, index) => {
+    const checks = index === 0 ? { declarations } : laterHopChecks;
+    const found = await preflight(later(forecast.survey), forecast.options, checks);
+    return [...(index === 0 ? firstHop.verdicts : []), ...found, ...erlangJump(forecast)].map((verdict) =>
+      hops.length > 1 && hopChecks.has(verdict.check) && !verdict.unchecked
+        ? { ...verdict, message: `for ${hops[index]?.to}, ${verdict.message}` }
+        : verdict,
+    );
+  });
+  const verdicts = [
+    ...(await Promise.all(ofHops)).flat(),
+    ...(await preflight(later(directly(today, last.survey)), last.options, {
+      ...{ 'deprecated-features': deprecatedFeatures, 'ram-nodes': ramNodes },
+      khepri: () => khepriForTarget(today, hops, options),
+    })),
+    ...applyOverrides(mirroring.verdicts, options),
+  ];
+
+  const isThere = hops.length === 1 && nothingToDo(firstHop.plan);
+  const all = [
+    ...(flagsFirst ? [flagsFirst] : []),
+    ...hops.flatMap((hop) => (hop === intoFour ? [...mirroring.steps, hop] : hop)),
+  ];
+  const steps = isThere ? [] : all;
+  const plan = {
+    ...{ cluster: cluster.name, options, nodes: [], members: members.map(({ name }) => name) },
+    ...{
+      toDo: steps.map(({ state }) => state),
+      way: { steps, overrides: options.overrides },
+      details: steps.flatMap(stepLines),
+    },
+  };
+  return { plan, verdicts: withoutContradiction(verdicts), firstHop: firstHop.plan };
+}
+
+const isBefore = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
+
+const needsKhepri = (version: string): boolean => !isBefore(version, '4.3.0');
+
+/** Khepri is enabled as late as possible: it is experimental up to 4.1, and 3.13 with Khepri is a dead end. */
+function optionsOfHops(targets: readonly string[], options: RunOptions): readonly RunOptions[] {
+  const lastWithMnesia = targets.findLastIndex((target) => !needsKhepri(rabbitVersion(target)));
+  return targets.map((target, index) => {
+    const isLast = index === targets.length - 1;
+    const wantedErlang = isLast ? options.erlang : undefined;
+    return hopOptions(options, { target, wantedErlang, khepri: options.khepri && index === lastWithMnesia }, isLast);
+  });
+}
+
+function hopOf({ options, survey, erlang }: HopForecast, hasKhepri: boolean): Hop {
+  const from = sourceVersion(survey) ?? '';
+  const to = targetVersion(survey, options) ?? options.target ?? '';
+  const candidate = survey.members.find((member) => member.candidate !== undefined)?.candidate;
+  const before = erlangBefore(survey);
+  const requiredFlags = flagsRequiredBefore(from, to);
+  const khepri = options.khepri && !hasKhepri;
+  const erlangText =
+    erlang === undefined || erlang === before ? `stays ${before ?? 'unknown'}` : `${before ?? '?'} → ${erlang}`;
+  const details = [
+    candidate === undefined ? 'Its package is unknown.' : `Package ${candidate}; Erlang ${erlangText}`,
+    ...(requiredFlags.length > 0 ? [`Needs the feature flags ${requiredFlags.join(', ')}`] : []),
+    `No return: a node cannot be rolled back once ${to} has booted on it.`,
+    options.featureFlags === 'ask'
+      ? 'Then the new feature flags are listed, and enabled if you confirm. That cannot be undone.'
+      : 'Then all stable feature flags are enabled. That cannot be undone.',
+    ...(khepri ? [`Then ${khepriText}`] : []),
+  ];
+  return {
+    ...{ state: 'hop', from, to, target: candidate ?? options.target ?? '' },
+    ...{ erlang, wantedErlang: options.erlang, requiredFlags, khepri, details },
+  };
+}
+
+const erlangBefore = ({ members }: Survey): string | undefined =>
+  answeringMembers(members)[0]?.overview?.erlang_version;
+
+const khepriText = 'khepri_db is enabled: all metadata moves from Mnesia to Khepri. That cannot be undone.';
+
+/** While the nodes run two versions, the flags of the newer one cannot be enabled. The hop does that at its end. */
+function flagsStep(today: Survey, hop: Hop | undefined, options: RunOptions): FlagsStep | undefined {
+  if (hop === undefined || runningVersions(today).length !== 1) return undefined;
+  const stable = (today.flags ?? [])
+    .filter(({ name, state, stability }) => state === 'disabled' && stability === 'stable' && name !== 'khepri_db')
+    .flatMap(({ name }) => name ?? []);
+  const khepri = options.khepri && needsKhepri(hop.to) && !hasKhepri(today);
+  const details = [
+    ...(stable.length > 0 ? [`${stable.join(', ')}. That cannot be undone.`] : []),
+    ...(khepri ? [khepriText] : []),
+  ];
+  const names = [...stable, ...(khepri ? ['khepri_db'] : [])];
+  return names.length === 0 ? undefined : { state: 'flags', from: hop.from, flags: names, details };
+}
+
+/** The checks of an ordinary upgrade, without those that `planWay` runs for the whole way. */
+function firstHopChecks(flagsFirst: FlagsStep | undefined): Readonly<Record<string, Check>> {
+  const { declarations: _, 'deprecated-features': __, 'ram-nodes': ___, ...checks } = rollingUpgradeChecks;
+  const isPlanned = (name = '') => name === 'khepri_db' || flagsFirst?.flags.includes(name);
+  return {
+    ...checks,
+    flags: (survey, options) =>
+      flags({ ...survey, flags: survey.flags?.filter(({ name }) => !isPlanned(name)) }, options),
+  };
+}
+
+const laterHopChecks: Readonly<Record<string, Check>> = {
+  path,
+  erlang,
+  khepri,
+  packages,
+  config,
+  clients,
+  declarations,
+};
+
+/** The checks whose findings differ from hop to hop. */
+const hopChecks: ReadonlySet<string> = new Set(Object.keys(laterHopChecks));
+
+/** Today's cluster with the packages of the last hop, for the checks of what the target no longer has. */
+const directly = (today: Survey, last: Survey): Survey => ({
+  ...today,
+  members: today.members.map((member, index) => ({ ...member, candidate: last.members[index]?.candidate })),
+});
+
+/** The check `khepri` covers a hop that enables it. This covers a missing --khepri, and Khepri before the first hop. */
+async function khepriForTarget(today: Survey, hops: readonly Hop[], options: RunOptions): Promise<readonly Verdict[]> {
+  const hop = hops.find(({ to }) => needsKhepri(to));
+  if (hop === undefined || hasKhepri(today)) return [];
+  const blocker = (message: string): Verdict => ({ check: 'khepri', level: 'blocker', message });
+  if (options.khepri && hop !== hops[0]) return [];
+  const obstacle = await khepriObstacle(
+    answeringMembers(today.members).map(({ member }) => member),
+    hop.from,
+  );
+  const missing = `${hop.to} keeps metadata only in Khepri, and khepri_db is off. Add --khepri to enable it on ${hop.from}. That cannot be undone`;
+  return [...(options.khepri ? [] : [blocker(missing)]), ...(obstacle === undefined ? [] : [blocker(obstacle)])];
+}
+
+function erlangJump({ survey, erlang }: HopForecast): readonly Verdict[] {
+  const [before, after] = [majorOf(erlangBefore(survey)), majorOf(erlang)];
+  if (!(after - before > erlangReach)) return [];
+  const message = `the nodes run Erlang ${before} and ${after} side by side, and Erlang supports only a difference of ${erlangReach} releases. Add a repository with Erlang ${after - erlangReach} for the version before`;
+  return [{ check: 'erlang', level: 'warning', message }];
+}
+
+/** A check has passed only if it has passed for every step. */
+function withoutContradiction(verdicts: readonly Verdict[]): readonly Verdict[] {
+  const failed = new Set(verdicts.filter(({ level }) => level !== 'ok').map(({ check }) => check));
+  return verdicts.filter(({ check, level }) => level !== 'ok' || !failed.has(check));
+}
+
+const stepLines = (step: WayStep, index: number): readonly string[] => [
+  `  ${`${index + 1}.`.padEnd(3)} ${stepTitle(step)}`,
+  ...step.details.flatMap((text) => text.split('\n')).map((line) => `        ${line}`),
+];

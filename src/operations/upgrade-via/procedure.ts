@@ -1,0 +1,149 @@
+import { commandToType } from '../../advice.js';
+import { joinNames } from '../../checks/finding.js';
+import { endMirroring, policyName } from '../../cluster/definitions/mirroring-policies.js';
+import type { LockRecord } from '../../cluster/runs/lock-record.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { defaultTimeouts } from '../../cluster/runs/state-name.js';
+import { CheckFailed, Locked } from '../../errors.js';
+import { type Engine, Paused, type PauseReason, runClusterState } from '../engine/engine.js';
+import type { Abort, ClosingWords, ClusterProcedure } from '../engine/procedure.js';
+import { waitUntil } from '../engine/wait-until.js';
+import { readClusterLock } from '../lock/read-lock.js';
+import { lockedBy } from '../lock/run-lock.js';
+import type { RunResult } from '../records/event.js';
+import { type PoliciesStep, stepTitle, type WayStep } from '../records/way.js';
+import { enableFlags } from '../steps/after-nodes.js';
+import { saveInitialDefinitions } from '../steps/before-nodes.js';
+import { runToolOrThrow } from '../steps/node-tool.js';
+import { routingBlocker } from './mirrored-queues.js';
+import { hopOptions, migrationOptions, type PartRuns, withVersion } from './part-runs.js';
+import { planWay } from './plan.js';
+import { isStepDone, lowestVersion, remainingPolicies, wayProgress } from './progress.js';
+import { readRunningVersions } from './route.js';
+
+/** Upgrades a cluster in several hops. Each hop, and the migration of each virtual host, is a run of its own. */
+export const upgradeVia = (loadRunner: () => Promise<PartRuns>): ClusterProcedure => ({
+  plan: planWay,
+  run: async (engine) => takeSteps(engine, await loadRunner()),
+  progress: wayProgress,
+  planAbort: async (engine) => planAbort(engine, await loadRunner()),
+});
+
+async function takeSteps(engine: Engine, runner: PartRuns): Promise<ClosingWords> {
+  const { steps = [], overrides = [] } = engine.plan.way ?? {};
+  let { options } = engine.plan;
+  for (const [index, step] of steps.entries()) {
+    const held = await openPart(engine, step);
+    const number = index + 1;
+    if (held?.partOf ? held.partOf.step > number : await isDone(engine, step)) continue;
+    const title = `step ${number} of ${steps.length}, ${stepTitle(step)}`;
+    engine.emit({ event: 'note', message: title });
+    if (step.state === 'flags' || step.state === 'policies') await saveInitialDefinitions(engine);
+    await runClusterState(engine, step.state, async (timeout) => {
+      if (step.state === 'flags')
+        return enableFlags(engine, timeout, { featureFlags: 'enable', khepri: step.flags.includes('khepri_db') });
+      if (step.state === 'shovel-plugin') return enableShovelPlugin(engine, timeout);
+      if (step.state === 'policies') return replacePolicies(engine, step);
+      const own =
+        step.state === 'hop'
+          ? hopOptions(options, step, number === steps.length)
+          : migrationOptions(options, step.vhost);
+      const partOptions: RunOptions = { ...own, partOf: { run: engine.run, step: number } };
+      const cluster = withVersion(engine.cluster);
+      const start = () => runner.startPart(engine, { cluster, options: partOptions, state: step.state, timeout });
+      const resumed = held && (await runner.resumePart(engine, held, cluster).catch(asPause(step)));
+      const result = resumed && resumed.outcome !== 'aborted' ? resumed : await start().catch(asPause(step));
+      engine.stopwatch.addWaited(result.waited ?? 0);
+      pauseUnlessDone(result, step, title);
+      // What `resume` allows applies to one run.
+      options = { ...options, overrides };
+    });
+  }
+  return { message: `all steps are done, and ${await versionsText(engine)}` };
+}
+
+/** Returns the lock of this run's open part, if any. Throws Paused if another run has the cluster. */
+async function openPart({ cluster, run }: Engine, step: WayStep): Promise<LockRecord | undefined> {
+  const { held } = await readClusterLock(cluster, 'upgrade');
+  return held === undefined || held.partOf?.run === run ? held : asPause(step)(lockedBy(held));
+}
+
+/** The way still has its own lock if another run has the cluster, so it pauses as usual. */
+const asPause =
+  ({ state }: WayStep) =>
+  (error: unknown): never => {
+    if (!(error instanceof Locked)) throw error;
+    throw new Paused(state, error.message, { cause: error, ...(error.hint !== undefined && { hint: error.hint }) });
+  };
+
+async function isDone(engine: Engine, step: WayStep): Promise<boolean> {
+  const { cluster, clock, signal, plan, emit } = engine;
+  let done = false;
+  const ask = async () => {
+    const lowest = await lowestVersion(cluster);
+    if (lowest === undefined) return `a node does not report its version. For the cause: ${commandToType('health')}`;
+    done = await isStepDone(cluster, step, lowest);
+    return true;
+  };
+  const report = (reason: string) => emit({ event: 'waiting', state: step.state, reason });
+  await waitUntil(ask, { clock, signal, report, timeout: plan.options.timeouts.gate ?? defaultTimeouts.gate });
+  return done;
+}
+
+function pauseUnlessDone({ outcome, reason, node, message }: RunResult, { state }: WayStep, title: string): void {
+  if (outcome === 'done' || outcome === 'nothing-to-do') return;
+  const hint =
+    'This step has changed nothing. Remove the blockers above and resume, which repeats the checks. An option --allow-… of resume applies to this step only.';
+  throw new Paused((reason as PauseReason | undefined) ?? state, `${title}: ${message}`, {
+    ...(node !== undefined && { node }),
+    ...(outcome === 'blocked' && { hint }),
+  });
+}
+
+async function enableShovelPlugin({ members, stopwatch, signal }: Engine, timeout: number): Promise<void> {
+  for (const member of members) {
+    signal.throwIfAborted();
+    await stopwatch.waiting(() => runToolOrThrow(member, 'rabbitmq-plugins', ['enable', 'rabbitmq_shovel'], timeout));
+  }
+}
+
+async function replacePolicies({ cluster, emit }: Engine, step: PoliciesStep): Promise<void> {
+  const policies = await remainingPolicies(cluster, step);
+  for (const policy of policies) {
+    const [blocker] = routingBlocker(policy);
+    if (blocker !== undefined) throw new CheckFailed(blocker.message);
+    if (policy.convertible.length === 0) continue;
+    throw new CheckFailed(`the ${policyName(policy)} still mirrors queues: ${joinNames(policy.convertible)}`, {
+      hint: `Convert them, then resume: ${commandToType('migrate-queues plan', [], { vhost: policy.vhost, policy: policy.policy.name })}`,
+    });
+  }
+  for (const policy of policies) {
+    await endMirroring(cluster.api, policy);
+    emit({
+      event: 'note',
+      message: `the ${policyName(policy)} was ${policy.replacements.length === 0 ? 'deleted' : 'replaced'}`,
+    });
+  }
+}
+
+async function planAbort(engine: Engine, runner: PartRuns): Promise<Abort> {
+  const { held } = await readClusterLock(engine.cluster, 'upgrade');
+  const isOwn = held?.partOf?.run === engine.run;
+  const part = held && isOwn ? await runner.planPartAbort(engine, held, withVersion(engine.cluster)) : undefined;
+  return {
+    lines: [...(part?.lines ?? []), 'Steps that are done stay done, and the others are dropped.'],
+    go: async () => {
+      await part?.go();
+      return {
+        message: await versionsText(engine),
+        hint: 'To go on later, repeat the command that began this upgrade.',
+      };
+    },
+  };
+}
+
+async function versionsText({ members }: Engine): Promise<string> {
+  const { versions, isComplete } = await readRunningVersions(members);
+  if (versions.length === 0) return 'no node reports its version';
+  return `the nodes ${isComplete ? '' : 'that answer '}run ${versions.join(' and ')}`;
+}
