@@ -169,6 +169,9 @@ function prereleaseKey(version: string): string {
 /** Returns `3.10` for 3.10.8. */
 export const seriesOf = (version: string): string => version.split('.').slice(0, 2).join('.');
 
+/** Returns `3.13.7` for 3.13; undefined for an unknown series. */
+export const newestKnownPatch = (series: string): string | undefined => newestPatch[series];
+
 /** Returns the newest patch that the tables know, if `version` is a later patch of that series. */
 export function lastKnownPatchBefore(version: string): string | undefined {
   const newest = newestPatch[seriesOf(version)];

@@ -15,6 +15,7 @@ import { Defect } from '../../errors.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 import type { PlanResult } from '../engine/procedure.js';
 import { applyOverrides, makePlan, preflight, rollingUpgradeChecks } from '../preflight/preflight.js';
+import { changesText } from '../progress/words.js';
 import { nothingToDo } from '../records/plan.js';
 import { type FlagsStep, type Hop, stepTitle, type WayStep } from '../records/way.js';
 import { erlangReach, forecastHops, type HopForecast, majorOf } from './forecast.js';
@@ -90,14 +91,13 @@ function optionsOfHops(targets: readonly string[], options: RunOptions): readonl
 function hopOf({ options, survey, erlang }: HopForecast, hasKhepri: boolean): Hop {
   const from = sourceVersion(survey) ?? '';
   const to = targetVersion(survey, options) ?? options.target ?? '';
-  const candidate = survey.members.find((member) => member.candidate !== undefined)?.candidate;
+  const { candidate, changes } = survey.members.find((member) => member.changes !== undefined) ?? {};
   const before = erlangBefore(survey);
   const requiredFlags = flagsRequiredBefore(from, to);
   const khepri = options.khepri && !hasKhepri;
-  const erlangText =
-    erlang === undefined || erlang === before ? `stays ${before ?? 'unknown'}` : `${before ?? '?'} → ${erlang}`;
   const details = [
-    candidate === undefined ? 'Its package is unknown.' : `Package ${candidate}; Erlang ${erlangText}`,
+    `Packages: ${changes === undefined ? 'unknown' : changesText(changes)}`,
+    ...(changes !== undefined && erlang !== undefined && erlang === before ? [`Erlang stays ${erlang}`] : []),
     ...(requiredFlags.length > 0 ? [`Needs the feature flags ${requiredFlags.join(', ')}`] : []),
     `No return: a node cannot be rolled back once ${to} has booted on it.`,
     options.featureFlags === 'ask'

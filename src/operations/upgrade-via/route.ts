@@ -1,5 +1,5 @@
 import { askEach, type NamedNode, runningVersion } from '../../checks/node-queries.js';
-import { checkUpgradePath, lastKnownPatchBefore, legalChain, seriesOf } from '../../checks/tables/upgrade-path.js';
+import { checkUpgradePath, legalChain, newestKnownPatch, seriesOf } from '../../checks/tables/upgrade-path.js';
 import { distinctVersions } from '../../checks/versions.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -49,12 +49,12 @@ export function versionsBetween(
   if (compareVersions(from, to) >= 0) return [];
   const newestOf = (series: string) =>
     distinctVersions(available).findLast((version) => seriesOf(version) === series) ??
-    lastKnownPatchBefore(`${series}.0`) ??
+    newestKnownPatch(series) ??
     series;
   const between = legalChain(from, to).slice(1, -1).map(newestOf);
   const isLegal = (start: string) => checkUpgradePath(start, between[0] ?? to, { khepri: false }).kind === 'legal';
   // 3.12 needs 3.11.18 or later.
-  const patches = [newestOf(seriesOf(from)), lastKnownPatchBefore(from) ?? from];
+  const patches = [newestOf(seriesOf(from)), newestKnownPatch(seriesOf(from)) ?? from];
   const patch = isLegal(from) ? undefined : patches.find(isLegal);
   return [...(running.length > 1 ? [from] : []), ...(patch === undefined ? [] : [patch]), ...between];
 }

@@ -16,6 +16,7 @@ const doc = [
   'runs.md',
   'checks-and-states.md',
   'rolling-upgrade.md',
+  'upgrade-via.md',
   'cluster-operations.md',
   'backup.md',
   'full-stop-upgrade.md',

@@ -33,6 +33,7 @@ export function answerOf(world: World, node: SimulatedNode, method: string, path
       if (method === 'POST') return queueAction(world, rest, asRecord(body));
       return ok(world.nonMembers.has(node.name) ? [] : queues(world));
     case 'policies':
+      return policy(world, method, rest[1] ?? '', asRecord(body));
     case 'operator-policies':
       return ok([]);
     case 'connections':
@@ -42,6 +43,7 @@ export function answerOf(world: World, node: SimulatedNode, method: string, path
     case 'feature-flags':
       return method === 'GET' ? ok(flagsKnownTo(world, since)) : enableFlag(world, rest[0] ?? '');
     case 'global-parameters':
+      if (rest.length === 0) return ok(definitions(world).global_parameters);
       return parameter(world, node, method, rest[0] ?? '', body);
     case 'deprecated-features':
       return since('3.13.0') ? ok([]) : notFound;
@@ -164,7 +166,9 @@ function connections(world: World): readonly { readonly node: string; readonly t
 /** The flags of the new version appear once every running node has that version. */
 function flagsKnownTo(world: World, since: (version: string) => boolean) {
   const everywhere = world.nodes.every((node) => !serves(node) || node.broker?.package === world.shape.new);
-  const flags = world.flags.filter(({ name }) => name !== 'new_in_target' || everywhere);
+  const flags = world.flags.filter(
+    (flag) => (flag.name !== 'new_in_target' || everywhere) && since(flag.since ?? '0.0.0'),
+  );
   return since('3.8.8') ? flags : flags.filter(({ name }) => name !== 'maintenance_mode_status');
 }
 
@@ -191,6 +195,13 @@ function parameter(world: World, node: SimulatedNode, method: string, name: stri
   if (method === 'DELETE') return world.parameters.delete(name) ? { status: 204 } : notFound;
   world.parameters.set(name, structuredClone(asRecord(body).value));
   return { status: 201 };
+}
+
+function policy(world: World, method: string, name: string, body: object): Answer {
+  if (method === 'GET') return ok([...world.policies].map(([name, fields]) => ({ vhost: '/', name, ...fields })));
+  if (method === 'DELETE') return world.policies.delete(name) ? { status: 204 } : notFound;
+  world.policies.set(name, body);
+  return { status: 204 };
 }
 
 function rebalance(world: World): void {

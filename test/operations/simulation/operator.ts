@@ -7,8 +7,9 @@ import type { RunEvent } from '../../../src/operations/records/event.js';
 import { abortRun } from '../../../src/operations/runner/abort-run.js';
 import type { ChangedOptions } from '../../../src/operations/runner/changed-options.js';
 import { resumeRun } from '../../../src/operations/runner/resume-run.js';
-import { startRun } from '../../../src/operations/runner/start-run.js';
+import { showPlan, startRun } from '../../../src/operations/runner/start-run.js';
 import { showStatus } from '../../../src/operations/runner/status.js';
+import { currentUpgradeKind } from '../../../src/operations/runner/upgrade-kind.js';
 import { type Fate, Killed, Life } from './life.js';
 import { setOwner } from './owner.js';
 import { simulatedCluster } from './simulated-cluster.js';
@@ -20,7 +21,7 @@ export interface Desk {
   readonly stateDirectory: string;
 }
 
-export type Action = 'run' | 'status' | 'resume' | 'resume --take-over' | 'abort' | 'abort --take-over';
+export type Action = 'plan' | 'run' | 'status' | 'resume' | 'resume --take-over' | 'abort' | 'abort --take-over';
 
 /** The result of one invocation: its exit code or error. */
 export interface Ending {
@@ -53,13 +54,20 @@ export function useTool(world: World, desk: Desk, action: Action, options: RunOp
   return { life, ending: ending.then((end) => ({ ...end, printed: printed.join('') })) };
 }
 
-function act(console: RunConsole, action: Action, options: RunOptions, changed?: ChangedOptions): Promise<number> {
+async function act(
+  console: RunConsole,
+  action: Action,
+  options: RunOptions,
+  changed?: ChangedOptions,
+): Promise<number> {
   if (action === 'run') return startRun(console, options);
-  if (action === 'status') return showStatus(console, options.kind, false);
+  if (action === 'plan') return showPlan(console, options, false);
+  const kind = options.kind === 'upgrade-via' ? await currentUpgradeKind(console) : options.kind;
+  if (action === 'status') return showStatus(console, kind, false);
   const takeOver = action.endsWith('--take-over');
   return action.startsWith('resume')
-    ? resumeRun(console, options.kind, takeOver, changed)
-    : abortRun(console, options.kind, takeOver, changed);
+    ? resumeRun(console, kind, takeOver, changed)
+    : abortRun(console, kind, takeOver, changed);
 }
 
 async function ended(

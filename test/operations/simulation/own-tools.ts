@@ -18,6 +18,10 @@ export function runOwnTool(
   }
   if (!serves(node)) return { code: 69, stderr: `Error: unable to perform an operation on node '${node.name}'` };
   const json = (value: unknown, code = 0) => ({ stdout: JSON.stringify(value), code });
+  if (tool === 'rabbitmq-plugins') {
+    world.log(`${node.name}: ${tool} ${words.slice(-2).join(' ')}`);
+    return {};
+  }
   const command = words.find((word) => commands.has(word)) ?? '';
   switch (command) {
     case 'drain':

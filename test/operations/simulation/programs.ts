@@ -5,7 +5,7 @@ import { stopScript } from '../../../src/ssh/broker-service.js';
 import type { Output } from '../../../src/ssh/host.js';
 import { rabbitVersion } from '../../../src/ssh/packages/package-manager.js';
 import { asOwnerScript, asRabbitmqScript, asRootScript } from '../../../src/ssh/sudo.js';
-import { toolScript } from '../../../src/ssh/tool-script.js';
+import { pluginChangeScript, toolScript } from '../../../src/ssh/tool-script.js';
 import { toolStops } from './invariants.js';
 import { beginJob, installer } from './jobs.js';
 import { stopBroker } from './machine.js';
@@ -27,7 +27,7 @@ function program(argv: readonly string[]): Program {
   if (name !== 'sh') return programs[name] ?? unknown(argv);
   if ([asRootScript, asRabbitmqScript, asOwnerScript, asKeeperScript].some((wrapper) => script.endsWith(wrapper)))
     return (world, node, words, input) => run(world, node, words, input);
-  if (script.endsWith(toolScript))
+  if (script.endsWith(toolScript) || script.endsWith(pluginChangeScript))
     return (world, node, [, tool = '', ...words], input) => runOwnTool(world, node, tool, words, input);
   const found = scripts.find(([line]) => script.includes(line));
   return found?.[1] ?? unknown(argv);

@@ -9,7 +9,7 @@ import type { Life } from './life.js';
 import { simulatedApi } from './simulated-api.js';
 import { simulatedHost } from './simulated-host.js';
 import { simulatedPackages } from './simulated-packages.js';
-import type { SimulatedNode, World } from './world.js';
+import type { SimulatedNode, World, WorldShape } from './world.js';
 
 /** The cluster as one rabbitctl process sees it. */
 export function simulatedCluster(world: World, life: Life): Cluster {
@@ -32,11 +32,11 @@ export function simulatedCluster(world: World, life: Life): Cluster {
     named: async (names) => names.flatMap((name) => nodes.get(name) ?? []),
     close: async () => {},
   };
-  offers.set(cluster, world.shape.new);
+  shapes.set(api, world.shape);
   return cluster;
 }
 
-const offers = new WeakMap<Cluster, string>();
+const shapes = new WeakMap<Cluster['api'], WorldShape>();
 
 /** Replaces `openMembers`. Only the package manager differs from a real run. */
 export async function openSimulatedMembers(cluster: Cluster): Promise<readonly Member[]> {
@@ -52,7 +52,7 @@ const memberOf = (cluster: Cluster, node: Node): Member => ({
   ...{ name: node.name, node },
   service: nodeBroker(node.host, node.name),
   launcher: systemdLauncher(node.host),
-  packages: simulatedPackages(node.host, offers.get(cluster) ?? ''),
+  packages: simulatedPackages(node.host, shapes.get(cluster.api)),
 });
 
 function nodeOf(world: World, node: SimulatedNode, life: Life): Node {

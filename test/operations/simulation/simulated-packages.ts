@@ -1,12 +1,12 @@
-import { CheckFailed } from '../../../src/errors.js';
+import { CheckFailed, DataError } from '../../../src/errors.js';
 import type { Host } from '../../../src/ssh/host.js';
-import type { InstalledPackages, PackageManager } from '../../../src/ssh/packages/package-manager.js';
+import { findVersion, type InstalledPackages, type PackageManager } from '../../../src/ssh/packages/package-manager.js';
 import { runAsRoot } from '../../../src/ssh/sudo.js';
 import { installer } from './jobs.js';
-import type { SimulatedNode } from './world.js';
+import type { SimulatedNode, WorldShape } from './world.js';
 
 /** A simulated package manager with one package. A half-installed package has no version. */
-export function simulatedPackages(host: Host, offered: string): PackageManager {
+export function simulatedPackages(host: Host, shape: WorldShape | undefined): PackageManager {
   const installed = async (): Promise<InstalledPackages> => {
     const { stdout } = await host.run([installer, 'installed']);
     const disk = JSON.parse(stdout) as SimulatedNode['disk'] & { readonly rabbitmq: string };
@@ -17,7 +17,11 @@ export function simulatedPackages(host: Host, offered: string): PackageManager {
   return {
     name: 'apt',
     installed,
-    candidate: async () => offered,
+    candidate: async (target) => {
+      const found = shape?.between === undefined ? shape?.new : findVersion([...shape.between, shape.new], target);
+      if (found === undefined) throw new DataError(`rabbitmq-server ${target} is not available`);
+      return found;
+    },
     erlangOffers: async () => [],
     pinnedDowngrades: async () => [],
     changes: async (to) => [{ name: 'rabbitmq-server', from: (await installed()).version, to }],

@@ -144,6 +144,8 @@ export interface WorldShape {
   readonly old: string;
   readonly new: string;
   readonly khepri: boolean;
+  /** The package versions between the two, for an upgrade in several hops. */
+  readonly between?: readonly string[];
 }
 
 /**
@@ -169,7 +171,10 @@ export class World {
   streamsKeepRemovedNodes = false;
   /** Nodes that may be removed. */
   readonly mayLeave = new Set<string>();
-  readonly flags: { name: string; state: string; stability: string }[] = [];
+  /** `since`: the first version that has the flag. */
+  readonly flags: { name: string; state: string; stability: string; since?: string }[] = [];
+  /** The policies of the only virtual host, by name. */
+  readonly policies = new Map<string, object>();
   /** A log for debugging a failed schedule. */
   readonly story: string[] = [];
   /** The events that rabbitctl reported. */

@@ -1,0 +1,274 @@
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { lockParameter, planParameter } from '../../../src/cluster/runs/lock-record.js';
+import { Locked } from '../../../src/errors.js';
+import { runReport, runReportText } from '../../../src/operations/progress/history-text.js';
+import { recordedRuns } from '../../../src/operations/records/journal.js';
+import { runsTier } from '../../tiers.js';
+import { endedOf, openScene, type Scene, type SceneOptions } from '../simulation/scene.js';
+import { addMirroredQueue, prepareWay, versionsIn, wayFrom } from './way-scene.js';
+
+vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
+vi.mock('../../../src/operations/nodes/open-members.js', async () => ({
+  openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
+}));
+vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
+  thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
+}));
+vi.mock('../../../src/ssh/packages/available-versions.js', async () => ({
+  availableVersions: (await import('./way-scene.js')).offeredVersions,
+}));
+vi.mock('../../../src/operations/migrate-queues/procedure.js', async () => ({
+  migrateQueues: (await import('./way-scene.js')).simulatedMigration,
+}));
+vi.mock('../../../src/operations/migrate-queues/run-plan.js', async () => ({
+  planRun: (await import('./way-scene.js')).simulatedMigration.plan,
+}));
+
+let scenes: Scene[] = [];
+function open(options: SceneOptions = wayFrom('3.12.13-1')): Scene {
+  const scene = prepareWay(openScene(options));
+  scenes.push(scene);
+  return scene;
+}
+function openMirrored(old = '3.12.13-1'): Scene {
+  const scene = open(wayFrom(old, { migrateQueues: true }));
+  addMirroredQueue(scene);
+  return scene;
+}
+afterEach(() => {
+  const violations = scenes.flatMap(({ world }) => world.violations);
+  for (const scene of scenes) scene.end();
+  scenes = [];
+  expect(violations).toEqual([]);
+});
+
+/** What has happened to the cluster, in order. */
+const milestones = ({ world }: Scene) =>
+  world.story.flatMap(
+    (line) =>
+      /rabbit@mq1 starts with (\S+)|flag (\S+) is enabled$|(converted on \S+)/.exec(line)?.slice(1).find(Boolean) ?? [],
+  );
+
+const wholeWay = ['3.13.7-1', 'message_containers', '4.2.5-1', 'rabbitmq_4.2.0', 'khepri_db', '4.3.0-1'];
+
+function expectArrived(scene: Scene, context?: string): void {
+  expect([versionsIn(scene), [...scene.world.parameters.keys()]], context).toEqual([['4.3.0'], []]);
+}
+
+describe('the plan', () => {
+  it('shows every step, and changes nothing', async () => {
+    const scene = openMirrored();
+    const { code, printed } = await scene.use('plan');
+    expect(code, printed).toBe(0);
+    expect(printed.match(/^ {2}\d\. .*/gm)).toEqual([
+      '  1.  upgrade 3.12.13 → 3.13.7',
+      '  2.  enable the plugin rabbitmq_shovel',
+      '  3.  convert the mirrored queues of virtual host /',
+      '  4.  end the mirroring in the old policies',
+      '  5.  upgrade 3.13.7 → 4.2.5',
+      '  6.  upgrade 4.2.5 → 4.3.0',
+    ]);
+    expect(printed).toMatch(
+      /kept out for about 12.*ha, for classic_queues: {"max-length":5}.*khepri_db is enabled.* 6\. /s,
+    );
+    expect([milestones(scene), scene.world.parameters.size]).toEqual([[], 0]);
+  });
+
+  it('names --via if one hop is not enough', async () => {
+    const { code, printed } = await open().useWith('plan', { kind: 'upgrade', via: undefined as never });
+    expect([code, printed]).toEqual([69, expect.stringContaining('rolling-upgrade plan --to 4.3.0 --via auto')]);
+  });
+
+  it('has all obstacles of later hops, and --yes removes none', async () => {
+    const scene = open(wayFrom('3.12.13-1', { khepri: false }, ['3.13.7-1']));
+    addMirroredQueue(scene);
+    const { code, printed } = await scene.use('run');
+    expect(printed).toMatch(/3 blockers.*4\.2\.\d+ is not available.*Add --khepri.*Add --migrate-queues/s);
+    expect([code, milestones(scene)]).toEqual([69, []]);
+  });
+
+  it('refuses a list that skips a series', async () => {
+    const { code, printed } = await open().useWith('plan', { via: ['3.13.7', '4.1.3'] });
+    expect([code, printed]).toEqual([69, expect.stringContaining('4.1.3 → 4.3.0 is not supported')]);
+  });
+
+  it('leaves a policy to the operator if exchanges would get another one', async () => {
+    const scene = openMirrored();
+    scene.world.policies.set('lost', { pattern: '.*', priority: -1, definition: { 'alternate-exchange': 'lost' } });
+    const { code, printed } = await scene.use('plan');
+    expect([code, printed]).toEqual([69, expect.stringContaining('changes their routing: lost')]);
+  });
+});
+
+describe('a run', () => {
+  it('takes the steps in order after one question, and then has nothing to do', async () => {
+    const scene = openMirrored();
+    const questions: string[] = [];
+    const { code } = await scene.use('run', { answers: (question) => questions.push(question) > 0 });
+    expect([code, questions]).toEqual([0, [expect.stringMatching(/6 steps.*1 virtual host will be kept out/)]]);
+    expect(milestones(scene)).toEqual(wholeWay.toSpliced(2, 0, 'converted on 3.13.7'));
+    expect(scene.world.story.filter((line) => line.includes('enable rabbitmq_shovel'))).toHaveLength(3);
+    expect(scene.world.policies.get('ha')).toMatchObject({
+      'apply-to': 'classic_queues',
+      definition: { 'max-length': 5 },
+    });
+    expectArrived(scene);
+
+    const runs = recordedRuns(scene.one.stateDirectory);
+    const reports = runs.map((run) => runReport(run, runs));
+    const whole = reports.find(({ parts }) => parts !== undefined);
+    expect(whole?.parts?.map(({ step, outcome }) => `${step} ${outcome}`).toSorted()).toEqual([
+      '1 done',
+      '3 done',
+      '5 done',
+      '6 done',
+    ]);
+    expect(reports.map(runReportText).join('\n')).toContain(`step 5 of run ${whole?.run}`);
+
+    expect((await scene.use('run')).code).toBe(0);
+    expect(endedOf(scene)).toContain('nothing-to-do');
+  });
+
+  it('enables the flags that are off, and Khepri, before a first hop from 4.2', async () => {
+    const scene = open(wayFrom('4.2.5-1'));
+    expect((await scene.use('run')).code).toBe(0);
+    expect(milestones(scene)).toEqual(['message_containers', 'rabbitmq_4.2.0', 'khepri_db', '4.3.0-1']);
+  });
+
+  it('pauses before a hop that has a new blocker, and admits a restart but no other upgrade', async () => {
+    const scene = open();
+    const { alarms } = scene.world;
+    const raise = () => versionsIn(scene).includes('3.13.7') && void alarms.add('disk rabbit@mq2');
+    expect((await scene.use('run', { meanwhile: { hop: raise } })).code).toBe(75);
+    expect(endedOf(scene)).toMatch(/"reason":"hop".*step 2 of 3, upgrade 3.13.7 → 4.2.5: the checks found 1 blocker/);
+    expect((await scene.use('status', {}, scene.other)).printed).toMatch(/1\. +done.*2\. +to do.*resume --take-over/s);
+    alarms.clear();
+    expect((await scene.use('run')).error).toBeInstanceOf(Locked);
+    expect((await scene.useWith('run', { kind: 'upgrade', target: '4.2.5' })).error).toBeInstanceOf(Locked);
+
+    expect((await scene.useWith('run', { kind: 'restart' }, { interruptedIn: 'drain' })).code).toBe(130);
+    expect((await scene.use('resume')).code).toBe(75);
+    expect(endedOf(scene)).toContain('rolling-restart');
+    expect((await scene.useWith('resume', { kind: 'restart' })).code).toBe(0);
+    expect((await scene.use('resume')).code).toBe(0);
+    expectArrived(scene);
+  });
+
+  it('waits for a blocker that passes', async () => {
+    const scene = open();
+    const { alarms, timeline } = scene.world;
+    const raise = () => {
+      alarms.add('disk rabbit@mq2');
+      timeline.after(100_000, () => alarms.clear());
+    };
+    expect((await scene.use('run', { meanwhile: { hop: raise } })).code).toBe(0);
+  });
+
+  it('applies an option of resume to one hop only', async () => {
+    const scene = open();
+    expect((await scene.use('run', { interruptedIn: 'stop' })).code).toBe(130);
+    const changed = { timeouts: {}, overrides: ['missing-queues'] } as const;
+    expect((await scene.use('resume', { changed, interruptedOn: 'step 3 of 3' })).code).toBe(130);
+    expect((await scene.use('resume --take-over', {}, scene.other)).code).toBe(0);
+    const overridden = new Set(scene.events.flatMap(({ event, run }) => (event === 'override' ? run : [])));
+    const targets = scene.events.flatMap((one) =>
+      one.event === 'started' && overridden.has(one.run) ? one.target : [],
+    );
+    expect(new Set(targets)).toEqual(new Set(['4.3.0', '3.13.7-1']));
+  });
+
+  it('pauses after the canary of each hop', async () => {
+    const scene = open(wayFrom('3.13.7-1', { canary: 1 }));
+    const seen = [];
+    for (const action of ['run', 'resume', 'resume'] as const)
+      seen.push([(await scene.use(action)).code, ...versionsIn(scene)]);
+    expect(seen).toEqual([
+      [75, '3.13.7', '4.2.5'],
+      [75, '4.2.5', '4.3.0'],
+      [0, '4.3.0'],
+    ]);
+  });
+
+  it('keeps a policy that mirrors a new queue, and converts that queue on resume', async () => {
+    const scene = openMirrored('3.13.7-1');
+    expect((await scene.use('run', { meanwhile: { policies: () => addMirroredQueue(scene, 'orders-2') } })).code).toBe(
+      75,
+    );
+    expect(endedOf(scene)).toContain('still mirrors queues: orders-2');
+    expect(scene.world.policies.get('ha')).toMatchObject({ definition: { 'ha-mode': 'all' } });
+    expect((await scene.use('resume')).code).toBe(0);
+    expectArrived(scene);
+  });
+});
+
+describe('abort', () => {
+  it('rolls the open hop back with one question, and the same command goes on from two versions', async () => {
+    const scene = open();
+    const breakBoot = () => versionsIn(scene).join() === '3.13.7,4.2.5' && void failOnce();
+    const failOnce = () => scene.world.nodes.find(({ drained }) => drained)?.mishaps.add('boot-fails');
+    expect((await scene.use('run', { meanwhile: { stop: breakBoot } })).code).toBe(75);
+    expect((await scene.use('status')).printed).toMatch(/2\. +half-way.*to 4\.2\.5-1, run .*half-way: start.*To roll/s);
+    for (const { mishaps } of scene.world.nodes) mishaps.clear();
+
+    const questions: string[] = [];
+    expect((await scene.use('abort', { answers: (question) => questions.push(question) > 0 })).code).toBe(76);
+    expect([questions.length, versionsIn(scene), scene.world.parameters.size]).toEqual([1, ['3.13.7', '4.2.5'], 0]);
+    await scene.sleep(60);
+    expect((await scene.use('run')).code).toBe(0);
+    expectArrived(scene);
+  });
+
+  it('ends an open migration from another machine', async () => {
+    const scene = openMirrored('3.13.7-1');
+    await scene.use('run', { killedIn: 'replace' });
+    expect((await scene.use('abort', {}, scene.other)).error).toBeInstanceOf(Locked);
+    expect((await scene.use('abort --take-over', {}, scene.other)).code).toBe(76);
+    expect(scene.world.story.join('\n')).toContain('the run was aborted; clients are let in');
+    expect(scene.world.parameters.size).toBe(0);
+    expect((await scene.use('status')).printed).toContain('another account or machine ended it');
+  });
+});
+
+describe('after kill -9', () => {
+  it('starts a hop again that had taken the lock but stored no plan', async () => {
+    const scene = open();
+    await scene.use('run', { killedIn: 'stage' });
+    expect(scene.world.parameters.delete(planParameter) && scene.world.parameters.has(lockParameter)).toBe(true);
+    expect((await scene.use('resume --take-over', {}, scene.other)).code).toBe(0);
+    expect(milestones(scene)).toEqual(wholeWay);
+  });
+
+  it.each([
+    '"step 2 of',
+    '"state":"migrate"',
+    '"state":"replace"',
+    '"state":"policies"',
+    'was replaced',
+    '"step 6 of',
+    'flag khepri_db',
+  ])('at %s, another machine finishes the way', async (killedOn) => {
+    const scene = openMirrored();
+    expect((await scene.use('run', { killedOn })).killed).toBe(true);
+    expect((await scene.use('resume --take-over', {}, scene.other)).code, endedOf(scene)).toBe(0);
+    expect(milestones(scene)).toEqual(wholeWay.toSpliced(2, 0, 'converted on 3.13.7'));
+    expectArrived(scene);
+  });
+
+  it('at any step, either machine finishes the way', { timeout: 1_800_000 }, async () => {
+    const stride = runsTier('all') ? 13 : 613;
+    for (let step = 1, elsewhere = false; ; step += stride, elsewhere = !elsewhere) {
+      const scene = openMirrored();
+      const { parameters } = scene.world;
+      if ((await scene.use('run', { killedAt: step })).code === 0) break;
+      const desk = elsewhere ? scene.other : scene.one;
+      // A way that has no plan in the cluster has not begun, and one without a lock is over.
+      const isOpen = parameters.has('rabbitctl_via_lock');
+      const hasPlan = parameters.has('rabbitctl_via_plan');
+      if (isOpen && !hasPlan) await scene.use('abort --take-over', {}, scene.other);
+      const { code, error } = await scene.use(isOpen && hasPlan ? 'resume --take-over' : 'run', {}, desk);
+      expect({ step, code, error }, endedOf(scene)).toEqual({ step, code: 0 });
+      expect([versionsIn(scene), parameters.has(lockParameter)], `step ${step}`).toEqual([['4.3.0'], false]);
+    }
+  });
+});
