@@ -30,7 +30,7 @@ withOwnLab({ suite: '3.12', hosts: 3, prefix: 'wa' }, 'from 3.12.13 to 4.3.6', (
     };
     await underTraffic(lab(), {
       before: async () => {
-        expect(await type('plan --to 4.3.6', 69)).toContain('rolling-upgrade plan --to 4.3.6 --via auto');
+        expect(await type('plan --to 4.3.6', 69)).toContain('rolling-upgrade --to 4.3.6 --via auto plan');
         const refusal = await type('--to 4.3.6 --via auto --yes --skip-trial', 69);
         expect(refusal).toMatch(/Add --khepri.*Add --migrate-queues/s);
         const plan = await until('the plan to pass', () => type(`plan ${way.join(' ')}`, 0), {

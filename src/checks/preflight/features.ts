@@ -131,7 +131,7 @@ async function reportedFinding(
     };
   }
   if (name === 'classic_queue_mirroring') {
-    const inOneRun = commandToType('rolling-upgrade plan', [], { to, via: 'auto', 'migrate-queues': true });
+    const inOneRun = commandToType('rolling-upgrade', ['plan'], { to, via: 'auto', 'migrate-queues': true });
     return denied(name, to, `${await mirroringRemedy(via)}\nOr let the upgrade do this: ${inOneRun}`);
   }
   return denied(

@@ -68,7 +68,7 @@ export const path: Check = (survey, options) => {
   const judged = checkUpgradePath(from, to, { ...factsOf(survey), fullStop });
   if (judged.kind === 'illegal') {
     const way = judged.chain.length > 0 ? `; the supported path: ${judged.chain.join(' → ')}` : '';
-    const inHops = commandToType('rolling-upgrade plan', [], { to: options.target, via: 'auto' });
+    const inHops = commandToType('rolling-upgrade', ['plan'], { to: options.target, via: 'auto' });
     const advice = way === '' || options.via === 'auto' ? '' : `\nTo take these hops with one command: ${inHops}`;
     const message = `${from} → ${to} is not supported: ${judged.reason}${way}${advice}`;
     return toVerdicts('path', [{ level: 'blocker', message, override: 'unsupported-path' }, ...warnings], '');

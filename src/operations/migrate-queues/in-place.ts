@@ -191,7 +191,9 @@ async function cleanUp(run: MigrationRun): Promise<void> {
   await run.deleteRecord();
 }
 
-async function mirroringHint({ api, version, record }: MigrationRun): Promise<readonly string[]> {
+async function mirroringHint({ api, version, record, engine }: MigrationRun): Promise<readonly string[]> {
+  // An upgrade that started this run changes the policies itself.
+  if (engine.plan.options.partOf !== undefined) return [];
   return leftoverPolicyAdvice(await findMirroringPolicies(api, version, record.vhost), version);
 }
 

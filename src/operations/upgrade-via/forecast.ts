@@ -99,7 +99,10 @@ async function packagesThen(
         });
   const changes: typeof simulate = async (version, named) =>
     (await simulate(version, named))
-      .map((change) => ({ ...change, from: installed.packages.find(({ name }) => name === change.name)?.version }))
+      .map((change) => ({
+        ...change,
+        from: installed.packages.find(({ name }) => name === change.name)?.version ?? change.from,
+      }))
       .filter(({ from, to }) => from !== to);
   try {
     const candidate = await packages.candidate(options.target ?? '');

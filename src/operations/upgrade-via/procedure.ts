@@ -90,13 +90,12 @@ async function isDone(engine: Engine, step: WayStep): Promise<boolean> {
   return done;
 }
 
-function pauseUnlessDone({ outcome, reason, node, message }: RunResult, { state }: WayStep, title: string): void {
+function pauseUnlessDone({ outcome, reason, node, message, hint }: RunResult, { state }: WayStep, title: string): void {
   if (outcome === 'done' || outcome === 'nothing-to-do') return;
-  const hint =
-    'This step has changed nothing. Remove the blockers above and resume, which repeats the checks. An option --allow-… of resume applies to this step only.';
   throw new Paused((reason as PauseReason | undefined) ?? state, `${title}: ${message}`, {
     ...(node !== undefined && { node }),
-    ...(outcome === 'blocked' && { hint }),
+    // A part that has run has printed its own hint.
+    ...(outcome === 'blocked' && hint !== undefined && { hint }),
   });
 }
 

@@ -40,9 +40,13 @@ test('reports a restart that would start a different version than the running on
 test.each([
   [['4.0.5'], '4.0.9', /^ok: 4\.0\.5 → 4\.0\.9 is supported$/],
   [['4.0.5'], '4.0.5', /^ok/],
-  [['3.8.9'], '3.10.8', /^blocker: .*the supported path: 3\.8 → 3\.9 → 3\.10 \[unsupported-path\]$/],
-  [['4.0.5'], '4.3.6', /^blocker: .*: 4\.0 → 4\.2 → 4\.3 \[unsupported-path\]$/],
-  [['4.1.8'], '4.3.5', /^blocker: .*: 4\.1 → 4\.2 → 4\.3 \[unsupported-path\]$/],
+  [
+    ['3.8.9'],
+    '3.10.8',
+    /^blocker: .*the supported path: 3\.8 → 3\.9 → 3\.10\n.* --to 3\.10\.8 --via auto plan \[unsupported-path\]$/,
+  ],
+  [['4.0.5'], '4.3.6', /^blocker: .*: 4\.0 → 4\.2 → 4\.3\n.*--via auto.* \[unsupported-path\]$/],
+  [['4.1.8'], '4.3.5', /^blocker: .*: 4\.1 → 4\.2 → 4\.3\n.*--via auto.* \[unsupported-path\]$/],
   [['4.0.9'], '4.0.5', /^blocker: 4\.0\.9 → 4\.0\.5 is a downgrade.*[^\]]$/],
   [['4.0.5', '4.0.9'], '4.0.7', /^blocker: 4\.0\.9 → 4\.0\.7 is a downgrade/],
   [['4.3.0'], '4.3.0-rc.1', /^blocker: .*downgrade/],

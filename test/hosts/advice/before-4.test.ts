@@ -26,6 +26,19 @@ withOwnLab({ suite: '3.13', hosts: 1, prefix: 'adv' }, 'the advice before an upg
     outputOf(list, await (lab().hosts[0] as LabHost).ctl(list, 'name', 'policy')).match(`\n${name}\t(.*)`)?.[1];
   beforeAll(async () => publish(lab(), [...(await presentPackages('3.13')), ...(await packagesOf('3.13', '4.2'))]));
 
+  test('a refused upgrade leads to the plan of the whole way', async () => {
+    await run('set_policy', 'mirrors', '^m', mirroring(), '--apply-to', 'queues');
+    await run('declare_queue', 'mirrored');
+    expect(await follow('rolling-upgrade plan --to --via --migrate-queues', plan)).toContain(
+      'clients of / are kept out',
+    );
+    await run('delete_queue', 'mirrored');
+    await run('clear_policy', 'mirrors');
+    const tooFar = ['rolling-upgrade', 'plan', '--to', '4.3.6'];
+    const way = await follow('rolling-upgrade plan --to --via', tooFar, { code: 69 });
+    expect(way).toMatch(/upgrade 4\.2\.5 → 4\.3\.6.*4\.3\.6 is not available.*Add --khepri/s);
+  });
+
   test('ending mirroring gives no quorum queue a limit, and takes no key from other objects', async () => {
     await run('declare_queue', 'a.quorum', '--queue-type', 'quorum');
     await run('declare_queue', 'a.temporary', '--auto-delete');

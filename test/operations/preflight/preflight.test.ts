@@ -37,7 +37,7 @@ test('an override turns only its own blocker into a marked warning', async () =>
   const options = upgradeTo('4.3.5', { overrides: ['unsupported-path'] });
   const verdicts = await preflight(three({ candidate: '4.3.5-1', answers }), options);
   const linesOf = (check: string) => verdictLines(verdicts.filter((verdict) => verdict.check === check));
-  expect(linesOf('path')[0]).toMatch(/^warning: .*\(overridden by --allow-unsupported-path\)/);
+  expect(linesOf('path')[0]).toMatch(/^warning: .*\(overridden by --allow-unsupported-path\)/s);
   expect(linesOf('alarms')[0]).toMatch(/^blocker/);
 });
 

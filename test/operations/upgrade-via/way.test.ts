@@ -77,7 +77,7 @@ describe('the plan', () => {
 
   it('names --via if one hop is not enough', async () => {
     const { code, printed } = await open().useWith('plan', { kind: 'upgrade', via: undefined as never });
-    expect([code, printed]).toEqual([69, expect.stringContaining('rolling-upgrade plan --to 4.3.0 --via auto')]);
+    expect([code, printed]).toEqual([69, expect.stringContaining('rolling-upgrade --to 4.3.0 --via auto plan')]);
   });
 
   it('has all obstacles of later hops, and --yes removes none', async () => {
