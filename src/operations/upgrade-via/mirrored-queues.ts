@@ -118,7 +118,6 @@ function policiesStep(policies: readonly MirroringPolicy[], from: string): Polic
 /** Only the operator can tell whether the exchanges may get another policy. */
 export function routingBlocker(policy: MirroringPolicy): readonly Verdict[] {
   if (policy.hidden.length === 0) return [];
-  const list = commandToType('list_policies', [], { vhost: policy.vhost });
-  const message = `without the ${policyName(policy)}, its exchanges may get a lower policy that changes their routing: ${joinNames(policy.hidden)}\nSettle which policy these exchanges should have, then limit the mirroring policy with --apply-to queues. To see the policies: ${list}`;
+  const message = `without the ${policyName(policy)}, its exchanges may get a lower policy that changes their routing: ${joinNames(policy.hidden)}\nSettle which policy these exchanges should have, then limit the mirroring policy with --apply-to queues`;
   return [{ check, level: 'blocker', message }];
 }

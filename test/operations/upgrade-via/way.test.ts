@@ -84,7 +84,7 @@ describe('the plan', () => {
     const scene = open(wayFrom('3.12.13-1', { khepri: false }, ['3.13.7-1']));
     addMirroredQueue(scene);
     const { code, printed } = await scene.use('run');
-    expect(printed).toMatch(/3 blockers.*4\.2\.\d+ is not available.*Add --khepri.*Add --migrate-queues/s);
+    expect(printed).toMatch(/✗ packages.*4\.2\.\d+ is not available.*Add --khepri.*Add --migrate-queues/s);
     expect([code, milestones(scene)]).toEqual([69, []]);
   });
 
