@@ -48,6 +48,7 @@ export const sweepFiles = [
   'hosts/local-nodes.test.ts',
   'hosts/login-shell.test.ts',
   'hosts/many-nodes.test.ts',
+  'hosts/message-files-faults.test.ts',
   'hosts/migrate-queues-crash.test.ts',
   'hosts/operator-pods.test.ts',
   'hosts/plugin-clients.test.ts',

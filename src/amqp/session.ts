@@ -20,6 +20,8 @@ export interface SessionOptions {
 export interface Delivery extends Message {
   readonly tag: number;
   readonly redelivered: boolean;
+  /** The bytes of body and properties. */
+  readonly size: number;
 }
 
 /** `refused`: a queue is full or unavailable. `unroutable`: it reached no queue. `unknown`: see `failure`. */
@@ -49,6 +51,7 @@ export class AmqpSession {
   readonly #channel: ConfirmChannel;
   readonly #unconfirmed = new Set<Unconfirmed>();
   #isBlocked = false;
+  #requests = 0;
 
   /** Logs in on an open socket, which it closes if that fails. `where` is `HOST:PORT`, for errors. */
   static async open(
@@ -136,9 +139,9 @@ export class AmqpSession {
     return async () => void (await this.#call((channel) => channel.cancel(consumerTag)));
   }
 
-  /** Stops or resumes reading from the broker, to bound the memory. Any request resumes it. */
+  /** Stops or resumes reading from the broker, to bound the memory. It reads on while a request awaits its answer. */
   hold(isHeld: boolean): void {
-    this.#relay.hold(isHeld);
+    this.#relay.hold(isHeld && this.#requests === 0);
   }
 
   /** Removes the message from its queue; with `andEarlier`, also all earlier deliveries. */
@@ -188,6 +191,7 @@ export class AmqpSession {
     const attempt = (closing: Promise<void>, lost: Promise<unknown>) =>
       Promise.race([closing.then(() => true), lost.then(() => false)]).catch(() => false);
     const ended = new Promise((resolve) => this.#connection.once('close', resolve));
+    this.#requests++;
     this.#relay.hold(false);
     // A blocked connection reads nothing. Otherwise the channel goes first, or the close could overtake its last frames.
     const isClean = !this.failure && !this.#isBlocked && (await attempt(this.#channel.close(), this.failed));
@@ -200,6 +204,7 @@ export class AmqpSession {
   async #call<T>(request: (channel: ConfirmChannel) => Promise<T>): Promise<T> {
     if (this.failure) throw this.failure;
     this.#relay.hold(false);
+    this.#requests++;
     let onClose = () => {};
     try {
       // amqplib never settles a get if the connection ends in the middle of the message.
@@ -211,6 +216,7 @@ export class AmqpSession {
     } catch (error) {
       throw this.failure ?? error;
     } finally {
+      this.#requests--;
       this.#channel.off('close', onClose);
     }
   }
@@ -220,7 +226,17 @@ export class AmqpSession {
     const raw = this.#relay.tap.take(tag);
     if (raw === undefined) throw new Defect(`the properties of delivery ${tag} were not seen`);
     const { properties, headerTypes, inexact } = readProperties(raw);
-    return { tag, redelivered, exchange, routingKey, properties, headerTypes, inexact, body: content };
+    return {
+      tag,
+      redelivered,
+      exchange,
+      routingKey,
+      properties,
+      headerTypes,
+      inexact,
+      body: content,
+      size: content.length + raw.length,
+    };
   }
 
   /** A return has no sequence number, but it precedes its confirm. Among equal messages, the earliest is blamed. */

@@ -78,6 +78,7 @@ const notInStory: Readonly<Record<string, readonly string[]>> = {
   'test/hosts/migrate-queues.test.ts runs them': words('run finish status resume abort history').map(
     (name) => `migrate-queues_${name}`,
   ),
+  'test/hosts/message-files.test.ts runs such lines': ['dump-messages', 'load-messages'],
   'test/hosts/quorum-conversion.test.ts runs it': ['migrate-queues_plan'],
   'test/cli/shells.test.ts runs them in each shell': ['completion'],
   'they run until interrupted, or need a live connection name or a file on the node': words(`

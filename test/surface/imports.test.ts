@@ -48,7 +48,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...['config/', 'api/', 'ssh/', 'format/', 'errors.ts', 'file-error.ts', 'items.ts', 'make-folder.ts', 'nearest.ts'],
     'clock.ts',
   ],
-  amqp: ['cluster/', 'api/', 'errors.ts', 'file-error.ts', 'clock.ts'],
+  amqp: ['cluster/', 'api/', 'errors.ts', 'file-error.ts', 'clock.ts', 'format/prose.ts'],
   checks: belowChecks,
   diagnosis: ['checks/', ...belowChecks],
   support: ['health/', 'doctor/', 'checks/', ...belowChecks, ...text, 'file-error.ts'],

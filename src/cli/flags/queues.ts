@@ -19,6 +19,11 @@ export function checkMembership(word: string | undefined): void {
   throw new UsageError(`voter status '${word}' is not recognised.`);
 }
 
+/** For the commands that carry messages over AMQP. */
+export const amqpUrl = option(
+  'amqp://HOST:PORT or amqps://HOST:PORT; by default, the listener of the node that answers HTTP',
+);
+
 /** A virtual host option shared by two commands. */
 export const defaultQueueType = option('queue type to use if a client specifies none: quorum, classic, stream');
 

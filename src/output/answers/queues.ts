@@ -79,6 +79,8 @@ export const queueAnswers: Answers = {
     ...each(integer, 'message_count payload_bytes'),
     ...{ redelivered: boolean, properties: table },
   }),
+  'dump-messages': single('json', { ...each(text, 'vhost queue file'), ...each(integer, 'written removed inexact') }),
+  'load-messages': single('json', { ...each(text, 'vhost queue exchange'), loaded: integer }),
   peek: single(
     'erlang',
     { ...each(text, 'exchange payload payload_encoding'), routing_keys: texts, headers: table, properties: table },

@@ -28,15 +28,7 @@ export async function findDeliveryLimit(
     const queue = await getDefinition(api, vhost, name);
     if (typeOfQueue(queue) !== 'quorum') return undefined;
     const { rabbitmq } = await cluster.version();
-    const definition = async (kind: 'policies' | 'operator-policies', reported: Queue['policy']) => {
-      const policies = (await listPolicies(api, vhost, kind)).map(withDefaults);
-      return currentPolicy(policies, { name, type: 'quorum', reported }, rabbitmq).policy?.definition;
-    };
-    const definitions = await Promise.all([
-      definition('policies', queue.policy),
-      definition('operator-policies', queue.operator_policy),
-    ]);
-    const limit = deliveryLimitOf(queue, mergeDefinitions(...definitions), rabbitmq);
+    const limit = deliveryLimitOf(queue, await policyInForce(cluster, vhost, { ...queue, name }), rabbitmq);
     return limit === undefined ? undefined : { limit, countsNacks: !isAtLeast(rabbitmq, '4.3.0') };
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
@@ -44,8 +36,27 @@ export async function findDeliveryLimit(
   }
 }
 
+/** Returns the keys of a queue's policy and operator policy, merged. Throws the errors of the API. */
+export async function policyInForce(
+  cluster: Pick<Cluster, 'api' | 'version'>,
+  vhost: string,
+  queue: Queue,
+): Promise<Settings> {
+  const { rabbitmq } = await cluster.version();
+  const user = { name: queue.name ?? '', type: typeOfQueue(queue) };
+  const definition = async (kind: 'policies' | 'operator-policies', reported: Queue['policy']) => {
+    const policies = (await listPolicies(cluster.api, vhost, kind)).map(withDefaults);
+    return currentPolicy(policies, { ...user, reported }, rabbitmq).policy?.definition;
+  };
+  const definitions = await Promise.all([
+    definition('policies', queue.policy),
+    definition('operator-policies', queue.operator_policy),
+  ]);
+  return mergeDefinitions(...definitions);
+}
+
 /** Asks for no counts, so a busy queue cannot delay the answer. */
-const getDefinition = async (api: ManagementApi, vhost: string, name: string): Promise<Queue> =>
+export const getDefinition = async (api: ManagementApi, vhost: string, name: string): Promise<Queue> =>
   expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query: { disable_stats: true } }));
 
 /** The lower of argument and policy applies. Since 4.0 the default is 20, and a negative value means no limit. */

@@ -1,0 +1,185 @@
+import { commandToType } from '../advice.js';
+import type { Cluster } from '../cluster/cluster.js';
+import { type DeliveryLimit, findDeliveryLimit } from '../cluster/definitions/quorum/delivery-limit.js';
+import { CheckFailed, CliError, DataError, Unavailable, UsageError } from '../errors.js';
+import { counted } from '../format/prose.js';
+import { DumpFile } from './dump-file.js';
+import { findQueue } from './find-queue.js';
+import type { Message } from './message.js';
+import { formatLine, maxBodyBytes, type Origin } from './message-line.js';
+import { openAmqp } from './open.js';
+import { type Chunk, QueueReader, readStream } from './read-queue.js';
+import type { AmqpSession, Delivery } from './session.js';
+import { withProgress } from './with-progress.js';
+
+export interface DumpRequest {
+  readonly vhost: string;
+  readonly queue: string;
+  /** Without a file, the lines are yielded. */
+  readonly file: string | undefined;
+  /** Needs a file. */
+  readonly removes: boolean;
+  readonly limit: number | undefined;
+  readonly offset: number | undefined;
+  readonly allowsInexact: boolean;
+  readonly amqpUrl: string | undefined;
+}
+
+export interface DumpContext {
+  readonly cluster: Cluster;
+  readonly signal: AbortSignal;
+  note(line: string): void;
+  confirm(question: string): Promise<boolean>;
+}
+
+/** Copies or moves the messages that a queue has at the start to a file or stdout. */
+export class Dump {
+  written = 0;
+  /** Acknowledged. If the connection then broke, the last batch may be in the queue again. */
+  removed = 0;
+  inexact = 0;
+  readonly #request: DumpRequest;
+  readonly #context: DumpContext;
+  #type = '';
+  #deliveryLimit: DeliveryLimit | undefined;
+  /** Messages that the next counted return takes past the delivery limit. */
+  #atLimit = 0;
+
+  constructor(request: DumpRequest, context: DumpContext) {
+    this.#request = request;
+    this.#context = context;
+  }
+
+  /** Yields the lines unless they go to a file. The hint of an error says where the messages are. */
+  async *run(): AsyncGenerator<Uint8Array, void> {
+    const { vhost, queue, file: path, amqpUrl: url } = this.#request;
+    const { cluster, signal, note } = this.#context;
+    const definition = await findQueue(cluster, vhost, queue);
+    this.#type = definition.type;
+    await this.#checkType();
+    const file = path === undefined ? undefined : await DumpFile.create(path);
+    let isComplete = false;
+    try {
+      const session = await openAmqp(cluster, { vhost, url, signal, name: 'rabbitctl dump-messages', warn: note });
+      const reader = new QueueReader(session, queue, signal);
+      let isClosed: boolean;
+      try {
+        const isSingle = definition.arguments?.['x-single-active-consumer'] === true;
+        yield* this.#copy(await this.#chunks(session, reader, definition.auto_delete === true, isSingle), reader, file);
+      } finally {
+        // If this fails, the broker returns the messages itself, and the close reports the failure.
+        await reader.giveBack().catch(() => undefined);
+        isClosed = await session.close();
+        if (this.#atLimit > 0 && !this.#request.removes && this.#deliveryLimit?.countsNacks)
+          note(
+            `Warning: this dump took ${counted(this.#atLimit, 'message')} past the delivery limit. The queue drops or dead-letters them.`,
+          );
+      }
+      if (!isClosed) throw session.failure ?? new Unavailable('the broker did not confirm the end of the dump');
+      isComplete = true;
+    } catch (error) {
+      throw withProgress(error, signal, this.#whereabouts(), { written: this.written, removed: this.removed });
+    } finally {
+      await file?.close({ keepsEmpty: isComplete });
+    }
+  }
+
+  async #checkType(): Promise<void> {
+    const { vhost, queue, removes, offset } = this.#request;
+    if (this.#type === 'stream' && removes)
+      throw new UsageError(`queue "${queue}" is a stream, and reading removes nothing from a stream`, {
+        hint: 'Omit --remove.',
+      });
+    if (this.#type !== 'stream' && offset !== undefined)
+      throw new UsageError(`--offset needs a stream, and "${queue}" is a ${this.#type} queue`);
+    if (this.#type !== 'quorum') return;
+    const found = await findDeliveryLimit(this.#context.cluster, vhost, queue);
+    if (found instanceof CliError) throw found;
+    this.#deliveryLimit = found;
+    if (removes || !found?.countsNacks) return;
+    const question = [
+      `A dump that keeps the messages counts against the delivery limit of queue "${queue}", which is ${found.limit}.`,
+      'The queue drops or dead-letters a message that passes the limit.',
+      `To look without counting: ${commandToType('peek', [queue, '1'], { vhost })}`,
+      'Dump the queue?',
+    ];
+    if (!(await this.#context.confirm(question.join('\n')))) throw new UsageError('not confirmed, so nothing was read');
+  }
+
+  async #chunks(session: AmqpSession, reader: QueueReader, isAutoDelete: boolean, hasSingleConsumer: boolean) {
+    const { queue, offset: from, limit = Number.POSITIVE_INFINITY } = this.#request;
+    const { signal, note } = this.#context;
+    if (this.#type === 'stream') return readStream(session, queue, { from, limit, signal });
+    const { ready, consumers } = await session.count(queue);
+    if (hasSingleConsumer && consumers > 0 && this.#type === 'quorum')
+      throw new CheckFailed(`quorum queue "${queue}" delivers only to its single active consumer`, {
+        hint: 'Stop its consumers first.',
+      });
+    if (consumers > 0)
+      note(
+        `Warning: queue "${queue}" has ${counted(consumers, 'consumer')}. The dump lacks the messages that they take or hold.`,
+      );
+    // An auto-delete queue vanishes when its last consumer leaves, and a second single consumer gets nothing.
+    const polls = this.#type !== 'quorum' && (isAutoDelete || hasSingleConsumer);
+    return reader.read(Math.min(ready, limit), { polls });
+  }
+
+  async *#copy(chunks: AsyncIterable<Chunk>, reader: QueueReader, file: DumpFile | undefined) {
+    for await (const { deliveries, endsBatch } of chunks) {
+      const lines = Buffer.from(deliveries.map((one, index) => this.#line(one, this.written + index + 1)).join(''));
+      if (file === undefined) yield lines;
+      else await file.write(lines);
+      this.written += deliveries.length;
+      if (!endsBatch || !this.#request.removes || file === undefined) continue;
+      await file.sync();
+      reader.remove();
+      this.removed = this.written;
+    }
+    await file?.sync();
+  }
+
+  #line(delivery: Delivery, position: number): string {
+    const { vhost, queue, removes, allowsInexact } = this.#request;
+    if (delivery.body.length > maxBodyBytes)
+      throw new DataError(
+        `message ${position} is larger than ${maxBodyBytes / 2 ** 20} MiB, the limit of a message file`,
+      );
+    if (delivery.inexact !== undefined) {
+      const problem = `message ${position} cannot be loaded again exactly: ${delivery.inexact.reasons.join('; ')}`;
+      if (removes && !allowsInexact)
+        throw new DataError(problem, {
+          hint: 'With --allow-inexact, it is removed too, and its line keeps the original bytes in raw_properties.',
+        });
+      if (this.inexact++ === 0) this.#context.note(`Warning: ${problem}. Such lines have the key "inexact".`);
+    }
+    const headers = delivery.properties.headers;
+    if (this.#type === 'stream')
+      return formatLine(without(delivery, ['x-stream-offset']), {
+        vhost,
+        queue,
+        offset: Number(headers?.['x-stream-offset']),
+      });
+    const origin: Origin = { vhost, queue, redelivered: delivery.redelivered };
+    if (this.#type !== 'quorum') return formatLine(delivery, origin);
+    // A first delivery has no count, so a header of that name is the publisher's.
+    const deliveryCount = delivery.redelivered ? Number(headers?.['x-delivery-count'] ?? 0) : 0;
+    if (deliveryCount >= (this.#deliveryLimit?.limit ?? Number.POSITIVE_INFINITY)) this.#atLimit++;
+    return formatLine(without(delivery, ['x-delivery-count', 'x-acquired-count']), { ...origin, deliveryCount });
+  }
+
+  #whereabouts(): string {
+    const { file = 'The output' } = this.#request;
+    if (this.written === 0) return 'No message was written or removed.';
+    const has = `${file} has ${counted(this.written, 'message')}`;
+    if (this.removed === 0) return `${has}. None was removed.`;
+    return `${has}: keep it. Up to ${this.removed} of them were removed, and all other messages are still in the queue.`;
+  }
+}
+
+/** Drops the headers that the queue adds to a delivery: they are not part of the message. */
+function without(message: Message, names: readonly string[]): Message {
+  const { headers = {}, ...others } = message.properties;
+  if (!names.some((name) => name in headers)) return message;
+  const kept = Object.entries(headers).filter(([name]) => !names.includes(name));
+  return { ...message, properties: kept.length === 0 ? others : { ...others, headers: Object.fromEntries(kept) } };
+}

@@ -1,0 +1,20 @@
+import type { Queue } from '../api/queues.js';
+import { mapNotFound, noSuchVhost } from '../api/refusals.js';
+import type { Cluster } from '../cluster/cluster.js';
+import { typeOfQueue } from '../cluster/definitions/quorum/convert.js';
+import { getDefinition } from '../cluster/definitions/quorum/delivery-limit.js';
+import { DataError } from '../errors.js';
+
+/** Returns a queue's definition with its type. Throws DataError if it does not exist, and the errors of the API. */
+export async function findQueue(
+  { api }: Pick<Cluster, 'api'>,
+  vhost: string,
+  name: string,
+): Promise<Queue & { readonly type: string }> {
+  const queue = await mapNotFound(getDefinition(api, vhost, name), (cause) =>
+    cause.message === 'vhost_not_found'
+      ? noSuchVhost(vhost)(cause)
+      : new DataError(`There is no queue "${name}" in virtual host "${vhost}"`, { cause }),
+  );
+  return { ...queue, type: typeOfQueue(queue) };
+}

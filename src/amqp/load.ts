@@ -1,0 +1,190 @@
+import { randomBytes } from 'node:crypto';
+import { addAbortSignal, Readable } from 'node:stream';
+import { commandToType } from '../advice.js';
+import { isFound, mapNotFound } from '../api/refusals.js';
+import { bind, declareExchange, deleteExchange, getExchange } from '../api/topology.js';
+import { type CurrentUser, getCurrentUser } from '../api/users.js';
+import type { Cluster } from '../cluster/cluster.js';
+import { policyInForce } from '../cluster/definitions/quorum/delivery-limit.js';
+import { CliError, DataError } from '../errors.js';
+import { fileError } from '../file-error.js';
+import { counted } from '../format/prose.js';
+import { decodeChunks } from '../text-input.js';
+import { Confirms } from './confirms.js';
+import { findQueue } from './find-queue.js';
+import type { Message } from './message.js';
+import { parseLine } from './message-line.js';
+import { openAmqp } from './open.js';
+import { Room } from './room.js';
+import type { AmqpSession } from './session.js';
+import { withProgress } from './with-progress.js';
+
+export interface LoadRequest {
+  readonly vhost: string;
+  readonly target: { readonly queue: string } | { readonly exchange: string };
+  /** Replaces the routing key of each line. */
+  readonly routingKey: string | undefined;
+  /** The file, or `stdin`. */
+  readonly source: string;
+  readonly input: AsyncIterable<Uint8Array>;
+  readonly fromLine: number;
+  readonly allowsInexact: boolean;
+  readonly allowsOverflow: boolean;
+  readonly amqpUrl: string | undefined;
+  /** How long to wait for a confirm, in ms. */
+  readonly timeout: number | undefined;
+  /** Returns the advice on how to continue at a line. */
+  readonly resumeAt: (line: number) => string;
+}
+
+export interface LoadContext {
+  readonly cluster: Cluster;
+  readonly signal: AbortSignal;
+  note(line: string): void;
+}
+
+/** Twice the largest body, for its escapes, and room for the properties. */
+const maxLineLength = 260 * 2 ** 20;
+
+/** Publishes the lines of a message file, and returns how many the broker confirmed. An error says where to continue. */
+export async function loadMessages(request: LoadRequest, context: LoadContext): Promise<number> {
+  const { vhost, target, amqpUrl: url } = request;
+  const { cluster, signal, note } = context;
+  const room = await checkTarget(request, cluster);
+  const user = await getCurrentUser(cluster.api);
+  const session = await openAmqp(cluster, { vhost, url, signal, name: 'rabbitctl load-messages', warn: note });
+  const publishTo = (exchange: string) => publishLines(request, { session, exchange, room, user, signal });
+  try {
+    return await ('queue' in target
+      ? withEntrance(context, vhost, target.queue, publishTo)
+      : publishTo(target.exchange));
+  } finally {
+    await session.close();
+  }
+}
+
+async function checkTarget(
+  { vhost, target, allowsOverflow }: LoadRequest,
+  cluster: Cluster,
+): Promise<Room | undefined> {
+  if ('queue' in target) {
+    const queue = await findQueue(cluster, vhost, target.queue);
+    return allowsOverflow ? undefined : Room.of(queue, await policyInForce(cluster, vhost, queue));
+  }
+  await mapNotFound(
+    getExchange(cluster.api, vhost, target.exchange || 'amq.default'),
+    (cause) => new DataError(`There is no exchange "${target.exchange}" in virtual host "${vhost}"`, { cause }),
+  );
+  return undefined;
+}
+
+/**
+ * Gives `work` a fanout exchange that leads only to the queue. The default exchange would replace the routing key, and
+ * send copies to the queues in a CC header.
+ */
+async function withEntrance<T>(
+  { cluster: { api }, note }: LoadContext,
+  vhost: string,
+  queue: string,
+  work: (exchange: string) => Promise<T>,
+): Promise<T> {
+  const name = `rabbitctl-load.${randomBytes(4).toString('hex')}`;
+  await declareExchange(api, vhost, name, {
+    type: 'fanout',
+    durable: true,
+    auto_delete: true,
+    internal: false,
+    arguments: {},
+  });
+  try {
+    await bind(
+      api,
+      { vhost, source: name, destination: queue, destination_type: 'queue' },
+      { routing_key: '', arguments: {} },
+    );
+    return await work(name);
+  } finally {
+    await isFound(deleteExchange(api, vhost, name)).catch(() =>
+      note(
+        `Warning: a temporary exchange is left. To delete it: ${commandToType('delete_exchange', [name], { vhost })}`,
+      ),
+    );
+  }
+}
+
+interface Publishing {
+  readonly session: AmqpSession;
+  readonly exchange: string;
+  readonly room: Room | undefined;
+  readonly user: CurrentUser;
+  readonly signal: AbortSignal;
+}
+
+async function publishLines(request: LoadRequest, { session, exchange, room, user, signal }: Publishing) {
+  const { source, input, fromLine, target } = request;
+  const confirms = new Confirms(session, signal, request.timeout);
+  // A pipe may stay silent for long.
+  if (input instanceof Readable) addAbortSignal(confirms.stopped, input);
+  /** The line that is being read or sent. */
+  let line = 1;
+  let failure: unknown;
+  try {
+    for await (const texts of splitLines(input, source)) {
+      for (const text of texts) {
+        if (line >= fromLine && /\S/.test(text)) {
+          const message = { ...acceptLine(text, request, user), exchange };
+          if (room !== undefined && !room.take(message.body.length) && 'queue' in target) {
+            await confirms.awaitAll();
+            room.recount((await session.count(target.queue)).ready, message.body.length);
+          }
+          if (!confirms.hasRoomFor(text.length)) await confirms.awaitRoomFor(text.length);
+          confirms.publish(message, line, text.length);
+        }
+        line++;
+      }
+    }
+    if (fromLine > line) throw new DataError(`the input ends before line ${fromLine}`);
+    await confirms.awaitAll();
+    return confirms.confirmed;
+  } catch (error) {
+    failure = confirms.stopped.aborted ? confirms.stopped.reason : fileError(error, source, 'read');
+  }
+  await confirms.awaitRest();
+  const open = confirms.firstOpen;
+  const error = open?.error ?? failure;
+  if (error instanceof CliError) error.message = `line ${open?.line ?? line} of ${source}: ${error.message}`;
+  const next = Math.max(fromLine, open?.line ?? line);
+  const loaded = `${counted(confirms.confirmed, 'message')} ${confirms.confirmed === 1 ? 'was' : 'were'} loaded.`;
+  const repeats = open?.repeats ? [`Continuing can duplicate up to ${counted(open.repeats, 'message')}.`] : [];
+  const progress = [[loaded, ...repeats].join(' '), ...(next > 1 ? [request.resumeAt(next)] : [])].join('\n');
+  throw withProgress(error, signal, progress, { loaded: confirms.confirmed, next_line: next });
+}
+
+/** Throws DataError. */
+function acceptLine(text: string, { allowsInexact, routingKey }: LoadRequest, user: CurrentUser): Message {
+  const message = parseLine(text.charCodeAt(0) === 0xfeff ? text.slice(1) : text);
+  if (message.inexact !== undefined && !allowsInexact)
+    throw new DataError(`the message cannot be loaded exactly: ${message.inexact.reasons.join('; ')}`, {
+      hint: '--allow-inexact loads it with the properties that the line shows.',
+    });
+  const { user_id: owner } = message.properties;
+  // The broker would close the channel, and lose the confirms of the lines before.
+  if (typeof owner === 'string' && owner !== user.name && !user.tags.includes('impersonator'))
+    throw new DataError(`its user_id is "${owner}", and the broker accepts only "${user.name}" from this login`, {
+      hint: "Log in as that user or as one with the tag impersonator, or drop the property: jq -c 'del(.properties.user_id)'",
+    });
+  return routingKey === undefined ? message : { ...message, routingKey };
+}
+
+/** Yields the lines in batches. `decodeLines` has a lower limit, and takes a turn of the event loop for each line. */
+async function* splitLines(input: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<readonly string[], void> {
+  let unfinished = '';
+  for await (const text of decodeChunks(input, { name })) {
+    const lines = text.split('\n');
+    lines[0] = unfinished + lines[0];
+    unfinished = lines.pop() ?? '';
+    yield lines;
+    if (unfinished.length > maxLineLength) throw new DataError(`it is longer than ${maxLineLength / 2 ** 20} MiB`);
+  }
+  if (unfinished !== '') yield [unfinished];
+}

@@ -1,0 +1,220 @@
+import { Interrupted, TimedOut, Unavailable } from '../errors.js';
+import { onAbort } from '../on-abort.js';
+import type { AmqpSession, Delivery } from './session.js';
+import { Wakeup } from './wakeup.js';
+
+export interface Chunk {
+  readonly deliveries: readonly Delivery[];
+  /** No consumer is running, so acknowledging now brings no further messages. */
+  readonly endsBatch: boolean;
+}
+
+const batchSize = 2000;
+/** A chunk ends early at this size, and the connection is not read until the chunk is taken. */
+const chunkBytes = 16 * 2 ** 20;
+/** In ms without a message: when to ask whether the queue is empty, and when to give up on one that is not. */
+const idleAfter = 500;
+const stalledAfter = 60_000;
+
+/**
+ * Reads a classic or quorum queue, and never takes more messages than wanted: returning one can cost it a delivery.
+ * Each batch has its own consumer, whose prefetch count is the size of the batch.
+ */
+export class QueueReader {
+  readonly #session: AmqpSession;
+  readonly #queue: string;
+  readonly #inbox: Inbox;
+  /** The last delivery tag of each batch that is neither removed nor returned. */
+  #held: number[] = [];
+
+  constructor(session: AmqpSession, queue: string, signal: AbortSignal) {
+    this.#session = session;
+    this.#queue = queue;
+    this.#inbox = new Inbox(session, queue, signal);
+  }
+
+  /**
+   * Yields `count` messages, or fewer if the queue runs empty. `polls` uses basic.get, which is slower but makes no
+   * consumer. Throws Interrupted, TimedOut and the errors of the session.
+   */
+  async *read(count: number, { polls }: { readonly polls: boolean }): AsyncGenerator<Chunk, void> {
+    const inbox = this.#inbox;
+    while (inbox.received < count) {
+      const [start, end] = [inbox.received, Math.min(count, inbox.received + batchSize)];
+      try {
+        yield* polls ? this.#poll(end) : this.#consume(end);
+      } finally {
+        if (inbox.received > start) this.#held.push(inbox.lastTag);
+      }
+      yield { deliveries: inbox.take(), endsBatch: true };
+      if (inbox.received < end) return;
+    }
+  }
+
+  /** Acknowledges all that was read. Call it only after a chunk that ends a batch. */
+  remove(): void {
+    for (const tag of this.#held) this.#session.ack(tag, true);
+    this.#held = [];
+  }
+
+  /** Returns all that was read and not removed. Call it after `read` has ended. */
+  async giveBack(): Promise<void> {
+    for (const tag of this.#held.splice(0)) {
+      this.#session.requeue(tag, true);
+      // A channel that closes drops what it has not yet passed to a quorum queue.
+      await this.#session.count(this.#queue);
+    }
+  }
+
+  async *#poll(end: number): AsyncGenerator<Chunk, void> {
+    const inbox = this.#inbox;
+    while (inbox.received < end) {
+      inbox.check();
+      if (inbox.isFull) yield { deliveries: inbox.take(), endsBatch: false };
+      const delivery = await this.#session.get(this.#queue);
+      if (delivery === undefined) return;
+      inbox.receive(delivery);
+    }
+  }
+
+  async *#consume(end: number): AsyncGenerator<Chunk, void> {
+    const [session, inbox] = [this.#session, this.#inbox];
+    inbox.check();
+    const cancel = await session.consume(this.#queue, { prefetch: end - inbox.received }, inbox.receive);
+    let isAbandoned = true;
+    try {
+      let [idle, emptyAnswers] = [0, 0];
+      // A quorum queue counts a message as taken before it has sent it, so one answer is not enough.
+      while (inbox.received < end && emptyAnswers < 4) {
+        if (inbox.isFull) yield { deliveries: inbox.take(), endsBatch: false };
+        if (await inbox.fill(end)) [idle, emptyAnswers] = [0, 0];
+        else if ((await session.count(this.#queue)).ready === 0) emptyAnswers++;
+        else if (++idle * idleAfter >= stalledAfter) throw stalled(this.#queue);
+      }
+      isAbandoned = false;
+    } finally {
+      if (isAbandoned) inbox.discard();
+      if (session.failure === undefined) await cancel();
+    }
+    inbox.check();
+  }
+}
+
+/**
+ * Yields a stream's messages from the offset `from` up to its end at the time of the call, `limit` at most. Throws
+ * Interrupted and the errors of the session.
+ */
+export async function* readStream(
+  session: AmqpSession,
+  stream: string,
+  { from, limit, signal }: { readonly from: number | undefined; readonly limit: number; readonly signal: AbortSignal },
+): AsyncGenerator<Chunk, void> {
+  // A stream's count is a sample. The first message that arrives from now on marks the end instead.
+  let end = Number.POSITIVE_INFINITY;
+  const at = (offset: unknown, prefetch: number) => ({ prefetch, arguments: { 'x-stream-offset': offset } });
+  await session.consume(stream, at('next', 1), (delivery) => {
+    if (delivery !== undefined) end = Math.min(end, offsetOf(delivery));
+  });
+  const inbox = new Inbox(session, stream, signal);
+  const start = from === undefined ? 'first' : { '!': 'int64', value: from };
+  await session.consume(stream, at(start, batchSize), inbox.receive);
+  try {
+    for (let left = limit; left > 0; ) {
+      const before = inbox.received;
+      // The channel reads the stream itself, so it sends what it has before it answers a request.
+      if (!(await inbox.fill(before - inbox.size + Math.min(left, batchSize / 2)))) await session.count(stream);
+      const arrived = inbox.take();
+      const deliveries = arrived.filter((delivery) => offsetOf(delivery) < end).slice(0, left);
+      yield { deliveries, endsBatch: false };
+      if (arrived.length === 0 || deliveries.length < arrived.length) return;
+      left -= deliveries.length;
+      // This removes nothing. It lets the stream send more.
+      session.ack((arrived.at(-1) as Delivery).tag, true);
+    }
+  } finally {
+    inbox.discard();
+  }
+}
+
+const offsetOf = ({ properties }: Delivery): number => Number(properties.headers?.['x-stream-offset']);
+
+/** Collects a consumer's deliveries in bounded memory. */
+class Inbox {
+  received = 0;
+  lastTag = 0;
+  readonly #session: AmqpSession;
+  readonly #queue: string;
+  readonly #signal: AbortSignal;
+  readonly #wakeup = new Wakeup();
+  #deliveries: Delivery[] = [];
+  #bytes = 0;
+  #wanted = 0;
+  #state: 'open' | 'cancelled' | 'discarding' = 'open';
+
+  constructor(session: AmqpSession, queue: string, signal: AbortSignal) {
+    this.#session = session;
+    this.#queue = queue;
+    this.#signal = signal;
+    onAbort(signal, this.#wakeup.fire);
+    void session.failed.then(this.#wakeup.fire);
+  }
+
+  get size(): number {
+    return this.#deliveries.length;
+  }
+
+  get isFull(): boolean {
+    return this.#bytes >= chunkBytes;
+  }
+
+  readonly receive = (delivery: Delivery | undefined): void => {
+    if (delivery === undefined) this.#state = 'cancelled';
+    else {
+      this.received++;
+      this.lastTag = delivery.tag;
+      if (this.#state === 'discarding') return;
+      this.#deliveries.push(delivery);
+      this.#bytes += delivery.size;
+    }
+    if (this.isFull) this.#session.hold(true);
+    if (this.isFull || this.received >= this.#wanted || this.#state === 'cancelled') this.#wakeup.fire();
+  };
+
+  /** Waits until `received` reaches `wanted`, the inbox is full, or a moment has passed. False if nothing is new. */
+  async fill(wanted: number): Promise<boolean> {
+    const before = this.received;
+    this.#wanted = wanted;
+    this.check();
+    if (before >= wanted || this.isFull) return true;
+    await this.#wakeup.wait(idleAfter);
+    this.check();
+    return this.received > before;
+  }
+
+  take(): readonly Delivery[] {
+    const taken = this.#deliveries;
+    this.#deliveries = [];
+    this.#bytes = 0;
+    this.#session.hold(false);
+    return taken;
+  }
+
+  /** Keeps only the tags from now on. */
+  discard(): void {
+    this.#state = 'discarding';
+    this.take();
+  }
+
+  /** Throws if no more messages may be read. */
+  check(): void {
+    if (this.#signal.aborted) throw new Interrupted('interrupted');
+    if (this.#session.failure) throw this.#session.failure;
+    if (this.#state === 'cancelled')
+      throw new Unavailable(`queue "${this.#queue}" was deleted, or its node has stopped`, { reached: true });
+  }
+}
+
+const stalled = (queue: string): TimedOut =>
+  new TimedOut(`queue "${queue}" has messages, but delivered none for ${stalledAfter / 1000} s`, {
+    hint: 'Another consumer may have a higher priority, or the queue may lack a majority of its members.',
+  });

@@ -1,0 +1,80 @@
+import type { Dump } from '../amqp/dump.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { flag, integer, option, parsedOption, parsePositiveInteger, text, vhost } from '../cli/flags/input.js';
+import { amqpUrl } from '../cli/flags/queues.js';
+import { httpTo } from '../cli/support/access.js';
+import { UsageError } from '../errors.js';
+import { counted } from '../format/prose.js';
+import { type Result, value } from '../format/result.js';
+
+export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
+  static override readonly section = 'queues_and_messages';
+  static override summary = 'Writes the messages of a queue or stream to a file or stdout, one JSON object per line';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'management',
+    lines: [httpTo('any node', 'management'), 'the AMQP port, and permission to read the queue'],
+  };
+  static override guide = 'docs/message-files.md';
+  static override risky = true;
+  static override takesRetry = false;
+  static override stopsGracefully = true;
+  static override readonly formatter = 'string';
+  static override args = { queue: text('name of the queue') };
+  static override flags = {
+    vhost,
+    file: option('new file to write; if omitted, stdout'),
+    remove: flag('remove each message from the queue once it is on disk; needs --file'),
+    limit: parsedOption('maximum number of messages', parsePositiveInteger),
+    offset: integer('for a stream: the offset to start at; by default, the first', undefined),
+    'allow-inexact': flag('with --remove: also remove messages that load-messages cannot publish exactly'),
+    'amqp-url': amqpUrl,
+  };
+  static override examples = [
+    'rabbitctl dump-messages orders.dlq -p shop --remove --file dead.ndjson',
+    "rabbitctl dump-messages orders.dlq -p shop --limit 100 | jq '.properties.headers'",
+  ];
+
+  override validate(): void {
+    const { remove, offset = 0, output, json, formatter } = this.flags;
+    if (offset < 0 || !Number.isSafeInteger(offset)) throw new UsageError('--offset must be from 0 to 2^53 - 1');
+    if (this.#file !== undefined) return;
+    if (remove)
+      throw new UsageError('--remove needs --file', {
+        hint: 'A message is removed only once it is on disk, which a pipe or a redirection cannot prove.',
+      });
+    if (output !== undefined || json || formatter !== undefined)
+      throw new UsageError('without --file, stdout has the messages, which are always NDJSON', {
+        hint: 'Omit the output format, or add --file to get the summary in that format.',
+      });
+  }
+
+  async run(): Promise<Result> {
+    const { args, flags, outputFormat } = this.context;
+    const { vhost, limit, offset } = flags;
+    const [queue, file] = [args.queue, this.#file];
+    const options = { removes: flags.remove, allowsInexact: flags['allow-inexact'], amqpUrl: flags['amqp-url'] };
+    const { Dump } = await import('../amqp/dump.js');
+    const dump = new Dump({ vhost, queue, file, limit, offset, ...options }, this.context);
+    if (file === undefined) return { kind: 'bytes', chunks: this.#toStdout(dump) };
+    // With a file, it yields nothing.
+    await dump.run().next();
+    const { written, removed, inexact } = dump;
+    return value(outputFormat === 'text' ? this.#summary(dump) : { vhost, queue, file, written, removed, inexact });
+  }
+
+  get #file(): string | undefined {
+    return this.flags.file === '-' ? undefined : this.flags.file;
+  }
+
+  async *#toStdout(dump: Dump): AsyncGenerator<Uint8Array, void> {
+    yield* dump.run();
+    if (!this.flags.quiet && !this.flags.silent) this.context.note(this.#summary(dump));
+  }
+
+  #summary({ written, inexact }: Dump): string {
+    const what = `${counted(written, 'message')} of queue "${this.args.queue}"`;
+    const changed = inexact === 0 ? '' : ` ${inexact} cannot be loaded again exactly.`;
+    return `${this.flags.remove ? 'Moved' : 'Copied'} ${what} to ${this.#file ?? 'stdout'}.${changed}`;
+  }
+}

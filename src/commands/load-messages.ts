@@ -1,0 +1,94 @@
+import { open } from 'node:fs/promises';
+import { commandToType } from '../advice.js';
+import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { flag, option, optional, parsedOption, parsePositiveInteger, text, vhost } from '../cli/flags/input.js';
+import { amqpUrl } from '../cli/flags/queues.js';
+import { httpTo } from '../cli/support/access.js';
+import { timeoutInMs } from '../cluster/node-clients.js';
+import { UsageError } from '../errors.js';
+import { readingFile } from '../file-error.js';
+import { counted } from '../format/prose.js';
+import { type Result, value } from '../format/result.js';
+
+export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
+  static override readonly section = 'queues_and_messages';
+  static override summary = 'Publishes the messages of a file from dump-messages to a queue or an exchange';
+  static override needs: Needs = {
+    via: 'cluster',
+    tag: 'management',
+    lines: [
+      httpTo('any node', 'management'),
+      'the AMQP port, and permission to write to the target',
+      'with --queue: all permissions for the temporary exchange rabbitctl-load.*',
+    ],
+  };
+  static override guide = 'docs/message-files.md';
+  static override takesRetry = false;
+  static override stopsGracefully = true;
+  static override readonly formatter = 'string';
+  static override args = { file: optional(text('file to read; if omitted or -, stdin')) };
+  static override flags = {
+    vhost,
+    queue: option('existing queue that gets every message, with its routing key unchanged'),
+    exchange: option('exchange that routes the messages, instead of --queue'),
+    'routing-key': option('replaces the routing key of every message'),
+    'from-line': parsedOption('skip the lines before this one, to continue after a failure', parsePositiveInteger),
+    'allow-inexact': flag('also load lines that have the key "inexact", with the properties that they show'),
+    'allow-overflow': flag('with --queue: go on when the queue is full and drops its oldest messages'),
+    'amqp-url': amqpUrl,
+  };
+  static override examples = [
+    'rabbitctl load-messages dead.ndjson -p shop --queue orders',
+    'jq -c \'select(.routing_key == "paid")\' dead.ndjson | rabbitctl load-messages -p shop --exchange events',
+  ];
+
+  override validate(): void {
+    const { queue, exchange, 'routing-key': key = '' } = this.flags;
+    if ((queue === undefined) === (exchange === undefined))
+      throw new UsageError('name the target with either --queue or --exchange');
+    if (Buffer.byteLength(key) > 255) throw new UsageError('--routing-key takes at most 255 bytes');
+  }
+
+  async run(): Promise<Result> {
+    const { args, flags, settings, outputFormat, stdin } = this.context;
+    const { vhost, queue, exchange = '' } = flags;
+    const file = args.file === '-' ? undefined : args.file;
+    const { loadMessages } = await import('../amqp/load.js');
+    const handle = file === undefined ? undefined : await readingFile(file, () => open(file));
+    const loading = loadMessages(
+      {
+        vhost,
+        target: queue === undefined ? { exchange: exchange === 'amq.default' ? '' : exchange } : { queue },
+        routingKey: flags['routing-key'],
+        source: file ?? 'stdin',
+        input: handle?.createReadStream() ?? stdin(),
+        fromLine: flags['from-line'] ?? 1,
+        allowsInexact: flags['allow-inexact'],
+        allowsOverflow: flags['allow-overflow'],
+        amqpUrl: flags['amqp-url'],
+        timeout: timeoutInMs(settings.timeout.value),
+        resumeAt: (line) => this.#resumeAt(file, line),
+      },
+      this.context,
+    );
+    const loaded = await loading.finally(() => handle?.close());
+    if (outputFormat !== 'text') return value({ vhost, ...(queue === undefined ? { exchange } : { queue }), loaded });
+    const target = queue === undefined ? `exchange "${exchange}"` : `queue "${queue}"`;
+    return value(`Loaded ${counted(loaded, 'message')} into ${target}.`);
+  }
+
+  #resumeAt(file: string | undefined, line: number): string {
+    const { flags } = this;
+    const command = commandToType('load-messages', file === undefined ? [] : [file], {
+      vhost: flags.vhost,
+      queue: flags.queue,
+      exchange: flags.exchange,
+      'routing-key': flags['routing-key'],
+      'allow-inexact': flags['allow-inexact'],
+      'allow-overflow': flags['allow-overflow'],
+      'amqp-url': flags['amqp-url'],
+      'from-line': String(line),
+    });
+    return `To continue${file === undefined ? ' with the same input' : ''}: ${command}`;
+  }
+}

@@ -1,0 +1,120 @@
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeEach, expect, it, vi } from 'vitest';
+import { DumpFile } from '../../src/amqp/dump-file.js';
+import type { Message } from '../../src/amqp/message.js';
+import { chooseEndpoint, openAmqp, parseAmqpUrl } from '../../src/amqp/open.js';
+import { Room } from '../../src/amqp/room.js';
+import type { AmqpSession, Delivery, PublishOutcome } from '../../src/amqp/session.js';
+import dumpMessages from '../../src/commands/dump-messages.js';
+import loadMessages from '../../src/commands/load-messages.js';
+import { FileError } from '../../src/errors.js';
+import { administrator, runCommand } from '../commands/fakes.js';
+
+vi.mock('../../src/amqp/open.js', async (original) => ({ ...(await original<object>()), openAmqp: vi.fn() }));
+
+let steps: string[];
+let file: string;
+beforeEach(() => {
+  vi.restoreAllMocks();
+  steps = [];
+  file = join(mkdtempSync(join(tmpdir(), 'rabbitctl-messages-')), 'dump');
+});
+
+/** A queue of 2,500 messages. */
+function fakeSession(overrides: Partial<AmqpSession> = {}): void {
+  let tag = 0;
+  const next = (): Delivery => {
+    return { tag: ++tag, redelivered: false, size: 0, exchange: '', routingKey: '', properties: {}, body: Buffer.of() };
+  };
+  const session: Partial<AmqpSession> = {
+    failed: new Promise(() => {}),
+    count: async () => ({ ready: 2500 - tag, consumers: 0 }),
+    consume: async (_, { prefetch }, receive) => {
+      for (let sent = 0; sent < prefetch; sent++) receive(next());
+      return async () => {};
+    },
+    hold: () => {},
+    ack: (last) => steps.push(`ack ${last}`),
+    requeue: (last) => steps.push(`requeue ${last}`),
+    close: async () => true,
+    ...overrides,
+  };
+  vi.mocked(openAmqp).mockResolvedValue(session as AmqpSession);
+}
+
+const remove = () =>
+  runCommand(dumpMessages, {
+    args: { queue: 'q' },
+    flags: { remove: true, file },
+    answers: { 'GET queues/%2F/q': { name: 'q', type: 'classic' } },
+  });
+
+it('dump-messages acknowledges only what fsync has confirmed, and returns the rest', async () => {
+  fakeSession();
+  vi.spyOn(DumpFile.prototype, 'sync').mockImplementation(async () => {
+    await new Promise(setImmediate);
+    if (steps.length > 0) throw new FileError('EIO');
+    steps.push(`synced ${readFileSync(file, 'utf8').split('\n').length - 1}`);
+  });
+  expect((await remove()).error).toMatchObject({ exitCode: 74, details: { written: 2500, removed: 2000 } });
+  expect(steps).toEqual(['synced 2000', 'ack 2000', 'requeue 2500']);
+});
+
+it('dump-messages fails if the broker may have missed the last acknowledgement', async () => {
+  fakeSession({ close: async () => false });
+  expect((await remove()).error).toMatchObject({ exitCode: 69, hint: expect.stringContaining('keep it') });
+});
+
+it('dump-messages ends when other consumers have emptied the queue', async () => {
+  let ready = 5;
+  fakeSession({
+    count: async () => ({ ready, consumers: 1 }),
+    consume: async () => {
+      ready = 0;
+      return async () => {};
+    },
+  });
+  expect(await remove()).toMatchObject({ error: undefined, notes: [expect.stringContaining('has 1 consumer')] });
+});
+
+it('load-messages names the first refused line, even if its answer comes after a later error', async () => {
+  const publish = ({ body }: Message) =>
+    new Promise<PublishOutcome>((resolve) =>
+      String(body) === 'b' ? setTimeout(resolve, 20, 'refused') : resolve('confirmed'),
+    );
+  fakeSession({ publish });
+  const [a, b, c] = ['a', 'b', 'c'].map((payload) => JSON.stringify({ version: 1, payload }));
+  writeFileSync(file, `${a}\r\n\r\n${b}\n${c}\nbroken`);
+  const answers = { ...administrator, 'GET exchanges/%2F/e': {} };
+  const { error } = await runCommand(loadMessages, { args: { file }, flags: { exchange: 'e' }, answers });
+  expect(error).toMatchObject({
+    message: `line 3 of ${file}: the broker refused the message`,
+    details: { loaded: 2, next_line: 3 },
+  });
+});
+
+it('a queue with a byte limit has known room only when it is empty', () => {
+  const room = Room.of({ name: 'q', arguments: { 'x-max-length-bytes': 10 } }, { 'max-length': 5 });
+  expect(() => room?.recount(1, 1)).toThrow('may exceed its max-length-bytes of 10');
+  room?.recount(0, 6);
+  expect([room?.take(5), room?.take(4)]).toEqual([false, true]);
+  // Quorum queues treat this mode as drop-head.
+  expect(Room.of({ type: 'quorum' }, { 'max-length': 5, overflow: 'reject-publish-dlx' })).toBeDefined();
+});
+
+it('AMQP never drops TLS unasked, and its URL takes no password', () => {
+  const listeners = [
+    { node: 'a', protocol: 'amqp', port: 5673 },
+    { node: 'b', protocol: 'amqp/ssl', port: 5674 },
+  ];
+  const origin = (url: string, node: string) => chooseEndpoint({ url }, node, listeners).origin;
+  expect([origin('http://mq', 'a'), origin('http://mq', 'b'), origin('https://[::1]', 'hidden')]).toEqual([
+    'amqp://mq:5673',
+    'amqps://mq:5674',
+    'amqps://[::1]:5671',
+  ]);
+  expect(() => origin('https://mq', 'a')).toThrow('only without TLS');
+  expect(() => parseAmqpUrl('amqp://ann:HUSH@mq')).toThrow(/^--amqp-url takes (?!.*HUSH)/);
+});

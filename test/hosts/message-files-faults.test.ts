@@ -1,0 +1,222 @@
+import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { run } from '../lab/child-process.js';
+import { installMissing } from '../lab/debian-packages.js';
+import { until } from '../lab/until.js';
+import { withLab } from '../lab/with-lab.js';
+import { openToAll, speakTls } from './management-port.js';
+import { linesOf, MessageScene, upTo, watch } from './message-files/scene.js';
+import { toolSays } from './states.js';
+
+const total = 12_000;
+const types = ['classic', 'quorum'];
+
+withLab('trixie', 'faults during dump-messages and load-messages lose no message', (lab) => {
+  let scene: MessageScene;
+  beforeAll(async () => {
+    scene = await new MessageScene(lab()).open();
+  });
+  afterAll(() => scene.close());
+
+  function start(line: string) {
+    const child = scene.operator.start(...scene.words(line));
+    onTestFinished(() => void child.kill('SIGKILL'));
+    return Object.assign(watch(child), { child });
+  }
+
+  /** Starts `dump-messages --remove`, and freezes it once it has written more than its first batch. */
+  async function frozenDump(queue: string, type: string) {
+    await scene.declare(queue, type);
+    await scene.fill(queue, total, 1000);
+    const dump = start(`dump-messages ${queue} --remove --file @${queue}`);
+    await until('the second batch', () => statSync(scene.file(queue)).size > 3e6, { every: 2 });
+    dump.child.kill('SIGSTOP');
+    return dump;
+  }
+
+  /** Returns the number of duplicates. */
+  async function expectAllInFileOrQueue(queue: string): Promise<number> {
+    const inFile = scene.numbersIn(queue);
+    expect(inFile.length).toBeGreaterThan(0);
+    expect(inFile.length).toBeLessThan(total);
+    await until(`${queue} to take its messages back`, async () => (await scene.count(queue)) + inFile.length >= total);
+    const all = [...inFile, ...(await scene.drain(queue))];
+    expect(new Set(all).size).toBe(total);
+    return all.length - total;
+  }
+
+  /** Starts `load-messages`, and waits until it has loaded the first 1,000 lines of its open stdin. */
+  async function runningLoad(queue: string, type: string, more = '') {
+    await scene.declare(queue, type);
+    const load = start(`load-messages --queue ${queue}${more}`);
+    load.child.stdin.write(linesOf(upTo(1000)));
+    await scene.awaitCount(queue, 1000);
+    return load;
+  }
+
+  /** Types the advised command, with the whole input. */
+  async function expectAllAfterAdvice(queue: string, stderr: string, count = total): Promise<void> {
+    writeFileSync(scene.file('input'), linesOf(upTo(count)));
+    const advice = /same input: rabbitctl (.*)/.exec(stderr)?.[1];
+    expect(await scene.operator.shell(`"$@" ${advice} < ${scene.file('input')}`), stderr).toMatchObject({ code: 0 });
+    const numbers = await scene.drain(queue);
+    expect(new Set(numbers).size).toBe(count);
+    expect(numbers.length - count).toBeLessThanOrEqual(Number(/duplicate up to (\d+)/.exec(stderr)?.[1] ?? 0));
+  }
+
+  test.each(types)('kill -9 during both commands, with a %s queue', async (type) => {
+    const dump = await frozenDump(`killed-${type}`, type);
+    dump.child.kill('SIGKILL');
+    await dump.code;
+    expect(await expectAllInFileOrQueue(`killed-${type}`)).toBeLessThanOrEqual(4000);
+
+    const queue = `killed-load-${type}`;
+    const load = await runningLoad(queue, type);
+    await new Promise((resolve) => load.child.stdin.write(linesOf(upTo(total).slice(1000)), resolve));
+    load.child.kill('SIGKILL');
+    await load.code;
+    expect(await scene.run(`load-messages --queue ${queue}`, linesOf(upTo(total)))).toMatchObject({ code: 0 });
+    expect(new Set(await scene.drain(queue)).size).toBe(total);
+  });
+
+  test('Ctrl-C during both commands duplicates nothing', async () => {
+    const dump = await frozenDump('interrupted', 'quorum');
+    dump.child.kill('SIGINT');
+    dump.child.kill('SIGCONT');
+    expect([await dump.code, dump.stderr]).toEqual([130, expect.stringContaining('keep it')]);
+    expect(await expectAllInFileOrQueue('interrupted')).toBe(0);
+
+    const load = await runningLoad('interrupted-load', 'classic');
+    load.child.kill('SIGINT');
+    expect([await load.code, load.stderr]).toEqual([130, expect.stringContaining('1000 messages were loaded.\n')]);
+    await expectAllAfterAdvice('interrupted-load', load.stderr, 1500);
+  });
+
+  test('a full disk under the file', async () => {
+    await scene.declare('disk', 'quorum');
+    await scene.fill('disk', total, 1000);
+    const small = scene.file('small');
+    mkdirSync(small);
+    const script = `mount -t tmpfs -o size=6m tmpfs ${small} && "$@"; code=$?; cp ${small}/disk ${small}/..; exit $code`;
+    const dump = `dump-messages disk -p '${scene.vhost}' --remove --file ${small}/disk`;
+    const { code, stderr } = await scene.operator.shell(`unshare -m sh -c '${script}' sh "$@" ${dump}`);
+    expect([code, stderr]).toEqual([74, expect.stringMatching(/no space is left[\s\S]*has 4000 messages/)]);
+    expect(await expectAllInFileOrQueue('disk')).toBe(0);
+  });
+
+  test("the broker's disk alarm holds a load, and lets a dump work", async () => {
+    const patient = await runningLoad('patient', 'classic');
+    const hasty = await runningLoad('hasty', 'quorum', ' --timeout 8');
+    await scene.declare('relief', 'classic');
+    await scene.fill('relief', 10);
+    await toolSays(scene.host, 'set_disk_free_limit', '100000GB');
+    try {
+      for (const { child } of [patient, hasty]) child.stdin.end(linesOf(upTo(total).slice(1000)));
+      expect([await hasty.code, hasty.stderr]).toEqual([75, expect.stringContaining('confirmed nothing for 8 s')]);
+      expect(patient.stderr).toContain('blocks publishers (low on disk)');
+      expect(await scene.run('dump-messages relief --remove --file @relief')).toMatchObject({ code: 0 });
+    } finally {
+      await toolSays(scene.host, 'set_disk_free_limit', '50MB');
+    }
+    expect(await patient.code).toBe(0);
+    expect(await scene.drain('patient')).toEqual(upTo(total));
+    await expectAllAfterAdvice('hasty', hasty.stderr);
+  });
+
+  test.each([
+    ['classic', { 'max-length': 100 }, /line 101 .*would drop its oldest/],
+    ['quorum', { 'max-length-bytes': 190 }, /line 101 .*would drop its oldest/],
+    ['classic', { 'max-length': 100, overflow: 'reject-publish' }, /line 101 .*refused the message/],
+    ['quorum', { 'max-length': 100, overflow: 'reject-publish' }, /refused the message/],
+  ])('a full %s queue with %j', async (type, definition, says) => {
+    const queue = `full-${type}-${Object.keys(definition).length}`;
+    await scene.ask('PUT', 'policies/V/full', { pattern: `^${queue}$`, definition });
+    await scene.declare(queue, type);
+    const { code, stderr } = await scene.run(`load-messages --queue ${queue}`, linesOf(upTo(3000)));
+    expect([code, stderr]).toEqual([69, expect.stringMatching(says)]);
+    await scene.ask('DELETE', 'policies/V/full');
+    await until('the limit to end', async () => {
+      const { policy } = (await scene.ask('GET', `queues/V/${queue}`)) as { policy?: string };
+      return !policy;
+    });
+    await expectAllAfterAdvice(queue, stderr, 3000);
+  });
+
+  test('the node stops during both commands', async () => {
+    const dumps = [await frozenDump('stop-classic', 'classic'), await frozenDump('stop-quorum', 'quorum')];
+    const loads = [await runningLoad('stop-load-classic', 'classic'), await runningLoad('stop-load-quorum', 'quorum')];
+    let fed = 1000;
+    const feeding = setInterval(() => {
+      for (const { child } of loads) child.stdin.write(linesOf([fed, fed + 1]));
+      fed += 2;
+    }, 10);
+    try {
+      await scene.host.stopBroker();
+      for (const { child } of dumps) child.kill('SIGCONT');
+      for (const one of [...dumps, ...loads]) expect(await one.code, one.stderr).toBe(69);
+    } finally {
+      clearInterval(feeding);
+      await scene.host.startBroker();
+    }
+    for (const [index, type] of types.entries()) {
+      const { stderr = '' } = loads[index] ?? {};
+      await expectAllInFileOrQueue(`stop-${type}`);
+      await expectAllAfterAdvice(`stop-load-${type}`, stderr, fed);
+      const cleanUp = /To delete it: rabbitctl (.*)/.exec(stderr)?.[1];
+      if (cleanUp !== undefined) expect(await scene.operator.shell(`"$@" ${cleanUp}`)).toMatchObject({ code: 0 });
+    }
+  });
+
+  test('TLS and the SSH tunnel', async () => {
+    const { host } = scene;
+    await installMissing(['openssl'], () => {});
+    const subject = ['-subj', '/CN=broker.internal', '-addext', 'subjectAltName=DNS:broker.internal'];
+    for (const name of ['broker', 'stranger']) {
+      const files = ['-keyout', scene.file(`${name}.key`), '-out', scene.file(`${name}.pem`)];
+      await run(['openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '3', ...subject, ...files]);
+    }
+    const pem = '/var/lib/rabbitmq/broker.pem';
+    const input = ['pem', 'key'].map((ending) => readFileSync(scene.file(`broker.${ending}`), 'utf8')).join('');
+    await host.run(['sh', '-c', `cat > ${pem} && chown rabbitmq ${pem}`], { input });
+    await speakTls(host, pem, pem);
+    onTestFinished(async () => {
+      await host.ctl('eval', 'rabbit_networking:stop_tcp_listener(5671).');
+      await openToAll(host);
+      await host.run(['rm', pem]);
+    });
+    await scene.declare('far', 'classic');
+    await scene.fill('far', 2500, 1000);
+    const tls = `--url https://${host.address}:15671 --ca @broker.pem --server-name broker.internal`;
+    expect(await scene.run(`dump-messages far ${tls}`)).toMatchObject({
+      code: 78,
+      stderr: expect.stringContaining('offers AMQP only without TLS'),
+    });
+    const options = `[{certfile, "${pem}"}, {keyfile, "${pem}"}]`;
+    await toolSays(host, 'eval', `ok = rabbit_networking:start_ssl_listener(5671, ${options}, 1).`);
+    const stranger = `--amqp-url amqps://${host.address} --ca @stranger.pem --server-name broker.internal`;
+    expect(await scene.run(`dump-messages far ${stranger}`)).toMatchObject({
+      code: 69,
+      stderr: expect.stringContaining('not signed by the CA'),
+    });
+    const ways = [
+      [tls, { ssl: true }],
+      ['--tunnel', { ssl: false, peer_host: expect.stringMatching(/127\.0\.0\.1|::1/) }],
+      [`${tls} --tunnel`, { ssl: true, peer_host: expect.stringMatching(/127\.0\.0\.1|::1/) }],
+    ] as const;
+    for (const [index, [way, seen]] of ways.entries()) {
+      expect(await scene.run(`dump-messages far --remove --file @far${index} ${way}`)).toMatchObject({ code: 0 });
+      const load = start(`load-messages --queue far ${way}`);
+      load.child.stdin.write(readFileSync(scene.file(`far${index}`)));
+      await scene.awaitCount('far', 2500);
+      await until(`the broker to list the connection of ${way}`, async () => {
+        expect(await scene.ask('GET', 'vhosts/V/connections')).toContainEqual(
+          expect.objectContaining({ ...seen, user_provided_name: 'rabbitctl load-messages' }),
+        );
+        return true;
+      });
+      load.child.stdin.end();
+      expect(await load.code, load.stderr).toBe(0);
+    }
+    expect(await scene.drain('far')).toEqual(upTo(2500));
+  });
+});
