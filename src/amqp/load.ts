@@ -176,7 +176,7 @@ function acceptLine(text: string, { allowsInexact, routingKey }: LoadRequest, us
   return routingKey === undefined ? message : { ...message, routingKey };
 }
 
-/** Yields the lines in batches. `decodeLines` has a lower limit, and takes a turn of the event loop for each line. */
+/** Yields the lines in batches. `decodeLines` has a lower limit, and makes its reader await each line. */
 async function* splitLines(input: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<readonly string[], void> {
   let unfinished = '';
   for await (const text of decodeChunks(input, { name })) {

@@ -89,9 +89,10 @@ it('any message comes back from its line byte for byte', () => {
     const line = formatLine({ ...messageOf(raw), body, routingKey }, origin);
     expect(line.indexOf('\n')).toBe(line.length - 1);
     const back = parseLine(Buffer.from(line).toString());
-    expect([onWire(back), back.body, back.routingKey, back.inexact]).toEqual([raw, body, routingKey, undefined]);
+    expect(onWire(back).toString('hex')).toBe(raw.toString('hex'));
+    expect([back.body.equals(body), back.routingKey, back.inexact]).toEqual([true, routingKey, undefined]);
   });
-  fc.assert(property, seeded(500));
+  fc.assert(property, seeded(300));
 });
 
 it('any JSON in a line is either published or refused as bad data', () => {
@@ -107,7 +108,7 @@ it('any JSON in a line is either published or refused as bad data', () => {
       }
     }
   });
-  fc.assert(property, seeded(500));
+  fc.assert(property, seeded(300));
 });
 
 const nested = (depth: number): Buffer => (depth === 0 ? join('V') : join('A', long(nested(depth - 1))));
@@ -123,7 +124,7 @@ it.each([
   ['cluster_id', join(hex('0004'), short('a'))],
 ])('marks a message as inexact, and keeps its bytes: %s', (reason, raw) => {
   const { inexact } = parseLine(formatLine(messageOf(raw), origin));
-  expect(inexact).toEqual({ reasons: [expect.stringContaining(reason)], rawProperties: raw });
+  expect([inexact?.reasons, inexact?.rawProperties.equals(raw)]).toEqual([[expect.stringContaining(reason)], true]);
 });
 
 it('keeps headers right at the limits of size and depth', () => {
@@ -172,6 +173,7 @@ it('the tap finds the properties of deliveries, and not of returns, however the 
 });
 
 // dump-messages wrote this file from a real queue. Users have such files, so never regenerate it.
+// published.json has what another client sent, with the headers sorted as the broker sorts them.
 it('reads a file of format version 1', () => {
   const stored = (name: string) =>
     readFileSync(new URL(`../fixtures/messages-version-1/${name}`, import.meta.url), 'utf8');

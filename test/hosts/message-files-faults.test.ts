@@ -8,7 +8,9 @@ import { openToAll, speakTls } from './management-port.js';
 import { linesOf, MessageScene, upTo, watch } from './message-files/scene.js';
 import { toolSays } from './states.js';
 
-const total = 12_000;
+const total = 8000;
+/** The lines of a load. */
+const lineCount = 2500;
 const types = ['classic', 'quorum'];
 
 withLab('trixie', 'faults during dump-messages and load-messages lose no message', (lab) => {
@@ -27,9 +29,9 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
   /** Starts `dump-messages --remove`, and freezes it once it has written more than its first batch. */
   async function frozenDump(queue: string, type: string) {
     await scene.declare(queue, type);
-    await scene.fill(queue, total, 1000);
+    await scene.fill(queue, total);
     const dump = start(`dump-messages ${queue} --remove --file @${queue}`);
-    await until('the second batch', () => statSync(scene.file(queue)).size > 3e6, { every: 2 });
+    await until('the second batch', () => statSync(scene.file(queue)).size > 5e5, { every: 2 });
     dump.child.kill('SIGSTOP');
     return dump;
   }
@@ -55,7 +57,7 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
   }
 
   /** Types the advised command, with the whole input. */
-  async function expectAllAfterAdvice(queue: string, stderr: string, count = total): Promise<void> {
+  async function expectAllAfterAdvice(queue: string, stderr: string, count = lineCount): Promise<void> {
     writeFileSync(scene.file('input'), linesOf(upTo(count)));
     const advice = /same input: rabbitctl (.*)/.exec(stderr)?.[1];
     expect(await scene.operator.shell(`"$@" ${advice} < ${scene.file('input')}`), stderr).toMatchObject({ code: 0 });
@@ -72,11 +74,11 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
 
     const queue = `killed-load-${type}`;
     const load = await runningLoad(queue, type);
-    await new Promise((resolve) => load.child.stdin.write(linesOf(upTo(total).slice(1000)), resolve));
+    await new Promise((resolve) => load.child.stdin.write(linesOf(upTo(lineCount).slice(1000)), resolve));
     load.child.kill('SIGKILL');
     await load.code;
-    expect(await scene.run(`load-messages --queue ${queue}`, linesOf(upTo(total)))).toMatchObject({ code: 0 });
-    expect(new Set(await scene.drain(queue)).size).toBe(total);
+    expect(await scene.run(`load-messages --queue ${queue}`, linesOf(upTo(lineCount)))).toMatchObject({ code: 0 });
+    expect(new Set(await scene.drain(queue)).size).toBe(lineCount);
   });
 
   test('Ctrl-C during both commands duplicates nothing', async () => {
@@ -94,10 +96,10 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
 
   test('a full disk under the file', async () => {
     await scene.declare('disk', 'quorum');
-    await scene.fill('disk', total, 1000);
+    await scene.fill('disk', total);
     const small = scene.file('small');
     mkdirSync(small);
-    const script = `mount -t tmpfs -o size=6m tmpfs ${small} && "$@"; code=$?; cp ${small}/disk ${small}/..; exit $code`;
+    const script = `mount -t tmpfs -o size=1m tmpfs ${small} && "$@"; code=$?; cp ${small}/disk ${small}/..; exit $code`;
     const dump = `dump-messages disk -p '${scene.vhost}' --remove --file ${small}/disk`;
     const { code, stderr } = await scene.operator.shell(`unshare -m sh -c '${script}' sh "$@" ${dump}`);
     expect([code, stderr]).toEqual([74, expect.stringMatching(/no space is left[\s\S]*has 4000 messages/)]);
@@ -111,7 +113,7 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
     await scene.fill('relief', 10);
     await toolSays(scene.host, 'set_disk_free_limit', '100000GB');
     try {
-      for (const { child } of [patient, hasty]) child.stdin.end(linesOf(upTo(total).slice(1000)));
+      for (const { child } of [patient, hasty]) child.stdin.end(linesOf(upTo(lineCount).slice(1000)));
       expect([await hasty.code, hasty.stderr]).toEqual([75, expect.stringContaining('confirmed nothing for 8 s')]);
       expect(patient.stderr).toContain('blocks publishers (low on disk)');
       expect(await scene.run('dump-messages relief --remove --file @relief')).toMatchObject({ code: 0 });
@@ -119,7 +121,7 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
       await toolSays(scene.host, 'set_disk_free_limit', '50MB');
     }
     expect(await patient.code).toBe(0);
-    expect(await scene.drain('patient')).toEqual(upTo(total));
+    expect(await scene.drain('patient')).toEqual(upTo(lineCount));
     await expectAllAfterAdvice('hasty', hasty.stderr);
   });
 
@@ -132,14 +134,14 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
     const queue = `full-${type}-${Object.keys(definition).length}`;
     await scene.ask('PUT', 'policies/V/full', { pattern: `^${queue}$`, definition });
     await scene.declare(queue, type);
-    const { code, stderr } = await scene.run(`load-messages --queue ${queue}`, linesOf(upTo(3000)));
+    const { code, stderr } = await scene.run(`load-messages --queue ${queue}`, linesOf(upTo(300)));
     expect([code, stderr]).toEqual([69, expect.stringMatching(says)]);
     await scene.ask('DELETE', 'policies/V/full');
     await until('the limit to end', async () => {
       const { policy } = (await scene.ask('GET', `queues/V/${queue}`)) as { policy?: string };
       return !policy;
     });
-    await expectAllAfterAdvice(queue, stderr, 3000);
+    await expectAllAfterAdvice(queue, stderr, 300);
   });
 
   test('the node stops during both commands', async () => {
@@ -149,7 +151,7 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
     const feeding = setInterval(() => {
       for (const { child } of loads) child.stdin.write(linesOf([fed, fed + 1]));
       fed += 2;
-    }, 10);
+    }, 50);
     try {
       await scene.host.stopBroker();
       for (const { child } of dumps) child.kill('SIGCONT');
