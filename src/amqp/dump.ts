@@ -60,7 +60,7 @@ export class Dump {
     const file = path === undefined ? undefined : await DumpFile.create(path);
     let isComplete = false;
     try {
-      const session = await openAmqp(cluster, { vhost, url, signal, name: 'rabbitctl dump-messages', warn: note });
+      const session = await openAmqp(cluster, { vhost, url, signal, name: 'rabbitctl (dump-messages)', warn: note });
       const reader = new QueueReader(session, queue, signal);
       let isClosed: boolean;
       try {

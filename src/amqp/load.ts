@@ -52,7 +52,7 @@ export async function loadMessages(request: LoadRequest, context: LoadContext): 
   const { cluster, signal, note } = context;
   const room = await checkTarget(request, cluster);
   const user = await getCurrentUser(cluster.api);
-  const session = await openAmqp(cluster, { vhost, url, signal, name: 'rabbitctl load-messages', warn: note });
+  const session = await openAmqp(cluster, { vhost, url, signal, name: 'rabbitctl (load-messages)', warn: note });
   const publishTo = (exchange: string) => publishLines(request, { session, exchange, room, user, signal });
   try {
     return await ('queue' in target

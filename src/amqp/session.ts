@@ -8,7 +8,7 @@ import { Relay } from './relay.js';
 
 export interface SessionOptions {
   readonly vhost: string;
-  /** The name in the broker's list of connections, such as `rabbitctl dump-messages`. */
+  /** The name in the broker's list of connections, such as `rabbitctl (dump-messages)`. */
   readonly name: string;
   /** Aborts the connecting only: an open session must still return its messages. */
   readonly signal?: AbortSignal | undefined;

@@ -15,10 +15,14 @@ export type Candidate = () => Promise<Measure>;
 
 const script = fileURLToPath(new URL('measure.pl', import.meta.url));
 
-/** Measures a program on this machine. Its environment contains only PATH and `env`. */
-export function here(argv: readonly string[], env: Readonly<Record<string, string | undefined>>): Candidate {
+/** Measures a program on this machine. Its environment contains only PATH and `env`. `deadline` is in seconds. */
+export function here(
+  argv: readonly string[],
+  env: Readonly<Record<string, string | undefined>>,
+  deadline?: number,
+): Candidate {
   return async () =>
-    measureOf(argv, await tryRun(['perl', script, ...argv], { env: { PATH: process.env.PATH, ...env } }));
+    measureOf(argv, await tryRun(['perl', script, ...argv], { env: { PATH: process.env.PATH, ...env }, deadline }));
 }
 
 /** Measures a node tool on its host as the user rabbitmq. The time excludes SSH and sudo. */

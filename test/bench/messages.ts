@@ -1,22 +1,24 @@
 // npm run bench:messages: dump-messages and load-messages against a bare amqplib client, and their peak memory.
-// `-- --messages 20000 --rounds 1` for a short run. Needs an otherwise idle machine.
-import { rmSync, statSync } from 'node:fs';
+// The last two rows have `--times` as many messages; `-- --messages 20000 --times 0` is a short run.
+// Needs an otherwise idle machine.
+import { appendFileSync, readFileSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { MessageScene } from '../hosts/message-files/scene.js';
 import { localEnvironment } from '../hosts/operator.js';
 import { findLab, upLab } from '../lab/lab.js';
 import { programArgv } from '../program.js';
-import { here, type Measure } from './measure.js';
+import { type Candidate, here } from './measure.js';
 
 const option = (value: string) => ({ type: 'string', default: value }) as const;
 const { values } = parseArgs({
   options: {
     ...{ suite: option('trixie'), prefix: option('files') },
-    ...{ messages: option('100000,1000000'), size: option('256'), rounds: option('1') },
+    ...{ messages: option('100000'), size: option('256'), times: option('10') },
   },
 });
 const { suite, prefix, size } = values;
+const [count, times] = [Number(values.messages), Number(values.times)];
 const bareClient = fileURLToPath(new URL('bare-client.mjs', import.meta.url));
 
 const found = findLab(prefix);
@@ -27,34 +29,36 @@ try {
   process.stdout.write(
     '| messages | program | wall, s | messages/s | CPU, s | peak, MiB |\n|---|---|---|---|---|---|\n',
   );
-  for (const count of values.messages.split(',').map(Number))
-    for (let round = 0; round < Number(values.rounds); round++) await compare(count);
+  // Each step fills or empties the queue for the next one.
+  await step('bare publisher', count, bare('publish'), count);
+  await step('dump-messages --remove', count, ours('dump-messages q --remove --file @dump'), 0);
+  await step('load-messages', count, ours('load-messages @dump --queue q'), count);
+  await step('bare consumer', count, bare('consume'), 0);
+  if (statSync(scene.file('bare')).size !== count * Number(size)) throw new Error('the bodies have changed');
+  if (times > 0) {
+    const lines = readFileSync(scene.file('dump'));
+    for (let copy = 0; copy < times; copy++) appendFileSync(scene.file('long'), lines);
+    await step('load-messages', count * times, ours('load-messages @long --queue q'), count * times);
+    await step('dump-messages --remove', count * times, ours('dump-messages q --remove --file @long-dump'), 0);
+  }
 } finally {
   await scene.close();
   if (found === undefined) await lab.down();
 }
 
-/** Each step fills or empties the queue for the next one. */
-async function compare(count: number): Promise<void> {
-  const env = { ...localEnvironment(scene.operator.home), RABBITCTL_CONFIG: scene.operator.configFile };
-  const ours = (line: string) => here(programArgv(scene.words(line)), env);
-  const bare = (action: string) =>
-    here([process.execPath, bareClient, action, String(count), size, scene.file('bare')], { AMQP_URL: scene.url });
-  const steps = [
-    ['bare publisher', bare('publish'), count],
-    ['dump-messages --remove', ours('dump-messages q --remove --file @dump'), 0],
-    ['load-messages', ours('load-messages @dump --queue q'), count],
-    ['bare consumer', bare('consume'), 0],
-  ] as const;
-  for (const [name, candidate, left] of steps) {
-    print(count, name, await candidate());
-    await scene.awaitCount('q', left);
-  }
-  if (statSync(scene.file('bare')).size !== count * Number(size)) throw new Error('the bodies have changed');
-  for (const name of ['bare', 'dump']) rmSync(scene.file(name));
+function ours(line: string): Candidate {
+  const { home, configFile } = scene.operator;
+  return here(programArgv(scene.words(line)), { ...localEnvironment(home), RABBITCTL_CONFIG: configFile }, 3600);
 }
 
-function print(count: number, name: string, { wall, processor, peak }: Measure): void {
-  const cells = [(wall / 1000).toFixed(1), Math.round(count / (wall / 1000)), (processor / 1000).toFixed(1)];
-  process.stdout.write(`| ${[count, name, ...cells, Math.round(peak)].join(' | ')} |\n`);
+function bare(action: string): Candidate {
+  return here([process.execPath, bareClient, action, String(count), size, scene.file('bare')], { AMQP_URL: scene.url });
+}
+
+/** Prints a row, and throws unless the queue is left with `left` messages. */
+async function step(name: string, messages: number, candidate: Candidate, left: number): Promise<void> {
+  const { wall, processor, peak } = await candidate();
+  const cells = [(wall / 1000).toFixed(1), Math.round(messages / (wall / 1000)), (processor / 1000).toFixed(1)];
+  process.stdout.write(`| ${[messages, name, ...cells, Math.round(peak)].join(' | ')} |\n`);
+  await scene.awaitCount('q', left);
 }

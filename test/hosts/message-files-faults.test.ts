@@ -212,7 +212,7 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
       await scene.awaitCount('far', 2500);
       await until(`the broker to list the connection of ${way}`, async () => {
         expect(await scene.ask('GET', 'vhosts/V/connections')).toContainEqual(
-          expect.objectContaining({ ...seen, user_provided_name: 'rabbitctl load-messages' }),
+          expect.objectContaining({ ...seen, user_provided_name: 'rabbitctl (load-messages)' }),
         );
         return true;
       });
