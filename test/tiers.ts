@@ -69,6 +69,7 @@ export const sweepFiles = [
   'upgrade-hosts/not-starting.test.ts',
   'upgrade-hosts/operations-',
   'upgrade-hosts/refusals.test.ts',
+  'upgrade-hosts/restart-options.test.ts',
   'upgrade-hosts/trial',
   'upgrade-hosts/tutorial.test.ts',
   'upgrade-hosts/via.test.ts',

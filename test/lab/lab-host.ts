@@ -137,6 +137,12 @@ ${calmEnvironment}`;
     await Promise.all([this.awaitSsh(), this.awaitBroker()]);
   }
 
+  /** Waits until the host has shut down by itself. After `systemctl reboot` it stays off until `powerOn`. */
+  async awaitShutdown(): Promise<void> {
+    await until(`${this.name} to shut down`, () => !this.isOn(), { seconds: 300 });
+    await this.powerOff();
+  }
+
   isOn(): boolean {
     return isOn(this.#lab.prefix, this.name);
   }

@@ -81,6 +81,19 @@ export const rollingFlags = {
   'allow-missing-queues': rabbitctlOnly(flag('finish even if queues have disappeared during the run')),
 } as const;
 
+/** Options specific to `rolling-restart`. */
+export const restartFlags = {
+  'if-needed': rabbitctlOnly(flag('skip nodes on which nothing has changed since the broker started')),
+  put: rabbitctlOnly(option('local file to roll out: rabbitmq.conf, advanced.config, or NAME.conf for conf.d')),
+  'hook-stopped': rabbitctlOnly(
+    commandOption("program to run as root on each node's machine while its broker is down; holds RabbitMQ and Erlang"),
+  ),
+  reboot: rabbitctlOnly(flag("reboot each node's machine while its broker is down")),
+  trial: rabbitctlOnly(flag('first boot each node in isolation with its settings on disk; --put does so anyway')),
+  'skip-trial': rabbitctlOnly(flag('with --put: skip the trial boot')),
+  'allow-failed-trial': rabbitctlOnly(flag('continue even if the trial boot fails')),
+} as const;
+
 /** Options specific to `rolling-upgrade`. */
 export const upgradeFlags = {
   to: rabbitctlOnly(versionOption("RabbitMQ version, or the package's exact version; omit it to list the versions")),

@@ -8,7 +8,7 @@ export const overrides = {
   'unsupported-erlang': 'continue even if RabbitMQ does not support the Erlang version',
   'flags-off': 'continue even if feature flags that the target requires are disabled',
   'config-blockers': 'continue even if settings or plugins are known to break the target version',
-  'failed-trial': 'continue even if the trial boot of the target version fails',
+  'failed-trial': 'continue even if the trial boot fails',
   'unavailable-queues': 'continue even if queues with too few replicas will be temporarily unavailable',
   'deprecated-features': 'continue even if features that the target denies are in use',
   'no-way-back': 'continue even if node data cannot be kept for a rollback',
@@ -64,6 +64,14 @@ export interface RunOptions {
   readonly soak: number;
   readonly hookBefore?: Hook;
   readonly hookAfter?: Hook;
+  /** For a restart: runs as root on each node's machine while its broker is down. */
+  readonly hookStopped?: Hook;
+  /** For a restart: reboot each node's machine while its broker is down. */
+  readonly reboot?: boolean;
+  /** For a restart: skip the nodes on which nothing has changed since the broker started. */
+  readonly ifNeeded?: boolean;
+  /** For a restart: the absolute path of a local file of settings. Its content is never stored with a run. */
+  readonly put?: string;
   /** How many hosts download at a time. */
   readonly parallelStage: number;
   /** Boot the target version in isolation before the first turn. Plans stored without this field have no trial. */
@@ -141,6 +149,10 @@ export interface ShardingOptions {
   readonly queueArguments?: string;
   readonly exchangeArguments?: string;
 }
+
+/** True if a restart changes each machine while its broker is down. */
+export const changesMachines = ({ hookStopped, put, reboot }: RunOptions): boolean =>
+  hookStopped !== undefined || put !== undefined || reboot === true;
 
 /** Returns the node that `replace-node` replaces. It may be down or drained before its turn. */
 export const replacedNode = ({ kind, nodes = [] }: RunOptions): string | undefined =>

@@ -19,6 +19,9 @@ export const nodeStates = [
   'soak',
 ] as const;
 
+/** Additional states of a restart that changes the machine (docs/rolling-restart.md). */
+export const restartStates = ['hook-stopped', 'put-settings', 'reboot', 'watch-alarms', 'put-back'] as const;
+
 /** Additional states of a joining or leaving node (docs/checks-and-states.md). */
 export const membershipStates = [
   'host-names',
@@ -62,6 +65,7 @@ export const clusterStates = [
   ...wayStates,
   'stage',
   'trial',
+  'prepare-machines',
   'export',
   'block-publish',
   'await-empty',
@@ -86,6 +90,7 @@ export const clusterStates = [
 
 export type NodeState =
   | (typeof nodeStates)[number]
+  | (typeof restartStates)[number]
   | (typeof membershipStates)[number]
   | (typeof restoreStates)[number];
 export type ClusterState = (typeof clusterStates)[number];
@@ -110,6 +115,12 @@ export const defaultTimeouts: Readonly<Record<StateName, number>> = {
   'await-catchup': 1800,
   'hook-after': 600,
   soak: 0,
+  'hook-stopped': 3600,
+  'put-settings': 60,
+  reboot: 1200,
+  'watch-alarms': 30,
+  'put-back': 600,
+  'prepare-machines': 600,
   'host-names': 300,
   configure: 600,
   'create-login': 120,

@@ -6,7 +6,7 @@ import { type Engine, Paused } from './engine.js';
 import type { NodeContext } from './node-turn.js';
 
 /** A step that runs as a transient unit, which outlives the connection. */
-export type Job = 'stop' | 'install' | 'start' | 'way-back';
+export type Job = 'stop' | 'install' | 'start' | 'way-back' | 'hook';
 
 /**
  * Includes the node name, so that brokers on one machine have separate jobs. Omits it for nodes called `rabbit` and in

@@ -25,6 +25,10 @@ export interface OperationFlags {
   readonly 'hook-before': readonly string[] | undefined;
   readonly 'hook-after': readonly string[] | undefined;
   readonly 'hook-on': Hook['where'];
+  readonly 'hook-stopped'?: readonly string[] | undefined;
+  readonly reboot?: boolean;
+  readonly 'if-needed'?: boolean;
+  readonly put?: string | undefined;
   readonly 'state-timeout': Readonly<Record<string, number>>;
   readonly 'backup-dir': string | undefined;
   readonly 'cold-backup': boolean;

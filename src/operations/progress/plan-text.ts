@@ -43,8 +43,8 @@ export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
 export function planJson(plan: Plan, verdicts: readonly Verdict[]): Json {
   const { baseline: _, ...fields } = plan;
   const blocked = verdicts.some(({ level }) => level === 'blocker');
-  const { hookBefore, hookAfter, commands } = plan.options;
-  const programs = Object.entries({ hookBefore, hookAfter, commands }).map(([name, one]) => [
+  const { hookBefore, hookAfter, hookStopped, commands } = plan.options;
+  const programs = Object.entries({ hookBefore, hookAfter, hookStopped, commands }).map(([name, one]) => [
     name,
     one && redactPrograms(one),
   ]);
@@ -91,6 +91,7 @@ function versionsText(
 
 function progressText({ name, standing, leaders, held }: NodePlan, { options, afterwards }: Plan): string {
   const { kind } = options;
+  if (standing === 'done' && options.ifNeeded) return 'nothing has changed';
   if (standing === 'done')
     return kind === 'stop-cluster' ? 'already down' : kind === 'start-cluster' ? 'already running' : 'already done';
   if (kind === 'start-cluster') return '';

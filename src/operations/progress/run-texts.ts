@@ -50,7 +50,14 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
       return `Take ${counted(way?.steps.length ?? 0, 'step')} to upgrade ${cluster} to ${options.target}?${closing}`;
     },
   },
-  restart: rolling('Restart'),
+  restart: {
+    ...rolling('Restart'),
+    course: (options) =>
+      `Each node in turn: ${turnText(options)} ${endText(options)} A restart resets limits from set_vm_memory_high_watermark and set_disk_free_limit.`,
+    question: (plan) =>
+      `${plan.options.reboot ? 'Reboot' : 'Restart'} ${counted(nodesToDo(plan), 'node')} of ${plan.cluster}, one by one?`,
+    nothing: () => 'no node needs a restart',
+  },
   backup: {
     course: (options) =>
       `First the definitions and configuration of all nodes are copied. Then each node in turn: ${turnText(options)} Finally, leaders are rebalanced and the cluster is compared with its current state.`,
@@ -230,7 +237,8 @@ const reviveHint = (plan: Plan): string =>
   `To return it to service: ${commandToType('revive', [], { node: nameOf(plan) })}`;
 
 /** Describes a node's turn in one sentence. */
-function turnText({ kind, hookBefore, hookAfter, coldBackup, backupDir, soak, canary }: RunOptions): string {
+function turnText(options: RunOptions): string {
+  const { kind, hookBefore, hookAfter, coldBackup, backupDir, soak, canary } = options;
   const steps = [
     'checked',
     ...(hookBefore === undefined ? [] : ['your hook']),
@@ -238,6 +246,9 @@ function turnText({ kind, hookBefore, hookAfter, coldBackup, backupDir, soak, ca
     'stopped',
     ...(coldBackup && backupDir !== undefined ? ['backed up'] : []),
     ...(isUpgrade(kind) ? ['upgraded'] : []),
+    ...(options.hookStopped === undefined ? [] : ['your hook (RabbitMQ and Erlang are held)']),
+    ...(options.put === undefined ? [] : ['given the file']),
+    ...(options.reboot ? ['rebooted'] : []),
     'started',
     'monitored until its replicas have caught up',
     ...(hookAfter === undefined ? [] : ['your hook']),

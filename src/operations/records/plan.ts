@@ -41,6 +41,17 @@ export interface NodePlan {
   readonly diskFreeLimit?: number;
   /** The new version has booted on the node during this run, so its data has changed. */
   readonly wasUp?: boolean;
+  /** With --if-needed: why the node gets a turn. Empty if nothing has changed. */
+  readonly reasons?: readonly string[];
+  /** With --put: the file's path on the node, and how it differs from the file there. */
+  readonly settings?: { readonly path: string; readonly changes: readonly SettingChange[] };
+}
+
+/** `from` is absent for a new setting, `to` for a removed one. A value that may be a secret is `***`. */
+export interface SettingChange {
+  readonly name: string;
+  readonly from?: string;
+  readonly to?: string;
 }
 
 /** The ordered work of a run, as data. Stored in the journal and, without the baseline, with the lock. */
@@ -77,6 +88,8 @@ export interface Plan {
   readonly task?: string;
   /** For an upgrade in several hops. */
   readonly way?: Way;
+  /** With --put: the inode and time of the local file. A hash would let a reader of the plan guess its passwords. */
+  readonly putStamp?: string;
   /** Extra lines shown before the confirmation prompt. */
   readonly details?: readonly string[];
 }

@@ -35,11 +35,14 @@ import { awaitCatchup, awaitRejoin, gate, soak } from './health-gates.js';
 import { planRollingRollback, rollbackCommands, rollingStateAfterAbort } from './rollback.js';
 import { awaitBoot, CameBackEmpty, checkBrokerDown, proveDown, start, stop } from './stop-and-start.js';
 
+/** Detects a node's progress. */
+type Inspect = (context: NodeContext) => Promise<NodeFacts>;
+
 /** Revives a drained node that still runs, so that a paused run does not keep it out of service. */
-async function reviveIfItRuns({ context, mark }: TurnFailure<NodeFacts>): Promise<string> {
+async function reviveIfItRuns({ context, mark }: TurnFailure<NodeFacts>, inspect: Inspect): Promise<string> {
   const { member } = context;
   try {
-    const now = await inspectNode(context);
+    const now = await inspect(context);
     if (now.phase === 'drained') await revive(context);
     else if (now.phase !== 'untouched') return nodeConditions[context.state];
     mark('to-do');
@@ -141,17 +144,20 @@ export const rollingTurn: Turn<NodeFacts> = {
     const isHalfWay = facts.phase !== 'untouched' && !facts.onTarget && facts.jobs.install.state !== 'running';
     if (isHalfWay) await stageAgain(contextIn('install'));
   },
-  stopped: async (stop) => {
-    const { error, facts, context } = stop;
-    const { state } = context;
-    const running = facts === undefined || !hasReachedPhase(facts, 'stopping');
-    const drained = running && (facts?.phase === 'drained' || ['drain', 'verify-drain', 'stop'].includes(state));
-    if (drained) return reviveIfItRuns(stop);
-    // After a failed start the service was stopped, or systemd would retry forever.
-    const failedStart = (state === 'start' && error instanceof CheckFailed) || error instanceof CameBackEmpty;
-    return failedStart ? 'the node is stopped, with the package that was installed' : nodeConditions[state];
-  },
+  stopped: (stop) => endStoppedTurn(stop, inspectNode),
 };
+
+/** Revives the node if it still runs, and describes its condition. */
+export async function endStoppedTurn(stop: TurnFailure<NodeFacts>, inspect: Inspect): Promise<string> {
+  const { error, facts, context } = stop;
+  const { state } = context;
+  const running = facts === undefined || !hasReachedPhase(facts, 'stopping');
+  const drained = running && (facts?.phase === 'drained' || ['drain', 'verify-drain', 'stop'].includes(state));
+  if (drained) return reviveIfItRuns(stop, inspect);
+  // After a failed start the service was stopped, or systemd would retry forever.
+  const failedStart = (state === 'start' && error instanceof CheckFailed) || error instanceof CameBackEmpty;
+  return failedStart ? 'the node is stopped, with the package that was installed' : nodeConditions[state];
+}
 
 /** Upgrades or restarts nodes, one after the other. */
 export const rolling: Procedure = {
@@ -212,13 +218,17 @@ export async function rollingStatus(input: NodeStatusInput): Promise<NodeStatus>
  * out. Inspects the nodes, since a run that was taken over has no local journal. Updates `progress`; a node in an
  * unknown state counts as half-way.
  */
-export async function halfWayFirst(engine: Engine, progress: Map<string, NodeProgress>): Promise<readonly NodePlan[]> {
+export async function halfWayFirst(
+  engine: Engine,
+  progress: Map<string, NodeProgress>,
+  inspect: Inspect = inspectNode,
+): Promise<readonly NodePlan[]> {
   const { plan, members } = engine;
   const outOfService = new Set<string>();
   const look = async (node: NodePlan): Promise<void> => {
     const member = members.find(({ name }) => name === node.name);
     if (member === undefined || progress.get(node.name) === 'done') return;
-    const seen = await observeNode(engine, member, node);
+    const seen = await observeNode(engine, member, node, inspect);
     progress.set(node.name, seen === 'in service' ? 'to-do' : 'half-way');
     if (seen === 'out') outOfService.add(node.name);
   };
@@ -231,10 +241,11 @@ async function observeNode(
   engine: Engine,
   member: Member,
   node: NodePlan,
+  inspect: Inspect,
 ): Promise<'in service' | 'replaced' | 'out' | undefined> {
   const probes = [
     async () => {
-      const { phase, drained } = await inspectNode(nodeContext(engine, member, node, 'gate'));
+      const { phase, drained } = await inspect(nodeContext(engine, member, node, 'gate'));
       if (phase === 'untouched') return 'in service';
       return phase === 'replaced' && !drained ? 'replaced' : 'out';
     },

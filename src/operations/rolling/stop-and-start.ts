@@ -163,10 +163,13 @@ async function handleFailedStart(context: NodeContext, error: CheckFailed): Prom
   if ((await member.service.probe()).service === 'active') return undefined;
   await stopFailedBroker({ member, engine });
   const reason = reasonInLog(log);
+  const data = isUpgrade(engine.plan.options.kind)
+    ? ' The new version may have changed its data; an upgrade to a new series keeps a copy of the old data.'
+    : '';
   return new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
     node: member.name,
     cause: error,
-    hint: `${log.trim().split('\n').slice(-12).join('\n')}\nIt is stopped now. The new version may have changed its data; an upgrade to a new series keeps a copy of the old data.`,
+    hint: `${log.trim().split('\n').slice(-12).join('\n')}\nIt is stopped now.${data}`,
   });
 }
 

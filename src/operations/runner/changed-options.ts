@@ -26,6 +26,7 @@ const fixedOptions: Partial<OperationFlags> = {
   ...{ 'parallel-stage': 5, 'feature-flags': 'ask', khepri: false, 'sync-mirrors': false, 'with-replicas': false },
   ...{ trial: false, 'skip-trial': false, 'all-at-once': false, 'drain-queues': false },
   ...{ via: undefined, 'migrate-queues': false },
+  ...{ 'hook-stopped': undefined, reboot: false, 'if-needed': false, put: undefined },
 };
 
 /** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */

@@ -11,6 +11,7 @@ import { repairNode } from '../repair-node/procedure.js';
 import { replaceNode } from '../replace-node/procedure.js';
 import { restore } from '../restore/procedure.js';
 import { rolling } from '../rolling/procedure.js';
+import { rollingRestart } from '../rolling/restart-procedure.js';
 import { declareShardedQueue } from '../sharded-queue/declare.js';
 import { deleteShardedQueue } from '../sharded-queue/delete.js';
 import { startCluster } from '../start-cluster/procedure.js';
@@ -22,7 +23,7 @@ const procedures: Readonly<Record<RunKind, Procedure | ClusterProcedure>> = {
   'upgrade-all-at-once': allAtOnce,
   // Its parts are runs of the other kinds, so they need this table.
   'upgrade-via': upgradeVia(() => import('./part-runs.js')),
-  restart: rolling,
+  restart: rollingRestart,
   backup,
   restore,
   'migrate-queues': migrateQueues,

@@ -66,12 +66,14 @@ export async function findResumableRun(
   return { run: held.run, plan, ...(recorded === undefined && { programs: describePrograms(plan.options) }) };
 }
 
-function describePrograms({ hookBefore, hookAfter, commands }: RunOptions): readonly string[] {
+function describePrograms({ hookBefore, hookAfter, hookStopped, put, commands }: RunOptions): readonly string[] {
   const line = (option: string, argv: readonly string[] | undefined, where: string | undefined) =>
     argv ? [visible(`--${option}, on ${where === 'local' ? 'this machine' : 'the nodes'}: ${quoteWords(argv)}`)] : [];
   return [
     ...line('hook-before', hookBefore?.argv, hookBefore?.where),
     ...line('hook-after', hookAfter?.argv, hookAfter?.where),
+    ...line('hook-stopped', hookStopped?.argv, 'node'),
+    ...line('put', put === undefined ? undefined : [put], 'local'),
     ...(['stage', 'stop', 'install', 'start', 'version'] as const).flatMap((name) =>
       line(`${name}-command`, commands?.[name], commands?.where === 'node' ? 'node' : 'local'),
     ),

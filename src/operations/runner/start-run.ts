@@ -18,6 +18,7 @@ import { exitCodeOf, type RunEvent, type RunResult } from '../records/event.js';
 import { newRunId, unfinishedRun } from '../records/journal.js';
 import { nothingToDo, type Plan } from '../records/plan.js';
 import { checkReplacementIsNew } from '../replace-node/procedure.js';
+import { restartTrialVerdicts, triesWhilePlanning } from '../trial/restart-trial.js';
 import { missingTrialWarnings, trialVerdicts } from '../trial/upgrade-trial.js';
 import { execute } from './execute.js';
 import { lockMachine } from './lock-machine.js';
@@ -37,7 +38,7 @@ export async function startRun(console: RunConsole, options: RunOptions): Promis
     const held = await readBlockingLock(cluster, options);
     if (held !== undefined) throw lockedBy(held);
     const procedure = procedureOf(options.kind);
-    const planned = await procedure.plan(cluster, runNodes, options);
+    const planned = await withRestartTrial(console, runNodes, await procedure.plan(cluster, runNodes, options));
     const { plan, verdicts: found } = planned;
     const earlier = [
       ...leftoverHoldWarnings(stateDirectory, plan),
@@ -133,6 +134,7 @@ export async function showPlan(
     readBlockingLock(console.cluster, options),
     procedureOf(options.kind)
       .plan(console.cluster, runNodes, options)
+      .then((planned) => withRestartTrial(console, runNodes, planned))
       .then((planned) => (trial ? withTrial : withTrialWarnings)(console, runNodes, planned)),
   ]);
   const { stateDirectory, cluster } = console;
@@ -157,7 +159,7 @@ async function withTrialWarnings({ signal }: RunConsole, { members }: RunNodes, 
 /** Adds the verdicts of a trial boot to a plan. */
 async function withTrial(console: RunConsole, { members }: RunNodes, planned: PlanResult): Promise<PlanResult> {
   const { plan, verdicts, firstHop = plan } = planned;
-  if (nothingToDo(plan)) return planned;
+  if (nothingToDo(plan) || triesWhilePlanning(plan.options)) return planned;
   console.print('Trying the new version in isolation on each node ...\n\n');
   const tried = await trialVerdicts(
     { cluster: console.cluster, signal: console.signal, members, plan: firstHop },
@@ -169,6 +171,15 @@ async function withTrial(console: RunConsole, { members }: RunNodes, planned: Pl
     ...tried.filter(({ level }) => level === 'ok').map(({ node, message }) => `  ${node}: ${message}`),
   ];
   return { plan: { ...plan, details }, verdicts: [...verdicts, ...tried] };
+}
+
+/** A restart needs no download, so its trial is part of the plan, and a failure leaves no open run. */
+async function withRestartTrial(console: RunConsole, { members }: RunNodes, planned: PlanResult): Promise<PlanResult> {
+  const { plan, verdicts } = planned;
+  if (nothingToDo(plan) || !triesWhilePlanning(plan.options)) return planned;
+  console.print('Trying the settings in isolation on each node ...\n\n');
+  const note = (node: string, line: string) => console.print(`${node}: ${line}\n`);
+  return { plan, verdicts: [...verdicts, ...(await restartTrialVerdicts({ ...console, members, plan }, note))] };
 }
 
 /** Reports a held lock as a blocker. A node that the holding run took out of service is not a fault to repair. */

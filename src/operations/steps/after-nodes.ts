@@ -8,7 +8,7 @@ import { computeFaultTolerance, listAllCopies, replicasMissingOn } from '../../c
 import { viewFrom } from '../../checks/views.js';
 import { type Member, memberNamed, type QueryableMember } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { changesMachines, type RunOptions } from '../../cluster/runs/run-options.js';
 import { type CliError, TimedOut } from '../../errors.js';
 import { allowsUnreachedNode, type Engine, maySkipNode, runClusterState } from '../engine/engine.js';
 import { jobName } from '../engine/job.js';
@@ -17,6 +17,7 @@ import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
 import { isUnreachable } from '../nodes/unreachable.js';
 import type { NodePlan } from '../records/plan.js';
 import { dropDataCopy, findDataCopy, wantsDataCopy } from './data-copy.js';
+import { endRecord } from './restart-record.js';
 import { verify } from './verify.js';
 
 /** Runs the final steps after all nodes are done: feature flags, rebalancing, comparison with the baseline, release. */
@@ -94,6 +95,7 @@ async function cleanUpNode(engine: Engine, member: Member, node: NodePlan): Prom
   if (kind === 'restore') return;
   // Renew existing holds too: dnf locks the exact installed version.
   if (isUpgrade(kind) && node.machineOf === undefined) await member.packages.hold(node.held || hold);
+  if (changesMachines(engine.plan.options)) await endRecord(engine, member);
   await dropUnusedCopy(engine, member, node);
   await clearJobUnits(member, engine).catch((error: unknown) => {
     if (!engine.outsiders.includes(member)) throw error;

@@ -51,3 +51,23 @@ export function secretHider(
     .filter((secret) => /[\p{L}\d]/u.test(secret) && !/^(encrypted|true|false|none)$/.test(secret));
   return (text) => hideInBrokerOutput(text, secrets);
 }
+
+/**
+ * Whether a plan may show a setting's value. A misspelt or unknown key may hold a password too, so only numbers, plain
+ * words, addresses and paths are shown, and only under a harmless name.
+ */
+export function isHarmless({ name, value }: Pick<PlacedSetting, 'name' | 'value'>): boolean {
+  const isPath = /^"?\/[\w./-]*"?$/.test(value);
+  if (/^(true|false|none|\[\])$/.test(value) || (isPath && /(file|dir)$/.test(name))) return true;
+  if (isSecretSetting(name) || /pas|pw|psw|sec(?!ond)|tok|cook|key|cred|bind|salt/i.test(name)) return false;
+  return isPath || /^(\[?-?[\d.:,]+\]?|[\d.]+ ?[A-Za-z]{1,3}|[a-z_]+|tlsv[\d.]+)$/.test(value);
+}
+
+/** Like `secretHider`, and also hides each value that a plan would not show. */
+export function strictHider(files: readonly ConfigFile[]): (text: string) => string {
+  const values = placedSettings(files).flatMap((setting) => (isHarmless(setting) ? [] : setting.value));
+  const parts = values.flatMap((value) => [value, ...value.split('"').filter((_, index) => index % 2 === 1)]);
+  const known = parts.filter((part) => /[\p{L}\d]/u.test(part));
+  const hide = secretHider(files, {}, []);
+  return (text) => hideInBrokerOutput(hide(text), known);
+}

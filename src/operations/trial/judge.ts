@@ -1,8 +1,10 @@
 import { stripVTControlCharacters } from 'node:util';
-import type { RunFinding } from '../../checks/preflight/verdict.js';
+import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import { hideSecrets, isSecretSetting } from '../../hide-secrets.js';
+import { applyOverrides } from '../preflight/preflight.js';
 import { type AgentEvent, type Definition, type DefinitionStep, describeObject } from './agent.js';
 import { type ConfigFile, type PlacedSetting, placedSettings, secretHider } from './config-files.js';
 
@@ -27,12 +29,26 @@ export interface TrialRecord {
   /** What ended the trial early. `text` follows "the trial": `reached its time limit of 60 s`. */
   readonly cutOff: { readonly isTime: boolean; readonly text: string } | undefined;
   readonly seconds: number;
+  /** The trial has the time limit of a run, not that of `check-config`. */
+  readonly isOfRun?: boolean | undefined;
 }
 
 const untried = (reason: string): RunFinding => ({ level: 'warning', message: `not tried: ${hideSecrets(reason)}` });
 
 /** The result of a trial that says nothing about the broker. */
 export const notTried = (reason: string): TrialResult => ({ boots: undefined, findings: [untried(reason)] });
+
+/** Converts the findings of trials to the verdicts of a run. */
+export function toTrialVerdicts(findings: readonly RunFinding[], options: RunOptions): readonly Verdict[] {
+  const verdicts = findings.map(
+    (finding): Verdict => ({
+      check: 'trial',
+      ...finding,
+      ...(finding.level === 'blocker' && { override: 'failed-trial' }),
+    }),
+  );
+  return applyOverrides(verdicts, options);
+}
 
 type Hide = (text: string) => string;
 
@@ -88,7 +104,7 @@ function judgeFailure(record: TrialRecord, files: readonly ConfigFile[], hide: H
   if (needsNetwork && eventsOf(record, 'configured').length > 0) {
     return notTried(`the boot needs a service that the trial cannot reach${details}`);
   }
-  const option = version === undefined ? '--timeout SECONDS' : '--state-timeout trial=SECONDS';
+  const option = version === undefined && !record.isOfRun ? '--timeout SECONDS' : '--state-timeout trial=SECONDS';
   // The trial has a low priority, so a busy machine can starve a good boot.
   if (cutOff && !console.includes('BOOT FAILED')) {
     return notTried(`${broker} was still booting when the trial ${cutOff.text} (to raise it: ${option})${details}`);

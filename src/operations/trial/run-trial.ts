@@ -6,6 +6,7 @@ import { runAsRoot } from '../../ssh/sudo.js';
 import { agent, type DefinitionStep, parseReport, printSteps } from './agent.js';
 import { type BrokerSetup, packagedServer, parseSections, printSections, readBrokerSetup } from './broker-setup.js';
 import { noteIfBusy } from './busy-machine.js';
+import type { ConfigFile } from './config-files.js';
 import { judgeTrial, notTried, type TrialRecord, type TrialResult } from './judge.js';
 import { launchFiles, sandboxScript } from './sandbox-scripts.js';
 
@@ -13,6 +14,9 @@ export interface TrialRequest {
   /** The version to try, and the program that unpacks it. Default: the installed version. */
   readonly target?: { readonly version: string; readonly isPatch: boolean; readonly unpackArgv: readonly string[] };
   readonly steps: readonly DefinitionStep[];
+  /** A file of settings to write in the trial's copy of the machine. */
+  readonly put?: ConfigFile | undefined;
+  readonly isOfRun?: boolean;
   /** The time limit. */
   readonly seconds: number;
   readonly signal: AbortSignal;
@@ -43,7 +47,7 @@ export async function runTrial(
   if (!(limitKb >= leastKb)) return notTried('the machine has less than 1 GiB of memory available for each broker');
   const values = [String(Math.ceil(seconds)), String(limitKb), setup.pid, ...(target?.unpackArgv ?? [])];
   const trial = runAsRoot(host, ['sh', '-c', sandboxScript, 'rabbitctl', ...values], {
-    input: printSections({ ...launchFiles(name, setup), agent, steps: printSteps(steps) }),
+    input: printSections({ ...launchFiles(name, setup, request.put), agent, steps: printSteps(steps) }),
     deadline: (seconds + 60) * 1000,
     signal,
   });
@@ -65,7 +69,7 @@ export async function runTrial(
     isPatch: target?.isPatch === true,
     // The scratch place covers /dev/shm.
     hiddenMounts: [...(sections.get('hidden')?.trim().split('\n') ?? []), '/dev/shm'],
-    cutOff,
+    ...{ cutOff, isOfRun: request.isOfRun },
   });
 }
 

@@ -3,6 +3,7 @@ import { hostOf } from '../../config/addresses.js';
 import { quoteWord, quoteWords } from '../../ssh/quote.js';
 import { script } from '../../ssh/script.js';
 import type { BrokerSetup } from './broker-setup.js';
+import type { ConfigFile } from './config-files.js';
 
 /** The trial's own files, as its broker sees them. */
 const trialDirectory = '/rabbitctl-trial';
@@ -23,21 +24,31 @@ export const sandboxScript = `supervise_script=${quoteWord(supervise)}${part('sa
 const brokerDirectory = `${trialDirectory}/broker`;
 
 /** Returns the scripts that start the broker inside the sandbox, by file name. They hold secrets: send them over stdin. */
-export function launchFiles(node: string, setup: BrokerSetup): Readonly<Record<string, string>> {
-  return { launch: launchScript(node, setup), start: startScript(setup), 'env.conf': envConf(node, setup) };
+export function launchFiles(node: string, setup: BrokerSetup, put?: ConfigFile): Readonly<Record<string, string>> {
+  return {
+    ...{ launch: launchScript(node, setup, put), start: startScript(setup), 'env.conf': envConf(node, setup) },
+    ...(put !== undefined && { settings: put.content }),
+  };
 }
+
+/** Gives the file the owner and mode that it will have on the node. */
+const putLines = ({ path }: ConfigFile): string => `target=${quoteWord(path)}
+[ -e "$target" ] || install -D -m 640 -g "$group" /dev/null "$target"
+cat ${trialDirectory}/settings >"$target"
+`;
 
 /** Runs as root in the copy. Logs are deleted there, because appending to one would copy all of it into memory. */
 const launchScript = (
   node: string,
   { user, group, groups, limits, logs, lowPorts, environment }: BrokerSetup,
+  put: ConfigFile | undefined,
 ): string => `
 set -e
 user=${quoteWord(user)} group=${quoteWord(group)} home=${quoteWord(environment.HOME ?? '/var/lib/rabbitmq')}
 group=\${group:-$(id -g "$user")} groups=$(id -G "$user" | tr ' ' ,)
 for name in ${quoteWords(groups)}; do groups=$groups,$(getent group "$name" | cut -d: -f3); done
 case $group in *[!0-9]*) group=$(getent group "$group" | cut -d: -f3) ;; esac
-mkdir -p ${brokerDirectory} ${trialDirectory}/empty "$home"
+${put === undefined ? '' : putLines(put)}mkdir -p ${brokerDirectory} ${trialDirectory}/empty "$home"
 [ ! -d /var/lib/rabbitmq/mnesia ] || mount -n --bind ${trialDirectory}/empty /var/lib/rabbitmq/mnesia
 [ ! -d /var/log/rabbitmq ] || find /var/log/rabbitmq/ -type f -size +64k -delete
 rm -f -- ${quoteWords(logs)}

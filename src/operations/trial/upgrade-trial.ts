@@ -17,12 +17,12 @@ import { detectPackageManager, rabbitVersion } from '../../ssh/packages/package-
 import { runAsRoot } from '../../ssh/sudo.js';
 import { verifyDefinitionsText } from '../backup-files/verify.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
-import { applyOverrides } from '../preflight/preflight.js';
 import { blockersIn } from '../progress/plan-text.js';
 import type { NodePlan } from '../records/plan.js';
 import { withoutLock } from '../steps/before-nodes.js';
 import { definitionSteps } from './agent.js';
-import { notTried } from './judge.js';
+import { notTried, toTrialVerdicts } from './judge.js';
+import { triesWhilePlanning } from './restart-trial.js';
 import { explainInterruption, runTrial, type TrialRequest } from './run-trial.js';
 import { requirementsScript } from './sandbox-scripts.js';
 
@@ -30,6 +30,7 @@ type TrialScope = Pick<Engine, 'cluster' | 'members' | 'plan' | 'signal'>;
 
 /** The state `trial` of a run. Throws Paused if it finds a blocker. */
 export async function passTrial(engine: Engine): Promise<void> {
+  if (triesWhilePlanning(engine.plan.options)) return;
   // The export follows the trial, so its file shows that this run has passed.
   if (engine.plan.options.trial !== true || existsSync(engine.file('definitions.json'))) return;
   await runClusterState(engine, 'trial', async () => {
@@ -65,14 +66,7 @@ export async function trialVerdicts(
       return found.map((finding) => ({ ...finding, node: member.name }));
     }),
   ).catch(explainInterruption);
-  const verdicts = [...findings, ...ofNodes.flat()].map(
-    (finding): Verdict => ({
-      check: 'trial',
-      ...finding,
-      ...(finding.level === 'blocker' && { override: 'failed-trial' }),
-    }),
-  );
-  return applyOverrides(verdicts, plan.options);
+  return toTrialVerdicts([...findings, ...ofNodes.flat()], plan.options);
 }
 
 /** Warns of each node whose machine cannot isolate a trial. Skips the nodes that `preflight` reports as out of reach. */
@@ -80,7 +74,7 @@ export async function missingTrialWarnings(
   { plan, members, signal }: Omit<TrialScope, 'cluster'>,
   preflight: readonly Verdict[],
 ): Promise<readonly Verdict[]> {
-  if (plan.options.trial !== true) return [];
+  if (plan.options.trial !== true || triesWhilePlanning(plan.options)) return [];
   const unreached = preflight.filter(({ check, level }) => check === 'reach' && level === 'blocker');
   const due = members
     .filter(({ name }) => plan.nodes.some((node) => node.name === name && node.standing !== 'done'))

@@ -92,6 +92,7 @@ const options = object({
   ...each(object({ argv: texts, where: text }), 'hook_before hook_after'),
   drain_queues: boolean,
   ...{ via: prepared(texts, (via) => (via === 'auto' ? [via] : via)), migrate_queues: boolean },
+  ...{ hook_stopped: object({ argv: texts, where: text }), reboot: boolean, if_needed: boolean, put: text },
   timeouts: mapOf(number),
   sharding: object({
     ...each(text, 'vhost name queue_arguments exchange_arguments'),
@@ -109,6 +110,7 @@ const plan = single('json', {
     ...each(integer, 'leaders disk_free_limit'),
     ...each(boolean, 'held data_elsewhere was_up'),
     ...{ changes, packages, erlang: packages },
+    ...{ reasons: texts, settings: object({ path: text, changes }) },
   }),
   sharded: object({
     ...each(text, 'vhost name exchange'),
@@ -125,6 +127,7 @@ const plan = single('json', {
   }),
   ...each(integer, 'already_done replicas_missing'),
   replicas: texts,
+  put_stamp: text,
   ...each(orElse(texts, []), 'members to_do details'),
   ...{ together: orElse(boolean, false), afterwards, verdicts: objects(verdict) },
 });

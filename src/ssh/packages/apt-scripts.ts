@@ -5,7 +5,7 @@ import { preventStart } from './package-manager.js';
  * Retries a command for five minutes while another process holds a lock: apt waits only for dpkg's lock, apt-mark and
  * dpkg for none. stderr goes through a file, because a started service would keep a pipe open.
  */
-const retryFunction = `
+export const retryFunction = `
 retry_locked() {
   end=$(($(date +%s) + 300)); errors=$(mktemp) || return
   while :; do

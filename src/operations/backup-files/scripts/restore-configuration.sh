@@ -1,17 +1,5 @@
-# Refuses to replace a symlink with a file, because later updates of its target would have no effect. On Debian the
-# user rabbitmq owns /etc/rabbitmq. So the script follows no symlink below a directory that non-root users can write,
-# and enters each directory so that it cannot be swapped. Without root, a symlink leads to no further rights.
-enter() {
-  cd / && rest=$1/ || return
-  while [ -n "$rest" ]; do
-    part=${rest%%/*} rest=${rest#*/}
-    [ -n "$part" ] || continue
-    here=$(pwd -P) ours=$(find . -prune -user 0 ! -perm /022)
-    [ -d "./$part" ] || mkdir "./$part" || return
-    cd -P "./$part" || return
-    [ -n "$ours$RABBITCTL_NO_ROOT" ] || [ "$(pwd -P)" = "${here%/}/$part" ] || return
-  done
-}
+# Refuses to replace a symlink with a file, because later updates of its target would have no effect.
+. ssh/scripts/enter-directory.sh
 new=$(mktemp -d) || exit
 trap 'rm -rf -- "$new"' EXIT
 tar -C "$new" -xzpf - && files=$(cd "$new" && find . ! -type d) || exit

@@ -1,0 +1,9 @@
+# $3 is the broker's unit, the rest the hook. The unit stays masked until the run starts it or the machine reboots.
+. operations/steps/scripts/restart-record.sh
+. ssh/packages/scripts/prevent-start.sh
+[ ! -e "$notes/hook-stopped" ] || exit 0
+nothing_starts "$1" || exit
+shift
+env HOME=/root DEBIAN_FRONTEND=noninteractive "$@" || exit
+sync
+note hook-stopped

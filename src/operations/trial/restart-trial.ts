@@ -1,0 +1,50 @@
+import { errorWithHint } from '../../checks/finding.js';
+import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
+import type { Member } from '../../cluster/runs/member.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { defaultTimeouts } from '../../cluster/runs/state-name.js';
+import { CliError } from '../../errors.js';
+import type { Engine } from '../engine/engine.js';
+import { readSettingsFile } from '../steps/settings-file.js';
+import { strictHider } from './config-files.js';
+import { notTried, toTrialVerdicts } from './judge.js';
+import { explainInterruption, runTrial, type TrialRequest } from './run-trial.js';
+
+export const triesWhilePlanning = ({ kind, trial }: RunOptions): boolean => kind === 'restart' && trial === true;
+
+/**
+ * Boots the installed version on all nodes that get a turn, in parallel: with the settings on disk, and the file of
+ * `--put`. Throws if it is interrupted, and the errors of `readSettingsFile`.
+ */
+export async function restartTrialVerdicts(
+  { plan, members, signal }: Pick<Engine, 'members' | 'plan' | 'signal'>,
+  note: (node: string, line: string) => void,
+): Promise<readonly Verdict[]> {
+  const { put, timeouts } = plan.options;
+  const seconds = timeouts.trial ?? defaultTimeouts.trial;
+  const content = put === undefined ? undefined : readSettingsFile(put, plan.putStamp).content;
+  const ofNodes = await Promise.all(
+    members.map(async (member) => {
+      const node = plan.nodes.find(({ name, standing }) => name === member.name && standing !== 'done');
+      // A blocker says why the file has no place on a node.
+      if (node === undefined || (content !== undefined && node.settings === undefined)) return [];
+      const file = node.settings && { path: node.settings.path, content: content ?? '' };
+      const hide = strictHider(file === undefined ? [] : [file]);
+      const found = await tryMember(member, {
+        ...{ steps: [], put: file, isOfRun: true, seconds, signal },
+        note: (line) => note(member.name, line),
+      });
+      return found.map((finding) => ({ ...finding, message: hide(finding.message), node: member.name }));
+    }),
+  ).catch(explainInterruption);
+  return toTrialVerdicts(ofNodes.flat(), plan.options);
+}
+
+async function tryMember({ node }: Member, request: TrialRequest): Promise<readonly RunFinding[]> {
+  try {
+    return (await runTrial(node, request)).findings;
+  } catch (error) {
+    if (!(error instanceof CliError) || request.signal.aborted) throw error;
+    return notTried(`the boot could not be checked: ${errorWithHint(error)}`).findings;
+  }
+}
