@@ -1,6 +1,7 @@
 import { stopScript } from '../../../src/ssh/broker-service.js';
 import { toolInstalls, toolStops } from './invariants.js';
 import { later, startBroker, stopBroker } from './machine.js';
+import { isHook, runHook } from './restart-work.js';
 import type { SimulatedJob, SimulatedNode, World } from './world.js';
 
 /** The simulated installer. Its arguments are `install VERSION` or `restore VERSION`. */
@@ -17,6 +18,7 @@ export function beginJob(world: World, node: SimulatedNode, unit: string, argv: 
     Object.assign(job, { state: code === 0 ? 'exited' : 'failed', code, output });
   if (argv[0] === installer) install(world, node, argv, end);
   else if (argv[2] === stopScript) stop(world, node, run, end);
+  else if (isHook(argv)) runHook(world, node, end);
   else start(world, node, run, end);
 }
 

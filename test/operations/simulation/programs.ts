@@ -11,10 +11,16 @@ import { beginJob, installer } from './jobs.js';
 import { stopBroker } from './machine.js';
 import { dataOf, machineFacts, pauseMinority, probed, shown } from './machine-answers.js';
 import { runOwnTool } from './own-tools.js';
+import { restartScripts } from './restart-work.js';
 import type { Begun } from './simulated-host.js';
 import type { SimulatedNode, World } from './world.js';
 
-type Program = (world: World, node: SimulatedNode, words: readonly string[], input: string) => Begun | Partial<Output>;
+export type Program = (
+  world: World,
+  node: SimulatedNode,
+  words: readonly string[],
+  input: string,
+) => Begun | Partial<Output>;
 
 /** Simulates the engine's scripts, each recognised by a unique line, and a few programs. */
 export function run(world: World, node: SimulatedNode, argv: readonly string[], input = ''): Begun {
@@ -45,6 +51,7 @@ const done = {};
 const cookieOf = ({ cookie }: SimulatedNode): string => `secret cookie ${cookie}`;
 
 const scripts: readonly (readonly [string, Program])[] = [
+  ...restartScripts,
   [
     'exec systemd-run',
     (world, node, [unit = '', ...words]) => {
