@@ -139,7 +139,7 @@ ${calmEnvironment}`;
 
   /** Waits until the host has shut down by itself. After `systemctl reboot` it stays off until `powerOn`. */
   async awaitShutdown(): Promise<void> {
-    await until(`${this.name} to shut down`, () => !this.isOn(), { seconds: 300 });
+    await until(`${this.name} to shut down`, () => !this.isOn(), { seconds: 900, every: 500 });
     await this.powerOff();
   }
 

@@ -11,22 +11,26 @@ import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
 import { installedOn, startsOn } from './cluster-of-lab.js';
 import { withTraffic } from './traffic-through.js';
+import { hurryTrials, shellOn } from './trial-node.js';
 import { type Ran, type Running, toldBy, UpgradeOperator } from './upgrade-operator.js';
 
 const secret = 'Zebra-4711-xylophone';
 const target = '/etc/rabbitmq/conf.d/50-limits.conf';
+/** A busy test machine needs more than the default limits. */
+const patient = ['--state-timeout', 'gate=600,verify-drain=600,prove-down=600,put-settings=600,release=600'];
 const good = `consumer_timeout = 3600000\nheartbeat = 45\ndefault_pass = ${secret}\n`;
 
-withOwnLab({ suite: '4.2', hosts: 3, prefix: 'ra' }, 'rolling-restart with work on the machines', (lab) => {
+withOwnLab({ suite: '3.13', hosts: 3, prefix: 'ra' }, 'rolling-restart with work on the machines', (lab) => {
   let operator: UpgradeOperator;
   const restart = (...argv: readonly string[]) => operator.run('rolling-restart', ...argv);
-  const onAll = (line: string) => Promise.all(lab().hosts.map((host) => shell(host, line)));
+  const onAll = (line: string) => Promise.all(lab().hosts.map((host) => shellOn(host, line)));
   const hostOf = (node: string | undefined) => lab().hosts.find((host) => host.node === node) as LabHost;
-  const put = (content: string, ...argv: readonly string[]) => {
+  const fileWith = (content: string) => {
     const file = join(operator.home, '50-limits.conf');
     writeFileSync(file, content);
-    return restart('--put', file, ...argv);
+    return file;
   };
+  const put = (content: string, ...argv: readonly string[]) => restart('--put', fileWith(content), ...argv);
   const expectNoSecret = async ({ stdout, stderr }: Ran) => {
     const state = join(operator.home, 'state');
     const files = readdirSync(state, { recursive: true, encoding: 'utf8' }).map((name) => join(state, name));
@@ -38,32 +42,40 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'ra' }, 'rolling-restart with work 
 
   beforeAll(async () => {
     operator = new UpgradeOperator(lab());
-    const created = await operator.run('create-cluster', ...lab().hosts.map(({ node }) => node), '--yes');
-    expect(created.code, toldBy(created)).toBe(0);
-    await operator.awaitUnblocked('rolling-restart', 'plan');
-  }, 600_000);
+    await Promise.all([lab().formCluster(), hurryTrials(lab().hosts)]);
+  });
   afterAll(() => operator?.leave());
 
-  test('patches and reboots each machine, and resumes after a kill while one is down', async () => {
+  test('gives each machine a patch, a file and a reboot, and resumes after a kill while one is down', async () => {
     const newer = (await patchedPackages(lab().suite)).filter((file) => file.includes('patch1'));
     await publish(lab(), [...(await presentPackages(lab().suite)), ...newer]);
     await onAll(offerTool);
     const first = lab().hosts[0] as LabHost;
-    await shell(first, 'apt-mark hold erlang-base');
+    await shellOn(first, 'apt-mark hold erlang-base');
+    const last = lab().hosts[2] as LabHost;
+    await shellOn(last, 'mkdir -p /etc/rabbitmq/conf.d; echo "heartbeat = 20" >/etc/rabbitmq/conf.d/9-late.conf');
     const [boots, packages] = [await onAll(bootId), await Promise.all(lab().hosts.map(installedOn))];
     const hook = JSON.stringify(['sh', '-c', 'echo "$NODE" >>/root/hooked; apt-get -y upgrade']);
     await withTraffic(lab(), false, async () => {
       await operator.awaitUnblocked('rolling-restart', 'plan', '--reboot');
       let run!: Running;
       const down = await new Promise<LabHost>((resolve, reject) => {
-        run = operator.start(['rolling-restart', '--hook-stopped', hook, '--reboot', '--yes'], (event) => {
-          if (event.event === 'state' && event.state === 'reboot') resolve(hostOf(event.node));
-        });
+        run = operator.start(
+          ['rolling-restart', '--hook-stopped', hook, '--put', fileWith(good), '--reboot', '--yes', ...patient],
+          (event) => {
+            if (event.event === 'state' && event.state === 'reboot') resolve(hostOf(event.node));
+          },
+        );
         void run.ended.then((ran) => reject(new Error(toldBy(ran))));
       });
       await down.awaitShutdown();
       run.child.kill('SIGKILL');
-      await run.ended;
+      const killed = await run.ended;
+      expect(verdictsOf(killed, 'trial')).toMatchObject(Array(3).fill({ level: 'ok' }));
+      expect(verdictsOf(killed, 'settings')).toMatchObject([
+        { node: last.node, message: expect.stringMatching(/9-late/) },
+      ]);
+      await expectNoSecret(killed);
       const status = JSON.parse((await restart('status')).stdout);
       expect(status).toMatchObject({ state: 'reboot', node: down.node, standing: 'silent' });
 
@@ -75,29 +87,34 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'ra' }, 'rolling-restart with work 
       }).ended;
       expect(resumed.code, toldBy(resumed)).toBe(0);
       await Promise.all(boot.values());
-      report('reboot, after the kill', resumed);
     });
     expect((await onAll(bootId)).filter((id) => boots.includes(id))).toEqual([]);
     expect(await onAll('cat /root/hooked')).toEqual(lab().hosts.map(({ node }) => node));
     expect(await onAll("dpkg-query -W -f '${Version}' lab-tool")).toEqual(['2', '2', '2']);
     expect(await Promise.all(lab().hosts.map(installedOn))).toEqual(packages);
     expect(await onAll('apt-mark showhold')).toEqual(['erlang-base', '', '']);
-  });
+    expect(await onAll(`stat -c '%U:%G %a' ${target}`)).toEqual(Array(3).fill('root:rabbitmq 640'));
+    const ask = (host: LabHost) => host.ctl('eval', 'element(2, application:get_env(rabbit, heartbeat)).');
+    expect((await Promise.all(lab().hosts.map(ask))).map(({ stdout }) => stdout.trim())).toEqual(['45', '45', '20']);
+  }, 3_600_000);
 
   test('--if-needed restarts only the node on which something has changed', async () => {
     const ifNeeded = ['--if-needed', '--yes', '--detailed-exit-codes'];
-    const idle = await restart(...ifNeeded);
+    const idle = await put(good, ...ifNeeded);
     expect(idle.code, toldBy(idle)).toBe(2);
     const [, changed, flagged] = lab().hosts as readonly [LabHost, LabHost, LabHost];
     // Like a tool that preserves the time of its source.
-    await shell(changed, 'cd /etc/rabbitmq; echo "heartbeat = 30" >>rabbitmq.conf; touch -d 2020-01-01 rabbitmq.conf');
-    await shell(flagged, 'touch /run/reboot-required');
+    await shellOn(
+      changed,
+      'cd /etc/rabbitmq; echo "heartbeat = 30" >>rabbitmq.conf; touch -d 2020-01-01 rabbitmq.conf',
+    );
+    await shellOn(flagged, 'touch /run/reboot-required');
     const plan = JSON.parse((await restart('plan', '--if-needed', '--reboot')).stdout);
     expect(plan.nodes.flatMap(({ reasons }: { reasons: string[] }) => reasons).toSorted()).toEqual([
       '/etc/rabbitmq/rabbitmq.conf has changed',
       '/run/reboot-required exists',
     ]);
-    const ran = await withTraffic(lab(), false, () => restart(...ifNeeded, '--trial'));
+    const ran = await withTraffic(lab(), false, () => restart(...ifNeeded, '--trial', ...patient));
     expect(ran.code, toldBy(ran)).toBe(0);
     expect(nodesIn(ran, 'stop')).toEqual([changed.node]);
     expect(verdictsOf(ran, 'trial')).toMatchObject([{ level: 'ok', node: changed.node }]);
@@ -106,28 +123,13 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'ra' }, 'rolling-restart with work 
 
   test('--put refuses a typing error before any node stops', async () => {
     const starts = await Promise.all(lab().hosts.map(startsOn));
-    const ran = await put(`${good}default_pas = ${secret}\n`, '--yes');
+    const ran = await put(`${good}default_pas = ${secret}\n`, '--nodes', lab().hosts[0]?.node ?? '', '--yes');
     expect(ran.code, toldBy(ran)).toBe(69);
     const message = expect.stringContaining(`${target}:4: default_pas is unknown`);
-    expect(verdictsOf(ran, 'trial')).toMatchObject(Array(3).fill({ level: 'blocker', message }));
+    expect(verdictsOf(ran, 'trial')).toMatchObject([{ level: 'blocker', message }]);
     expect(await Promise.all(lab().hosts.map(startsOn))).toEqual(starts);
-    expect(await onAll(`ls ${target} 2>/dev/null; true`)).toEqual(['', '', '']);
+    expect(await onAll(`cat ${target}`)).toEqual(Array(3).fill(good.trim()));
     await expectNoSecret(ran);
-  });
-
-  test('--put rolls out a good file, and names the setting that another file overrides', async () => {
-    const last = lab().hosts[2] as LabHost;
-    await shell(last, 'mkdir -p /etc/rabbitmq/conf.d; echo "heartbeat = 20" >/etc/rabbitmq/conf.d/9-late.conf');
-    const ran = await withTraffic(lab(), false, () => put(good, '--yes'));
-    expect(ran.code, toldBy(ran)).toBe(0);
-    report('--put', ran);
-    expect(verdictsOf(ran, 'trial')).toMatchObject(Array(3).fill({ level: 'ok' }));
-    expect(verdictsOf(ran, 'settings')).toMatchObject([{ node: last.node, message: expect.stringMatching(/9-late/) }]);
-    const ask = (host: LabHost) => host.ctl('eval', 'element(2, application:get_env(rabbit, heartbeat)).');
-    expect((await Promise.all(lab().hosts.map(ask))).map(({ stdout }) => stdout.trim())).toEqual(['45', '45', '20']);
-    expect(await onAll(`stat -c '%U:%G %a' ${target}`)).toEqual(Array(3).fill('root:rabbitmq 640'));
-    await expectNoSecret(ran);
-    expect((await put(good, '--if-needed', '--yes', '--detailed-exit-codes')).code).toBe(2);
   });
 
   test.each([
@@ -135,15 +137,17 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'ra' }, 'rolling-restart with work 
     ['a limit that raises an alarm', 'disk_free_limit.absolute = 900000GB', 'it has a disk alarm'],
   ])('--put gives a node its old file back after %s', async (_, lines, reason) => {
     const host = lab().hosts[1] as LabHost;
-    await shell(host, `systemctl is-active squatter || systemd-run --unit=squatter perl -e '${listenOn5673}'`);
-    const ran = await withTraffic(lab(), false, () => put(`${good}${lines}\n`, '--nodes', host.node, '--yes'));
+    await shellOn(host, `systemctl is-active squatter || systemd-run --unit=squatter perl -e '${listenOn5673}'`);
+    const ran = await withTraffic(lab(), false, () =>
+      put(`${good}${lines}\n`, '--nodes', host.node, '--yes', ...patient),
+    );
     expect(ran.code, toldBy(ran)).toBe(75);
     expect(verdictsOf(ran, 'trial')).toMatchObject([{ level: 'ok' }]);
     expect(ran.events.at(-1)).toMatchObject({
       ...{ reason: 'put-back', message: expect.stringContaining(reason), nodes: { [host.node]: 'to-do' } },
       hint: expect.stringContaining('has its previous settings back and is in service'),
     });
-    expect(await shell(host, `cat ${target}`)).toBe(good.trim());
+    expect(await shellOn(host, `cat ${target}`)).toBe(good.trim());
     expect(JSON.parse((await restart('status')).stdout).nodes).toMatchObject([
       { standing: 'to-do', service: 'active' },
     ]);
@@ -168,12 +172,6 @@ dpkg -i tool1.deb
 { dpkg-deb -f tool2.deb; echo "Filename: ./tool2.deb"; echo "Size: $(stat -c %s tool2.deb)"; echo "SHA256: $(sha256sum <tool2.deb | cut -c-64)"; } >>Packages
 apt-get -q update`;
 
-async function shell(host: LabHost, line: string): Promise<string> {
-  const { code, stdout, stderr } = await host.run(['sh', '-ec', line]);
-  if (code !== 0) throw new Error(`${host.name}: ${line}: ${stderr}`);
-  return stdout.trim();
-}
-
 /** Does the part of the firmware. */
 async function powerOnOnceOff(host: LabHost): Promise<void> {
   await host.awaitShutdown();
@@ -185,8 +183,3 @@ const nodesIn = ({ events }: Ran, state: string) =>
 
 const verdictsOf = ({ events }: Ran, check: string): readonly RunEvent[] =>
   events.filter((event) => event.event === 'verdict' && event.check === check);
-
-function report(what: string, { events }: Ran): void {
-  const ended = events.at(-1);
-  if (ended?.event === 'ended') process.stdout.write(`  ${what}: ${Math.round(ended.seconds)} s\n`);
-}

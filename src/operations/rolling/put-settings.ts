@@ -30,12 +30,14 @@ export const putSettings: Step<RestartFacts> = {
 export const watchAlarms: Step = {
   state: 'watch-alarms',
   isDone: () => false,
-  perform: (context) =>
-    context.wait(async () => {
-      const alarm = (await clusterAlarms(context.member)).find(({ node }) => node === context.member.name);
-      return alarm === undefined || `it has a ${alarm.resource.replace('_', ' ')} alarm`;
-    }),
+  perform: (context) => context.wait(() => checkNoAlarm(context)),
 };
+
+/** Asks the node itself. Returns true, or its alarm. Throws the errors of `clusterAlarms`. */
+export async function checkNoAlarm({ member }: NodeContext): Promise<true | string> {
+  const alarm = (await clusterAlarms(member)).find(({ node }) => node === member.name);
+  return alarm === undefined || `it has a ${alarm.resource.replace('_', ' ')} alarm`;
+}
 
 /** The node has failed with the new settings. */
 export class SettingsFailed extends Paused {

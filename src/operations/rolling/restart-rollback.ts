@@ -4,28 +4,28 @@ import type { Engine } from '../engine/engine.js';
 import { jobName } from '../engine/job.js';
 import { type NodeContext, nodeContext } from '../engine/node-turn.js';
 import type { NodeAfterAbort, Rollback } from '../engine/procedure.js';
+import { ifUnreachable } from '../nodes/unreachable.js';
 import type { NodePlan } from '../records/plan.js';
 import { readRecord } from '../steps/restart-record.js';
 import { awaitRejoin } from './health-gates.js';
 import { checkPackages } from './patch-and-reboot.js';
-import { putBack, settingsHider } from './put-settings.js';
-import { awaitBootAttempt } from './restart-facts.js';
+import { checkNoAlarm, putBack, settingsHider } from './put-settings.js';
+import { awaitBootAttempt, inspectRestart, type RestartFacts } from './restart-facts.js';
 import { contextOf, enterState, planRollingRollback, rollingStateAfterAbort } from './rollback.js';
 import { awaitBoot, start } from './stop-and-start.js';
 
 /**
- * Plans `abort` for a node whose machine the run changes. A node that is down gets its previous settings back and is
- * started. What the hook did stays.
+ * Plans `abort` for a node whose machine the run changes. A node that is down or fails with the new settings gets the
+ * previous ones back, and is started. What the hook did stays.
  */
 export async function planRestartRollback(engine: Engine, node: NodePlan): Promise<Rollback> {
   if (memberNamed(engine, node.name) === undefined) return planRollingRollback(engine, node);
   const context = contextOf(engine, node, 'gate');
   await awaitJobs(context);
   await awaitBootAttempt(context);
-  const { isSaved, left } = await readRecord(engine, context.member);
+  const facts = await inspectRestart(context);
   const isDown = (await context.member.service.probe()).service !== 'active';
-  // A node that was started in the middle of a write has the new file without proof.
-  const putsBack = isSaved && node.standing !== 'done' && (isDown || left.includes('put-settings'));
+  const putsBack = facts.isSaved && node.standing !== 'done' && (isDown || (await runsBadly(context, facts)));
   if (!isDown && !putsBack) return planRollingRollback(engine, node);
   if (engine.plan.options.hookStopped !== undefined) await checkPackages(context);
   const hide = await settingsHider(context);
@@ -41,6 +41,12 @@ export async function planRestartRollback(engine: Engine, node: NodePlan): Promi
     ? `${node.name} will get its previous ${node.settings?.path} back, and will be started with it`
     : `${node.name} is down and will be started as it is`;
   return { words, go };
+}
+
+/** Whether a running node was started in the middle of the write, does not answer, or has an alarm. */
+async function runsBadly(context: NodeContext, { left, drained }: RestartFacts): Promise<boolean> {
+  if (left.includes('put-settings')) return true;
+  return !drained && (await checkNoAlarm(context).catch(ifUnreachable('it does not answer'))) !== true;
 }
 
 /** Waits for a stop or a hook to finish. Ending a package manager half-way would damage the machine. */

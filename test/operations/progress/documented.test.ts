@@ -7,6 +7,7 @@ import {
   defaultTimeouts,
   membershipStates,
   nodeStates,
+  restartStates,
   restoreStates,
 } from '../../../src/cluster/runs/state-name.js';
 import { exitCodeOf, type RunEvent } from '../../../src/operations/records/event.js';
@@ -17,6 +18,7 @@ const doc = [
   'checks-and-states.md',
   'rolling-upgrade.md',
   'upgrade-via.md',
+  'rolling-restart.md',
   'cluster-operations.md',
   'backup.md',
   'full-stop-upgrade.md',
@@ -35,7 +37,7 @@ const rows = doc
 
 const row = (name: string) => rows.find((cells) => cells[1] === name) ?? [];
 
-it.each([...nodeStates, ...membershipStates, ...restoreStates, ...clusterStates])(
+it.each([...nodeStates, ...restartStates, ...membershipStates, ...restoreStates, ...clusterStates])(
   'state %s is described, with its limit',
   (state) => {
     const limit = defaultTimeouts[state] === 0 ? '–' : `${defaultTimeouts[state]} s`;

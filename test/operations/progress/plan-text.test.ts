@@ -100,7 +100,8 @@ it('a restart does not mention packages', () => {
 
 Each node in turn: checked, drained, stopped, started, monitored until its replicas have caught up,
 watched for 60 s. After 1 node the run pauses for confirmation. Finally, leaders are rebalanced; the
-cluster is compared with its current state.
+cluster is compared with its current state. A restart resets limits from
+set_vm_memory_high_watermark and set_disk_free_limit.
 `);
 });
 

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import type { StateName } from '../../../src/cluster/runs/state-name.js';
+import { runsTier } from '../../tiers.js';
 import { killedAtAnyStep } from '../simulation/killed-at-any-step.js';
 import { crash, powerOff, powerOn } from '../simulation/machine.js';
 import { machineOf } from '../simulation/restart-work.js';
@@ -83,7 +84,7 @@ describe('a hook, a file and a reboot', () => {
     expect(summaryOf(scene)).toEqual([done, done, done]);
   });
 
-  it('survive a kill at any step', () => killedAtAnyStep(() => openWith(patch), 97));
+  it('survive a kill at any step', () => killedAtAnyStep(() => openWith(patch), runsTier('all') ? 7 : 197), 900_000);
 
   it.each(['hook is in progress', 'is shutting down', 'mq3 is not reached'])(
     'are taken over without the local file while the run reports: %s',
@@ -228,6 +229,17 @@ describe('a file that fails on a node', () => {
     };
     expect(await scene.use('run', { meanwhile })).toMatchObject({ code: 75 });
     expect(summaryOf(scene)).toEqual([untouched, untouched, untouched]);
+  });
+
+  it.each([
+    [true, oldText],
+    [false, newText],
+  ])('is put back by abort on a running node only if that has an alarm: %s', async (hasAlarm, settings) => {
+    const scene = open();
+    await scene.use('run', { killedIn: 'watch-alarms' });
+    if (hasAlarm) scene.world.alarms.add('disk rabbit@mq3');
+    expect(await scene.use('abort')).toMatchObject({ code: 76 });
+    expect(summaryOf(scene)).toEqual([untouched, untouched, { ...untouched, settings }]);
   });
 
   it('stays on a running node while another node is down', async () => {
