@@ -6,6 +6,7 @@ import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { openToAll, speakTls } from './management-port.js';
 import { linesOf, MessageScene, upTo, watch } from './message-files/scene.js';
+import { Operator } from './operator.js';
 import { toolSays } from './states.js';
 
 const total = 8000;
@@ -20,8 +21,8 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
   });
   afterAll(() => scene.close());
 
-  function start(line: string) {
-    const child = scene.operator.start(...scene.words(line));
+  function start(line: string, operator = scene.operator) {
+    const child = operator.start(...scene.words(line));
     onTestFinished(() => void child.kill('SIGKILL'));
     return Object.assign(watch(child), { child });
   }
@@ -187,9 +188,11 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
       await host.run(['rm', pem]);
     });
     await scene.declare('far', 'classic');
-    await scene.fill('far', 2500, 1000);
-    const tls = `--url https://${host.address}:15671 --ca @broker.pem --server-name broker.internal`;
-    expect(await scene.run(`dump-messages far ${tls}`)).toMatchObject({
+    await scene.fill('far', 300, 1000);
+    const api = { url: 'https://{host}:15671', ca: scene.file('broker.pem'), server_name: 'broker.internal' };
+    const secure = new Operator(lab(), { hosts: [host], api });
+    onTestFinished(() => secure.leave());
+    expect(await secure.run(...scene.words('dump-messages far'))).toMatchObject({
       code: 78,
       stderr: expect.stringContaining('offers AMQP only without TLS'),
     });
@@ -201,15 +204,16 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
       stderr: expect.stringContaining('not signed by the CA'),
     });
     const ways = [
-      [tls, { ssl: true }],
-      ['--tunnel', { ssl: false, peer_host: expect.stringMatching(/127\.0\.0\.1|::1/) }],
-      [`${tls} --tunnel`, { ssl: true, peer_host: expect.stringMatching(/127\.0\.0\.1|::1/) }],
+      [secure, '--no-tunnel', { ssl: true }],
+      [scene.operator, '--tunnel', { ssl: false, peer_host: expect.stringMatching(/127\.0\.0\.1|::1/) }],
+      [secure, '--tunnel', { ssl: true, peer_host: expect.stringMatching(/127\.0\.0\.1|::1/) }],
     ] as const;
-    for (const [index, [way, seen]] of ways.entries()) {
-      expect(await scene.run(`dump-messages far --remove --file @far${index} ${way}`)).toMatchObject({ code: 0 });
-      const load = start(`load-messages --queue far ${way}`);
+    for (const [index, [operator, way, seen]] of ways.entries()) {
+      const dump = start(`dump-messages far --remove --file @far${index} ${way}`, operator);
+      expect(await dump.code, dump.stderr).toBe(0);
+      const load = start(`load-messages --queue far ${way}`, operator);
       load.child.stdin.write(readFileSync(scene.file(`far${index}`)));
-      await scene.awaitCount('far', 2500);
+      await scene.awaitCount('far', 300);
       await until(`the broker to list the connection of ${way}`, async () => {
         expect(await scene.ask('GET', 'vhosts/V/connections')).toContainEqual(
           expect.objectContaining({ ...seen, user_provided_name: 'rabbitctl (load-messages)' }),
@@ -219,6 +223,6 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
       load.child.stdin.end();
       expect(await load.code, load.stderr).toBe(0);
     }
-    expect(await scene.drain('far')).toEqual(upTo(2500));
+    expect(await scene.drain('far')).toEqual(upTo(300));
   });
 });

@@ -13,7 +13,7 @@ withLab('trixie', 'dump-messages and load-messages', (lab) => {
   const since = (first: string) => compareVersions(version, first) >= 0;
   const done = async (line: string, input?: string) => {
     const ran = await scene.run(line, input);
-    expect(ran, line).toMatchObject({ code: 0 });
+    expect(ran.code, `${line}: ${ran.stderr}`).toBe(0);
     return ran;
   };
   const refused = async (code: number, says: string | RegExp, line: string, input?: string) => {

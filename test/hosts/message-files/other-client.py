@@ -59,8 +59,10 @@ def samples(user, for_stream):
                  message_id='m', type='t', user_id=user, app_id='a')
     every = {name: short(value.encode()) for name, value in texts.items()}
     every.update(delivery_mode=b'\2', priority=b'\0', timestamp=struct.pack('>Q', 1798000000))
+    # A stream turns bytes into a string, which amqplib can publish only if it is UTF-8.
+    headers = {**EVERY_TYPE, 'bytes': b'x' + long(b'text')} if for_stream else EVERY_TYPE
     return [
-        ('paid', Raw(headers=table(EVERY_TYPE), **every), bytes(range(256))),
+        ('paid', Raw(headers=table(headers), **every), bytes(range(256))),
         ('', Raw(), b''),
         # The broker closes a connection that sends a decimal to a stream.
         ('päid.2', Raw(headers=table({} if for_stream else DECIMALS)), '\ufeff{"a":\r\n"\u2028🐇"}'.encode()),
