@@ -32,6 +32,8 @@ export interface DumpContext {
   confirm(question: string): Promise<boolean>;
 }
 
+const maxUnwritten = 16 * 2 ** 20;
+
 /** Copies or moves the messages that a queue has at the start to a file or stdout. */
 export class Dump {
   written = 0;
@@ -125,11 +127,20 @@ export class Dump {
   }
 
   async *#copy(chunks: AsyncIterable<Chunk>, reader: QueueReader, file: DumpFile | undefined) {
+    let [lines, length] = [[] as string[], 0];
     for await (const { deliveries, endsBatch } of chunks) {
-      const lines = Buffer.from(deliveries.map((one, index) => this.#line(one, this.written + index + 1)).join(''));
-      if (file === undefined) yield lines;
-      else await file.write(lines);
-      this.written += deliveries.length;
+      for (const delivery of deliveries) {
+        const line = this.#line(delivery, this.written + lines.length + 1);
+        lines.push(line);
+        length += line.length;
+      }
+      // A batch that fails then usually leaves no duplicates in the file.
+      if (!endsBatch && length < maxUnwritten) continue;
+      const bytes = Buffer.from(lines.join(''));
+      if (file === undefined) yield bytes;
+      else await file.write(bytes);
+      this.written += lines.length;
+      [lines, length] = [[], 0];
       if (!endsBatch || !this.#request.removes || file === undefined) continue;
       await file.sync();
       reader.remove();

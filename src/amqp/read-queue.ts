@@ -5,11 +5,13 @@ import { Wakeup } from './wakeup.js';
 
 export interface Chunk {
   readonly deliveries: readonly Delivery[];
-  /** No consumer is running, so acknowledging now brings no further messages. */
+  /** For a queue, no consumer is then running, so acknowledging brings no further messages. */
   readonly endsBatch: boolean;
 }
 
 const batchSize = 2000;
+/** Small chunks let the reader work while the broker sends the rest of the batch. */
+const chunkSize = 250;
 /** A chunk ends early at this size, and the connection is not read until the chunk is taken. */
 const chunkBytes = 16 * 2 ** 20;
 /** In ms without a message: when to ask whether the queue is empty, and when to give up on one that is not. */
@@ -86,8 +88,8 @@ export class QueueReader {
       let [idle, emptyAnswers] = [0, 0];
       // A quorum queue counts a message as taken before it has sent it, so one answer is not enough.
       while (inbox.received < end && emptyAnswers < 4) {
-        if (inbox.isFull) yield { deliveries: inbox.take(), endsBatch: false };
-        if (await inbox.fill(end)) [idle, emptyAnswers] = [0, 0];
+        if (inbox.isFull || inbox.size >= chunkSize) yield { deliveries: inbox.take(), endsBatch: false };
+        if (await inbox.fill(Math.min(end, inbox.received - inbox.size + chunkSize))) [idle, emptyAnswers] = [0, 0];
         else if ((await session.count(this.#queue)).ready === 0) emptyAnswers++;
         else if (++idle * idleAfter >= stalledAfter) throw stalled(this.#queue);
       }
@@ -125,7 +127,7 @@ export async function* readStream(
       if (!(await inbox.fill(before - inbox.size + Math.min(left, batchSize / 2)))) await session.count(stream);
       const arrived = inbox.take();
       const deliveries = arrived.filter((delivery) => offsetOf(delivery) < end).slice(0, left);
-      yield { deliveries, endsBatch: false };
+      yield { deliveries, endsBatch: true };
       if (arrived.length === 0 || deliveries.length < arrived.length) return;
       left -= deliveries.length;
       // This removes nothing. It lets the stream send more.

@@ -52,6 +52,7 @@ export class AmqpSession {
   readonly #unconfirmed = new Set<Unconfirmed>();
   #isBlocked = false;
   #requests = 0;
+  #prefetch = 0;
 
   /** Logs in on an open socket, which it closes if that fails. `where` is `HOST:PORT`, for errors. */
   static async open(
@@ -130,7 +131,8 @@ export class AmqpSession {
     options: { readonly prefetch: number; readonly arguments?: Readonly<Record<string, unknown>> },
     receive: (delivery: Delivery | undefined) => void,
   ): Promise<() => Promise<void>> {
-    await this.#call((channel) => channel.prefetch(options.prefetch));
+    if (options.prefetch !== this.#prefetch) await this.#call((channel) => channel.prefetch(options.prefetch));
+    this.#prefetch = options.prefetch;
     const { consumerTag } = await this.#call((channel) =>
       channel.consume(queue, (message) => receive(message === null ? undefined : this.#delivery(message)), {
         arguments: options.arguments,
