@@ -59,6 +59,8 @@ export interface Cluster {
   failOverTo?(members: readonly string[], peer?: Node): Promise<void>;
   /** True until `create-cluster --install` has set up the first node. Until then there is no API and no lock. */
   awaitsInstall?: boolean;
+  /** From --amqp-url. No stored plan has it, because whatever answers there gets the password. */
+  amqpUrl?: string | undefined;
   /** Present with --retry. */
   readonly retry?: Retry | undefined;
   /** Returns the command's target, with its name resolved: -n, else the first configured node, else the node at --url. */

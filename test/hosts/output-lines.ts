@@ -67,7 +67,7 @@ export const outputLines: readonly OutputLine[] = [
     delete_queue --pattern . --dry-run; purge_queue --pattern ^quorum --dry-run; delete_vhost --pattern . --dry-run
     update_policy --pattern . --priority 77 --dry-run
     export_definitions -; rebalance-leaders plan; rebalance-leaders --yes; rolling-restart status
-    migrate-queues status; repair-node plan NODE
+    migrate-queues status; repair-node plan NODE; move-messages status
     list_queues --group-shards; declare-sharded-queue plan split --shards 2; delete-sharded-queue plan split --if-exists`,
   ),
 ];

@@ -132,6 +132,7 @@ const operationLayers: readonly (readonly string[])[] = [
     'replace-node',
     'repair-node',
     'upgrade-via',
+    'move-messages',
   ],
   // The table of procedures, and the code that starts, resumes and aborts a run with it.
   ['runner'],

@@ -31,11 +31,14 @@ export const heartbeatIntervalMs = 10_000;
 
 export const lockParameter = 'rabbitctl_lock';
 export const planParameter = 'rabbitctl_plan';
+/** The progress of `move-messages`. It is deleted with the lock: a run without it would begin again. */
+export const moveParameter = 'rabbitctl_move';
 const viaParameters = { lock: 'rabbitctl_via_lock', plan: 'rabbitctl_via_plan' };
 /** All locks and stored plans. They are not part of a cluster's definitions. */
 export const runParameters: ReadonlySet<string> = new Set([
   lockParameter,
   planParameter,
+  moveParameter,
   ...Object.values(viaParameters),
 ]);
 
@@ -78,7 +81,7 @@ interface RunPosition {
  * half-done.
  */
 export function mayStartDuringRun({ kind, node, state = '' }: RunPosition, name: string): boolean {
-  if (kind === 'migrate-queues') return true;
+  if (kind === 'migrate-queues' || kind === 'move-messages') return true;
   if (mayBeStopped(kind) || kind === 'restore') return false;
   return node === undefined ? !changesMembers(kind) && statesNeedingAllNodes.has(state) : node !== name;
 }

@@ -7,6 +7,7 @@ export type RunKind =
   | 'backup'
   | 'restore'
   | 'migrate-queues'
+  | 'move-messages'
   | NodeKind
   | StopKind
   | ShardingKind;
@@ -35,6 +36,7 @@ export const commandOf: Readonly<Record<RunKind, string>> = {
   backup: 'backup',
   restore: 'restore',
   'migrate-queues': 'migrate-queues',
+  'move-messages': 'move-messages',
   'restart-node': 'restart-node',
   'declare-sharded-queue': 'declare-sharded-queue',
   'delete-sharded-queue': 'delete-sharded-queue',

@@ -94,6 +94,7 @@ export interface RunOptions {
   readonly overrides: readonly Override[];
   readonly featureFlags: 'ask' | 'enable' | 'leave';
   readonly sharding?: ShardingOptions;
+  readonly move?: MoveOptions;
   /** For repair-node; absent if the node needs no repair. */
   readonly repair?: RepairOptions;
   /** For migrate-queues: the selected queues, or how a migration to a new virtual host ends. */
@@ -135,6 +136,15 @@ export interface RepairOptions {
   readonly remedy: 'start' | 'restart' | 'rejoin';
   readonly message: string;
   readonly evidence: readonly string[];
+}
+
+/** The command line of `move-messages`. */
+export interface MoveOptions {
+  readonly vhost: string;
+  readonly source: string;
+  /** Absent with --to-origin. */
+  readonly to?: string;
+  readonly limit?: number;
 }
 
 /** The command line of a run on a sharded queue. */

@@ -5,6 +5,7 @@ import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { NodeStatus, RunStatus } from '../progress/status-text.js';
+import type { MovedMessages } from '../records/event.js';
 import type { NodePlan, Plan } from '../records/plan.js';
 import type { Engine } from './engine.js';
 
@@ -63,6 +64,7 @@ export type RunProgress = Pick<RunStatus, 'details' | 'queues' | 'steps'>;
 export interface ClosingWords {
   readonly message: string;
   readonly hint?: string;
+  readonly moved?: MovedMessages;
 }
 
 export interface Abort {

@@ -7,6 +7,7 @@ import {
   heartbeatIntervalMs,
   type LockRecord,
   lockRecordOf,
+  moveParameter,
   parametersOf,
 } from '../../cluster/runs/lock-record.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
@@ -109,6 +110,7 @@ export class RunLock {
     await this.#ask(async (api) => {
       await deleteGlobalParameter(api, this.#parameters.lock);
       await deleteGlobalParameter(api, this.#parameters.plan);
+      if (this.#record.kind === 'move-messages') await deleteGlobalParameter(api, moveParameter);
     });
   }
 

@@ -1,25 +1,26 @@
 import { commandToType } from '../../advice.js';
-import { deleteParameter, listParameters, putParameter } from '../../api/parameters.js';
+import { deleteParameter, listParameters } from '../../api/parameters.js';
 import { deletePolicy, listPolicies, type Policy, putPolicy } from '../../api/policies.js';
 import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
-import {
-  bind,
-  bindingsBetween,
-  declareExchange,
-  declareQueue,
-  deleteExchange,
-  listExchangeNames,
-} from '../../api/topology.js';
+import { declareQueue, deleteExchange, listExchangeNames } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
-import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
-import { CheckFailed, TimedOut } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { duration } from '../../format/time-text.js';
+import { TimedOut } from '../../errors.js';
+import {
+  bytesInFlight,
+  declareEntrance,
+  localUri,
+  losesBindings,
+  prefetchFor,
+  progressText,
+  putShovel,
+} from '../steps/shovels.js';
 import { admitOnly } from './federated.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { isTemporary, temporaryPrefix } from './plan/record.js';
 import type { Backlog } from './plan/speed.js';
+
+export { declareEntrance, localUri, progressText };
 
 /** The move of all messages of one queue. */
 export interface Move {
@@ -39,8 +40,6 @@ export interface Route {
 const parallelShovels = 4;
 /** A shovel that has moved nothing for this long is started again. After a node failure it can hang for good. */
 const stalledSeconds = 30;
-/** The unconfirmed messages of a shovel are held in memory. */
-const bytesInFlight = 16 * 2 ** 20;
 
 /**
  * Runs shovels until every source is empty and no shovel is left. A shovel acknowledges a message only after its target
@@ -137,12 +136,6 @@ class Stalls {
   }
 }
 
-/** `2500 of 10000 messages moved, about 6.0 s left`. */
-export function progressText(total: number, left: number, seconds: number): string {
-  const moved = total - left;
-  return `${moved} of ${counted(total, 'message')} moved${moved === 0 ? '' : `, about ${duration((seconds * left) / moved)} left`}`;
-}
-
 async function startShovel(
   run: MigrationRun,
   { from, to }: Route,
@@ -155,48 +148,14 @@ async function startShovel(
     });
   // A shovel may not publish to an internal exchange.
   else if (target.internal) await declareEntrance(run, to, name, target.exchange, { kind: 'exchange' });
-  const size = backlog?.bytes && backlog.messages ? backlog.bytes / backlog.messages : 32 * 1024;
-  const value = {
-    ...{ 'src-uri': localUri(from), 'src-queue': source },
-    ...{ 'dest-uri': localUri(to), 'dest-exchange': 'queue' in target || target.internal ? name : target.exchange },
-    ...{ 'ack-mode': 'on-confirm', 'reconnect-delay': 1 },
-    'src-prefetch-count': Math.min(1000, Math.ceil(memory / size)),
-  };
-  await putParameter(run.api, { component: 'shovel', vhost: from, name, value });
-}
-
-/** The URI of a connection inside the node, which has no user and needs no permission. */
-export const localUri = (vhost: string): string =>
-  `amqp:///${encodeURIComponent(vhost).replace(/[!'()*]/g, (mark) => `%${mark.charCodeAt(0).toString(16)}`)}`;
-
-/**
- * Declares a fanout exchange that leads only to the queue, so routing keys survive and `CC` makes no copies. An unbound
- * exchange would confirm and drop every message. This one is auto-delete: if the queue vanishes, publishing fails.
- */
-export async function declareEntrance(
-  { api }: MigrationRun,
-  vhost: string,
-  name: string,
-  destination: string,
-  { kind = 'queue', args = {} }: { kind?: 'queue' | 'exchange'; args?: Settings } = {},
-): Promise<void> {
-  await declareExchange(api, vhost, name, {
-    type: 'fanout',
-    durable: true,
-    auto_delete: true,
-    internal: false,
-    arguments: args,
-  });
-  const ends = { vhost, source: name, destination, destination_type: kind };
-  await bind(api, ends, { routing_key: '', arguments: {} });
-  if ((await bindingsBetween(api, ends)).length === 0)
-    throw new CheckFailed(`${kind} ${destination} did not get its binding from exchange ${name}`);
+  const size = backlog?.bytes && backlog.messages ? backlog.bytes / backlog.messages : undefined;
+  const exchange = 'queue' in target || target.internal ? name : target.exchange;
+  await putShovel(run.api, { name, from, to, source, exchange, prefetch: prefetchFor(size, memory) });
 }
 
 const guard = `${temporaryPrefix}guard`;
 
-/** While its node is down, these versions can drop the bindings of an unmirrored queue and keep its entrance. */
-const needsGuard = ({ version }: MigrationRun): boolean => !isAtLeast(version, '3.12.0');
+const needsGuard = ({ version }: MigrationRun): boolean => losesBindings(version);
 
 /** Declares the alternate exchange of the entrances. Its queue refuses every message, which then stays in its source. */
 async function declareGuard(run: MigrationRun, vhost: string): Promise<void> {

@@ -5,6 +5,7 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import type { Plan } from '../records/plan.js';
 import { joinText, missingReplicasText } from './membership-text.js';
+import { moveTexts } from './move-texts.js';
 import { shardingTexts } from './sharding-texts.js';
 
 /** The description, prompt and result messages of a kind of run. */
@@ -100,6 +101,7 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
     done: (plan) => ({ message: `${nameOf(plan)} was restarted, and its replicas have caught up` }),
   },
   ...shardingTexts,
+  'move-messages': moveTexts,
   'drain-node': {
     course: () =>
       'The node is checked and drained: its clients are disconnected and leaders move to the other nodes. It keeps running and stays drained until you revive it.',

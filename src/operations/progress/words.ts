@@ -76,6 +76,7 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   'delete-exchange': 'deleting the exchange',
   'await-empty-shards': 'waiting until the shards are empty',
   'delete-shards': 'deleting the shards',
+  move: 'moving the messages',
   manifest: 'writing the backup manifest',
   verify: 'comparing with the previous state',
   release: 'releasing the lock',

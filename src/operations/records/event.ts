@@ -75,7 +75,14 @@ export type RunEventBody =
       readonly afterwards?: FaultTolerance;
       /** The part of `seconds` during which this machine or process was suspended. */
       readonly asleep?: number;
+      readonly moved?: MovedMessages;
     };
+
+/** The result of `move-messages`. After a fault, the number can be an estimate. */
+export interface MovedMessages {
+  readonly messages: number;
+  readonly exact: boolean;
+}
 
 /** The shape of every event: a stable interface, versioned by `version`. */
 export type RunEvent = { readonly version: 1; readonly time: string; readonly run: string } & RunEventBody;

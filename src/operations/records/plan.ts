@@ -70,6 +70,7 @@ export interface Plan {
   readonly membersUnknown?: true;
   readonly baseline?: Baseline;
   readonly sharded?: ShardLayout;
+  readonly move?: PlannedMove;
   /** For replace-node: the streams with a replica on the leaving node, as `VHOST\0NAME`. */
   readonly streams?: readonly string[];
   /** For repair-node: the quorum queues and streams that get a replica on the node, as `VHOST\0NAME`. */
@@ -109,6 +110,17 @@ export const startsNewVersion = (now: InstalledPackages, node: NodePlan): boolea
 /** True if all work in the plan is already done. */
 export const nothingToDo = ({ nodes, toDo = [] }: Plan): boolean =>
   toDo.length === 0 && nodes.every(({ standing }) => standing === 'done');
+
+/** The messages that `move-messages` found. It moves no more than these. */
+export interface PlannedMove {
+  readonly messages: number;
+  /** With --to-origin, one for each origin and reason. */
+  readonly targets: readonly { readonly queue: string; readonly reason?: string; readonly messages: number }[];
+  /** With --to-origin: the messages that were read and cannot return, by cause. */
+  readonly staying?: readonly { readonly cause: string; readonly messages: number }[];
+  /** The mean size of a body; absent if it is unknown. */
+  readonly meanBytes?: number;
+}
 
 /** The objects that a run creates or deletes. A deletion stores them, so that `abort` can create them again. */
 export interface ShardLayout {

@@ -6,6 +6,7 @@ import { createCluster } from '../create-cluster/procedure.js';
 import { drainNode } from '../drain-node/procedure.js';
 import type { ClusterProcedure, Procedure } from '../engine/procedure.js';
 import { migrateQueues } from '../migrate-queues/procedure.js';
+import { moveMessages } from '../move-messages/procedure.js';
 import { removeNode } from '../remove-node/procedure.js';
 import { repairNode } from '../repair-node/procedure.js';
 import { replaceNode } from '../replace-node/procedure.js';
@@ -27,6 +28,7 @@ const procedures: Readonly<Record<RunKind, Procedure | ClusterProcedure>> = {
   backup,
   restore,
   'migrate-queues': migrateQueues,
+  'move-messages': moveMessages,
   'restart-node': rolling,
   'declare-sharded-queue': declareShardedQueue,
   'delete-sharded-queue': deleteShardedQueue,

@@ -3,7 +3,8 @@ import { type JsonCommandArgument, parseObjectArgument, printJson } from '../../
 import type { ShardingKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
-import { actions, defaultOperationFlags, type OperationFlags, runOptionsOf } from '../options/operation-flags.js';
+import { parseNamedAction } from '../options/named-action.js';
+import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../options/operation-flags.js';
 
 /** Each of the two commands has a subset. */
 interface ShardingFlags extends Pick<OperationFlags, 'state-timeout'> {
@@ -20,13 +21,7 @@ interface ShardingFlags extends Pick<OperationFlags, 'state-timeout'> {
 
 /** Parses `NAME`, `plan NAME`, `status`, `history RUN` … Both this and the returned `options` throw UsageError. */
 export function parseShardingInput(kind: ShardingKind, words: readonly string[], flags: ShardingFlags) {
-  const typed = actions.find((known) => known === words[0]);
-  const action = typed ?? 'run';
-  const rest = words.slice(typed === undefined ? 0 : 1);
-  const takesName = action === 'plan' || action === 'run';
-  const surplus = rest.slice(takesName || action === 'history' ? 1 : 0);
-  if (surplus.length > 0) throw new UsageError(`too many arguments: ${surplus.join(' ')}`);
-  const name = takesName ? rest[0] : undefined;
+  const { action, name, run } = parseNamedAction(words);
   const options = (): RunOptions => {
     if (!name)
       throw new UsageError('missing name of the sharded queue', {
@@ -46,7 +41,7 @@ export function parseShardingInput(kind: ShardingKind, words: readonly string[],
     };
     return { ...runOptionsOf(kind, common), sharding };
   };
-  return { action, name, run: action === 'history' ? rest[0] : undefined, options };
+  return { action, name, run, options };
 }
 
 function declaration(name: string, flags: ShardingFlags) {

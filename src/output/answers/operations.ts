@@ -37,6 +37,7 @@ const ended = {
   ...each(text, 'outcome reason node message hint'),
   nodes: mapOf(text),
   ...each(number, 'seconds waited asleep'),
+  moved: object({ messages: integer, exact: boolean }),
   afterwards,
 };
 
@@ -94,6 +95,7 @@ const options = object({
   ...{ via: prepared(texts, (via) => (via === 'auto' ? [via] : via)), migrate_queues: boolean },
   ...{ hook_stopped: object({ argv: texts, where: text }), reboot: boolean, if_needed: boolean, put: text },
   timeouts: mapOf(number),
+  move: object({ ...each(text, 'vhost source to'), limit: integer }),
   sharding: object({
     ...each(text, 'vhost name queue_arguments exchange_arguments'),
     conditional: boolean,
@@ -111,6 +113,12 @@ const plan = single('json', {
     ...each(boolean, 'held data_elsewhere was_up'),
     ...{ changes, packages, erlang: packages },
     ...{ reasons: texts, settings: object({ path: text, changes }) },
+  }),
+  move: object({
+    messages: integer,
+    targets: objects({ ...each(text, 'queue reason'), messages: integer }),
+    staying: objects({ cause: text, messages: integer }),
+    mean_bytes: integer,
   }),
   sharded: object({
     ...each(text, 'vhost name exchange'),
@@ -192,7 +200,7 @@ export const operationAnswers: Answers = {
   ...each(
     { variants, select },
     `rolling-restart restart-node drain-node add-node remove-node replace-node create-cluster
-    repair-node stop-cluster start-cluster restore declare-sharded-queue delete-sharded-queue`,
+    repair-node stop-cluster start-cluster restore declare-sharded-queue delete-sharded-queue move-messages`,
   ),
   'rolling-upgrade': {
     variants: {

@@ -93,8 +93,8 @@ function missingFlag({ disabledFlags }: MigrationSurvey): readonly RunFinding[] 
 }
 
 /** `enabled_plugins` lacks a plugin that another one brought in, so the running applications count too. */
-function missingPlugin(
-  { nodes, settings }: MigrationSurvey,
+export function missingPlugin(
+  { nodes, settings }: Pick<MigrationSurvey, 'nodes' | 'settings'>,
   plugin: string,
   alternative = plugin,
 ): readonly RunFinding[] {

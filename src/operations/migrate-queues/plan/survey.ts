@@ -174,7 +174,7 @@ async function withFigures(cluster: Cluster, nodes: readonly ClusterNode[]): Pro
   return nodes.map((node) => ({ ...node, ...found.find(({ name }) => name === node.name) }));
 }
 
-async function readSettings(cluster: Cluster, nodes: readonly ClusterNode[]): Promise<readonly NodeSettings[]> {
+export async function readSettings(cluster: Cluster, nodes: readonly ClusterNode[]): Promise<readonly NodeSettings[]> {
   const stopped = nodes.filter(({ running }) => running === false).map(({ name }) => name);
   const { found } = await askEach(
     (await cluster.members()).filter(({ name }) => !stopped.includes(name)),

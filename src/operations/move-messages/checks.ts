@@ -1,0 +1,108 @@
+// The checks that both kinds of move have.
+
+import { commandToType } from '../../advice.js';
+import { checkAlarms } from '../../api/health.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { listVhostPermissions } from '../../api/permissions.js';
+import { listQueues } from '../../api/queues.js';
+import { isFound, mapMissingRoute } from '../../api/refusals.js';
+import { getUser, whoAmI } from '../../api/users.js';
+import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
+import type { MoveOptions, RunOptions } from '../../cluster/runs/run-options.js';
+import { CheckFailed } from '../../errors.js';
+import { counted } from '../../format/prose.js';
+import { nearest } from '../../nearest.js';
+import type { PlannedMove } from '../records/plan.js';
+import { bytesIn, hasLimit, type QueueFacts } from './queue-facts.js';
+
+export interface Planned {
+  /** Absent if a blocker prevented the count. */
+  readonly move?: PlannedMove;
+  readonly details?: readonly string[];
+  readonly verdicts: readonly Verdict[];
+}
+
+export const blocker = (message: string): RunFinding => ({ level: 'blocker', message });
+
+export const allowsLoss = ({ overrides }: RunOptions): boolean => overrides.includes('message-loss');
+
+/** A blocker that --allow-message-loss turns into a warning. */
+export const riskOfLoss = (options: RunOptions, message: string): RunFinding =>
+  allowsLoss(options) ? { level: 'warning', message } : { level: 'blocker', override: 'message-loss', message };
+
+/** Returns the blocker for a queue that does not exist. */
+export async function missingQueue(api: ManagementApi, vhost: string, name: string): Promise<RunFinding> {
+  const names = (await listQueues(api, vhost, ['name'])).map((queue) => queue.name ?? '');
+  const likely = nearest(name, names);
+  const advice =
+    likely === undefined
+      ? `To list its queues: ${commandToType('list_queues', [], { vhost })}`
+      : `Did you mean ${likely}?`;
+  return blocker(`vhost "${vhost}" has no queue ${name}\n${advice}`);
+}
+
+/** Returns why no messages can ever move from or to this queue. */
+export function unfitness({ name, type, definition }: QueueFacts): string | undefined {
+  if (type !== 'classic' && type !== 'quorum')
+    return `queue ${name} has the type ${type}; messages move only between classic and quorum queues`;
+  return definition.exclusive ? `queue ${name} is exclusive, so only its own connection may use it` : undefined;
+}
+
+export function checkQueue(queue: QueueFacts): readonly RunFinding[] {
+  const problem = unfitness(queue);
+  if (problem !== undefined) return [blocker(problem)];
+  return queue.counts ? [] : [blocker(`queue ${queue.name} does not answer\nCheck: ${commandToType('health')}`)];
+}
+
+/** Checks that a target has room for the messages. `bytes` is their greatest possible size, if it is known. */
+export function checkRoom(
+  options: RunOptions,
+  target: QueueFacts,
+  needed: { readonly messages: number; readonly bytes: number | undefined },
+): readonly RunFinding[] {
+  if (!hasLimit(target) || target.counts === undefined || needed.messages === 0) return [];
+  const { name, maxLength, maxBytes, refuses } = target;
+  const excess = `It would ${refuses ? 'refuse the rest' : 'drop its oldest messages'}. Let consumers shorten it, or raise its limit.`;
+  const room = Math.max(0, maxLength - target.counts.messages);
+  if (needed.messages > room) {
+    const problem = `queue ${name} has room for ${room} of ${counted(needed.messages, 'message')}: its limit is ${maxLength}`;
+    return [blocker(`${problem}\n${excess}${room > 0 && options.move ? partAdvice(options.move, room) : ''}`)];
+  }
+  if (Number.isFinite(maxBytes)) {
+    const used = bytesIn(target);
+    if (used === undefined || needed.bytes === undefined) {
+      const message = `queue ${name} has a limit of ${maxBytes} bytes, and the statistics do not show the size of the messages\nThey appear within seconds, unless the statistics are disabled.`;
+      return [riskOfLoss(options, message)];
+    }
+    if (used + needed.bytes > maxBytes) {
+      const problem = `queue ${name} has room for ${counted(Math.max(0, maxBytes - used), 'byte')}, and the messages have up to ${needed.bytes}`;
+      return [riskOfLoss(options, `${problem}\n${excess}`)];
+    }
+  }
+  if (refuses) return [];
+  const message = `queue ${name} drops its oldest messages at its length limit. It has room now, but other publishers can fill it between two checks`;
+  return [{ level: 'warning', message }];
+}
+
+function partAdvice({ vhost, source, to }: MoveOptions, room: number): string {
+  const part = commandToType('move-messages', ['run', source], { vhost, to, limit: String(room) });
+  return to === undefined ? '' : `\nTo move what fits: ${part}`;
+}
+
+/** Describes the alarms, which block every publisher. Undefined if there is no alarm. */
+export async function alarmText(api: ManagementApi): Promise<string | undefined> {
+  const tooOld = (cause: Error) => new CheckFailed('moving messages needs RabbitMQ 3.8.10 or later', { cause });
+  const alarms = (await mapMissingRoute(checkAlarms(api), tooOld)).map(
+    ({ node, resource }) => `${node} has an alarm (${resource})`,
+  );
+  return alarms.length === 0 ? undefined : `publishing is blocked: ${alarms.join(', ')}`;
+}
+
+/** The permissions of an external user are not in RabbitMQ's database, so only the run can find that they are missing. */
+export async function checkPermissions(api: ManagementApi, vhost: string): Promise<readonly RunFinding[]> {
+  const user = await whoAmI(api);
+  const permissions = await listVhostPermissions(api, vhost);
+  if (permissions.some((row) => row.user === user) || !(await isFound(getUser(api, user)))) return [];
+  const grant = commandToType('set_permissions', [user, '.*', '.*', '.*'], { vhost });
+  return [blocker(`user ${user} has no permissions in vhost "${vhost}"\nGrant them: ${grant}`)];
+}

@@ -1,0 +1,189 @@
+import { commandToType } from '../../advice.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
+import { asRecord } from '../../api/shapes.js';
+import { quorumCountLagMs } from '../../cluster/message-counts.js';
+import { moveParameter } from '../../cluster/runs/lock-record.js';
+import type { MoveOptions, RunOptions } from '../../cluster/runs/run-options.js';
+import { CheckFailed, type CliError, DataError, Defect, TimedOut, Unavailable } from '../../errors.js';
+import type { Engine } from '../engine/engine.js';
+import { waitUntil } from '../engine/wait-until.js';
+import type { PlannedMove } from '../records/plan.js';
+import { progressText } from '../steps/shovels.js';
+import { type QueueFacts, readQueueFacts } from './queue-facts.js';
+
+/** The progress of a move. It is stored in the cluster before each batch, so that any machine can continue. */
+export interface MoveProgress {
+  readonly moved: number;
+  /** The messages in the source and in each target when the run began. */
+  readonly before: readonly { readonly queue: string; readonly messages: number }[];
+  /** After a fault, `moved` was derived from the length of the source. */
+  readonly isEstimate?: boolean;
+  /** The batch that may be under way. */
+  readonly batch?: Batch | undefined;
+  /** The number of batches that were begun. */
+  readonly batches: number;
+  readonly isComplete?: boolean;
+}
+
+export interface Batch {
+  readonly size: number;
+  /** Its shovel was started, and no fault was seen since. */
+  readonly isSound: boolean;
+}
+
+export type CountedQueue = QueueFacts & { readonly counts: NonNullable<QueueFacts['counts']> };
+
+/** The name of every temporary shovel and exchange of a move starts like this. */
+export const movePrefix = 'rabbitctl-move.';
+
+/** The context of the state `move`: the stored progress, and waits that end after `timeout` seconds. */
+export class MoveRun {
+  readonly api: ManagementApi;
+  readonly options: MoveOptions;
+  readonly planned: PlannedMove;
+  readonly targets: readonly string[];
+  progress: MoveProgress = { moved: 0, before: [], batches: 0 };
+  /** ms since 1970, when a node or a queue last failed to answer. */
+  faultAt = Number.NEGATIVE_INFINITY;
+  /** ms since 1970, when messages last moved. */
+  changedAt = Number.NEGATIVE_INFINITY;
+  #began = { at: 0, moved: 0 };
+  #reportedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(
+    readonly engine: Engine,
+    readonly timeout: number,
+  ) {
+    this.api = engine.cluster.api;
+    this.options = moveOptionsOf(engine.plan.options);
+    this.planned = engine.plan.move ?? { messages: 0, targets: [] };
+    this.targets = [...new Set(this.planned.targets.map(({ queue }) => queue))];
+  }
+
+  /** Loads the stored progress, or stores the first counts. */
+  async open(): Promise<void> {
+    const stored = await readProgress(this.api, this.engine.run);
+    if (stored === undefined) {
+      const queues = await this.queues(this.options.source, ...this.targets);
+      await this.save({ before: queues.map(({ name, counts }) => ({ queue: name, messages: counts.messages })) });
+    } else [this.progress, this.changedAt] = [stored, this.engine.clock.now()];
+    this.#began = { at: this.engine.clock.now(), moved: this.progress.moved };
+  }
+
+  get left(): number {
+    return Math.max(0, this.planned.messages - this.progress.moved);
+  }
+
+  /** Returns the messages that a queue held when the run began. */
+  before(name: string): number {
+    const found = this.progress.before.find(({ queue }) => queue === name);
+    if (found === undefined) throw new Defect(`the progress of the move lacks queue ${name}`);
+    return found.messages;
+  }
+
+  /** Throws Locked if another process has taken the run over. */
+  async save(changes: Partial<MoveProgress>): Promise<void> {
+    const progress = { ...this.progress, ...changes };
+    await this.wait(async () => {
+      await this.engine.lock.check();
+      // As text, because brokers turn `{}` in a parameter into `[]`.
+      await putGlobalParameter(this.api, moveParameter, { run: this.engine.run, progress: JSON.stringify(progress) });
+      return true;
+    });
+    this.progress = progress;
+  }
+
+  /** Polls, also while no node answers. Throws TimedOut. */
+  wait(ask: () => Promise<true | string>, every = 1000): Promise<void> {
+    const { clock, signal } = this.engine;
+    const helps = (error: CliError) => {
+      this.faultAt = clock.now();
+      return error instanceof Unavailable || error instanceof TimedOut;
+    };
+    const report = (reason: string) => this.report(reason);
+    return waitUntil(ask, { clock, signal, helps, report, every, timeout: this.timeout });
+  }
+
+  /** Shows what the run waits for, at most once a second. */
+  report(reason = this.progressText()): void {
+    const now = this.engine.clock.now();
+    if (now - this.#reportedAt < 1000) return;
+    this.#reportedAt = now;
+    this.engine.emit({ event: 'waiting', state: 'move', reason });
+  }
+
+  progressText(): string {
+    const { at, moved } = this.#began;
+    return progressText(this.planned.messages, this.left, (this.engine.clock.now() - at) / 1000, moved);
+  }
+
+  /** Waits until the named queues answer. Throws CheckFailed if one no longer exists, and TimedOut. */
+  async queues<const Names extends readonly string[]>(...names: Names): Promise<{ [At in keyof Names]: CountedQueue }> {
+    let found: readonly QueueFacts[] = [];
+    await this.wait(async () => {
+      const queues = await readQueueFacts(this.engine.cluster, this.options.vhost, names);
+      found = names.map((name) => queues.get(name) ?? throwVanished(name));
+      const silent = found.find(({ counts }) => counts === undefined);
+      if (silent !== undefined) throw new Unavailable(`queue ${silent.name} does not answer`, { hint: checkHealth() });
+      // A quorum queue that has just started reports 0 messages.
+      const isEarly = found.some(({ type }) => type === 'quorum') && this.#isRecent(this.faultAt);
+      return !isEarly || countsPending;
+    });
+    return found as { [At in keyof Names]: CountedQueue };
+  }
+
+  /**
+   * Ends a batch of unknown outcome, and derives the count from the length of the source. The `doubtful` messages of
+   * earlier batches may have been refused too, and a restart of its node makes a shovel move a second batch.
+   */
+  async recount(size: number, doubtful = 0): Promise<void> {
+    const { source } = this.options;
+    if ((await this.queues(source))[0].type === 'quorum') await this.awaitCurrentCounts();
+    const [{ counts }] = await this.queues(source);
+    const { moved: before } = this.progress;
+    const moved = Math.min(before + 2 * size, Math.max(0, before - doubtful, this.before(source) - counts.messages));
+    await this.save({ moved, batch: undefined, isEstimate: true });
+  }
+
+  /** False while quorum queues and statistics may not show the last batch yet. */
+  get areCountsCurrent(): boolean {
+    return !this.#isRecent(this.changedAt);
+  }
+
+  async awaitCurrentCounts(): Promise<void> {
+    while (!this.areCountsCurrent) {
+      this.report(countsPending);
+      await this.engine.clock.sleep(500, this.engine.signal);
+    }
+  }
+
+  #isRecent(time: number): boolean {
+    return this.engine.clock.now() - time < quorumCountLagMs;
+  }
+}
+
+export const countsPending = 'the queues have not published their new counts yet';
+
+export const checkHealth = (): string => `Check: ${commandToType('health')}`;
+
+function throwVanished(name: string): never {
+  throw new CheckFailed(`queue ${name} no longer exists`, { hint: 'Declare it again and resume, or abort.' });
+}
+
+export function moveOptionsOf({ move }: RunOptions): MoveOptions {
+  if (move === undefined) throw new Defect('the options name no source queue');
+  return move;
+}
+
+/** Returns undefined if this run has stored no progress. Throws DataError if the parameter is damaged. */
+export async function readProgress(api: ManagementApi, run: string): Promise<MoveProgress | undefined> {
+  const stored = asRecord(await getGlobalParameter(api, moveParameter));
+  if (stored.run !== run) return undefined;
+  try {
+    return JSON.parse(String(stored.progress)) as MoveProgress;
+  } catch (cause) {
+    const hint = `Delete it, then abort the run: ${commandToType('clear_global_parameter', [moveParameter])}`;
+    throw new DataError(`global parameter ${moveParameter} is damaged: it is not valid JSON`, { hint, cause });
+  }
+}

@@ -1,0 +1,131 @@
+import { commandToType } from '../../advice.js';
+import { listNodes } from '../../api/nodes.js';
+import { checkVhost } from '../../api/vhosts.js';
+import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
+import { systemClock } from '../../clock.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { quorumCountLagMs } from '../../cluster/message-counts.js';
+import type { RunNodes } from '../../cluster/runs/member.js';
+import type { MoveOptions, RunOptions } from '../../cluster/runs/run-options.js';
+import { counted } from '../../format/prose.js';
+import type { PlanResult } from '../engine/procedure.js';
+import { missingPlugin } from '../migrate-queues/plan/cluster-checks.js';
+import { readSettings } from '../migrate-queues/plan/survey.js';
+import { losesBindings, prefetchFor } from '../steps/shovels.js';
+import {
+  alarmText,
+  blocker,
+  checkPermissions,
+  checkQueue,
+  checkRoom,
+  missingQueue,
+  type Planned,
+  riskOfLoss,
+} from './checks.js';
+import { moveOptionsOf } from './move-run.js';
+import { planOrigins } from './origin-plan.js';
+import { bytesIn, type QueueFacts, readQueueFacts } from './queue-facts.js';
+
+/** Counts the messages and checks the queues. Throws API errors, and DataError if the virtual host does not exist. */
+export async function planMove(cluster: Cluster, { members }: RunNodes, options: RunOptions): Promise<PlanResult> {
+  const { api } = cluster;
+  const { vhost, to } = moveOptionsOf(options);
+  await checkVhost(api, vhost);
+  const [alarm, permissions] = await Promise.all([alarmText(api), checkPermissions(api, vhost)]);
+  const alarms = alarm === undefined ? [] : [blocker(`${alarm}\nFor the remedy: ${commandToType('health')}`)];
+  const count = () => (to === undefined ? planOrigins(cluster, options) : planShovels(cluster, options, to));
+  const { verdicts, ...work }: Planned = permissions.length > 0 ? { verdicts: [] } : await count();
+  return {
+    plan: {
+      ...{ cluster: cluster.name, options, members: members.map(({ name }) => name), nodes: [], ...work },
+      toDo: work.move?.messages ? ['move', 'clean-up'] : [],
+    },
+    verdicts: [
+      ...toVerdicts('permissions', permissions, ''),
+      ...toVerdicts('alarms', alarms, 'no alarm blocks publishers'),
+      ...verdicts,
+    ],
+  };
+}
+
+async function planShovels(cluster: Cluster, options: RunOptions, to: string): Promise<Planned> {
+  const wanted = moveOptionsOf(options);
+  const { vhost, limit = Number.POSITIVE_INFINITY } = wanted;
+  const names = [wanted.source, to];
+  const read = () => readQueueFacts(cluster, vhost, names, { withSizes: true });
+  let queues = await read();
+  if (queues.size === 2 && mayLackMessages(queues.get(wanted.source), wanted)) {
+    await systemClock.sleep(quorumCountLagMs);
+    queues = await read();
+  }
+  const [source, target] = names.map((name) => queues.get(name));
+  const absent = names.filter((name) => !queues.has(name));
+  const problems = [
+    ...(await Promise.all(absent.map((name) => missingQueue(cluster.api, vhost, name)))),
+    ...[...queues.values()].flatMap(checkQueue),
+  ];
+  if (problems.length > 0 || !source?.counts || !target?.counts)
+    return { verdicts: toVerdicts('queues', problems, '') };
+
+  const messages = Math.min(limit, source.counts.ready);
+  const allBytes = bytesIn(source);
+  const meanBytes = allBytes === undefined ? undefined : Math.ceil(allBytes / source.counts.messages) || 1;
+  // The messages at the head may be the largest. That harms only a queue that drops.
+  const bytes = target.refuses && meanBytes ? Math.min(allBytes ?? 0, meanBytes * messages) : allBytes;
+  const nodes = await listNodes(cluster.api, ['name', 'running', 'enabled_plugins', 'applications']);
+  const plugin = missingPlugin({ nodes, settings: [] }, 'rabbitmq_shovel');
+  const { rabbitmq } = await cluster.version();
+  return {
+    move: { messages, targets: [{ queue: to, messages }], ...(meanBytes !== undefined && { meanBytes }) },
+    details: [
+      `In vhost "${vhost}":`,
+      `  from ${source.name} (${source.type}, ${counted(source.counts.ready, 'ready message')})`,
+      `  to   ${target.name} (${target.type}, ${counted(target.counts.messages, 'message')})`,
+      `Temporary shovels move ${counted(messages, 'message')}, up to ${prefetchFor(meanBytes)} at a time.`,
+    ],
+    verdicts: [
+      ...toVerdicts(
+        'queues',
+        checkPair(source, target, nodes.length > 1 && losesBindings(rabbitmq)),
+        'both queues answer',
+      ),
+      ...toVerdicts('room', checkRoom(options, target, { messages, bytes }), `queue ${to} has room`),
+      ...toVerdicts('delivery-limit', messages > 0 ? checkDeliveryLimit(options, source, messages) : [], ''),
+      ...toVerdicts(
+        'plugins',
+        // The statistics lack a plugin that was just enabled.
+        plugin.length === 0
+          ? []
+          : missingPlugin({ nodes, settings: await readSettings(cluster, nodes) }, 'rabbitmq_shovel'),
+        'rabbitmq_shovel is enabled',
+      ),
+    ],
+  };
+}
+
+/** The count of a quorum queue lacks the messages of the last seconds. */
+const mayLackMessages = (source: QueueFacts | undefined, { limit = Number.POSITIVE_INFINITY }: MoveOptions): boolean =>
+  source?.type === 'quorum' && (source.counts?.ready ?? 0) < limit;
+
+function checkPair(source: QueueFacts, target: QueueFacts, mayLoseBinding: boolean): readonly RunFinding[] {
+  return [
+    source.definition.auto_delete &&
+      `queue ${source.name} is auto-delete, so the broker would delete it with its messages after the first batch`,
+    source.definition.durable &&
+      !target.definition.durable &&
+      `queue ${target.name} is not durable, so a restart of its node would lose messages of ${source.name}`,
+    mayLoseBinding &&
+      target.type === 'classic' &&
+      `before RabbitMQ 3.12, a cluster can confirm and drop messages for classic queue ${target.name} while its node is down\nChoose a quorum queue as the target, or upgrade.`,
+  ].flatMap((message) => (message ? [blocker(message)] : []));
+}
+
+/** A shovel fetches beyond its count, and returns those messages when it ends. A refused batch returns twice more. */
+function checkDeliveryLimit(options: RunOptions, source: QueueFacts, messages: number): readonly RunFinding[] {
+  const { name, deliveryLimit: limit, counts } = source;
+  if (limit === undefined) return [];
+  const problem = `queue ${name} has a delivery limit of ${limit}, and each batch adds one delivery to as many messages behind it`;
+  if (limit < 3) return [riskOfLoss(options, `${problem}\nThe queue could drop them. Raise or lift the limit first.`)];
+  const message = `${problem}. The queue drops or dead-letters a message that passes the limit`;
+  return messages < (counts?.ready ?? 0) || messages > prefetchFor(undefined) ? [{ level: 'warning', message }] : [];
+}

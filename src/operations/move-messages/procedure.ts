@@ -1,0 +1,68 @@
+import type { ManagementApi } from '../../api/management-api.js';
+import { deleteParameter, listParameters } from '../../api/parameters.js';
+import { emptyIfNotFound, isFound } from '../../api/refusals.js';
+import { deleteExchange, listExchangeNames } from '../../api/topology.js';
+import { counted } from '../../format/prose.js';
+import { type Engine, runClusterState } from '../engine/engine.js';
+import type { ClosingWords, ClusterProcedure } from '../engine/procedure.js';
+import type { Plan } from '../records/plan.js';
+import { type MoveProgress, MoveRun, moveOptionsOf, movePrefix, readProgress } from './move-run.js';
+import { returnToOrigins } from './origin-batches.js';
+import { planMove } from './plan.js';
+import { reportArrival } from './report.js';
+import { moveWithShovels } from './shovel-batches.js';
+
+/** Moves a counted number of messages out of a queue. At every moment, each is in the source, in its target or in both. */
+export const moveMessages: ClusterProcedure = {
+  plan: planMove,
+  async run(engine) {
+    let words: ClosingWords | undefined;
+    await runClusterState(engine, 'move', async (timeout) => {
+      words = await engine.stopwatch.waiting(() => move(new MoveRun(engine, timeout)));
+    });
+    await runClusterState(engine, 'clean-up', () => cleanUp(engine));
+    return words;
+  },
+  progress: async ({ api }, plan, run) => ({ details: [standingText(plan, await readProgress(api, run))] }),
+  planAbort: async (engine) => ({
+    lines: ['The temporary shovel and exchanges are deleted. Messages that have moved stay in their target.'],
+    async go() {
+      await cleanUp(engine);
+      const progress = await readProgress(engine.cluster.api, engine.run);
+      const moved = { messages: progress?.moved ?? 0, exact: !progress?.isEstimate && !progress?.batch };
+      return { message: standingText(engine.plan, progress), moved };
+    },
+  }),
+};
+
+async function move(run: MoveRun): Promise<ClosingWords> {
+  await run.open();
+  if (!run.progress.isComplete) {
+    const { to } = run.options;
+    await (to === undefined ? returnToOrigins(run) : moveWithShovels(run, to));
+    await run.save({ isComplete: true });
+  }
+  return reportArrival(run);
+}
+
+/** Also removes what an earlier move left, if its lock was deleted by hand. */
+async function cleanUp({ cluster: { api }, plan, lock }: Engine): Promise<void> {
+  const { vhost } = moveOptionsOf(plan.options);
+  await lock.check();
+  for (const name of await shovelsIn(api, vhost))
+    await isFound(deleteParameter(api, { component: 'shovel', vhost, name }));
+  for (const name of await emptyIfNotFound(api, listExchangeNames(api, vhost)))
+    if (name.startsWith(movePrefix)) await isFound(deleteExchange(api, vhost, name));
+}
+
+const shovelsIn = async (api: ManagementApi, vhost: string): Promise<readonly string[]> =>
+  (await listParameters(api)).flatMap(({ name = '', ...parameter }) =>
+    parameter.component === 'shovel' && parameter.vhost === vhost && name.startsWith(movePrefix) ? [name] : [],
+  );
+
+function standingText({ options, move: planned }: Plan, progress: MoveProgress | undefined): string {
+  const { source, to = 'their origins' } = moveOptionsOf(options);
+  const { moved = 0, isEstimate, batch } = progress ?? {};
+  const more = batch === undefined ? '' : `, and up to ${batch.size} more in the last batch`;
+  return `${isEstimate ? 'about ' : ''}${moved} of ${counted(planned?.messages ?? 0, 'message')} moved from ${source} to ${to}${more}`;
+}

@@ -1,0 +1,46 @@
+import { counted } from '../../format/prose.js';
+import type { ClosingWords } from '../engine/procedure.js';
+import { type CountedQueue, countsPending, type MoveRun } from './move-run.js';
+import { roomIn } from './queue-facts.js';
+import { dropText } from './room.js';
+
+/** Compares the counts of the queues with those before the move. Clients may have changed them, so a difference is no failure. */
+export async function reportArrival(run: MoveRun): Promise<ClosingWords> {
+  const { source: name, to } = run.options;
+  const { moved, isEstimate } = run.progress;
+  const growthOf = (queue: CountedQueue) => queue.counts.messages - run.before(queue.name);
+  const compare = async () => {
+    const [source, ...targets] = await run.queues(name, ...run.targets);
+    const [surplus, arrived] = [growthOf(source) + moved, targets.reduce((sum, queue) => sum + growthOf(queue), 0)];
+    const isLate = (queue: CountedQueue) => queue.type === 'quorum' && !run.areCountsCurrent;
+    const mayChange = (surplus !== 0 && isLate(source)) || (arrived !== moved && targets.some(isLate));
+    return { queues: [source, ...targets], surplus, arrived, mayChange };
+  };
+  let found = await compare();
+  while (found.mayChange) {
+    run.report(countsPending);
+    await run.engine.clock.sleep(500, run.engine.signal);
+    found = await compare();
+  }
+  const { queues, surplus, arrived } = found;
+  const exact = !isEstimate || (surplus === 0 && arrived >= moved);
+  const [target, has] = to === undefined ? ['The origins', 'have'] : [to, 'has'];
+  const lines = [
+    ...queues.map((queue) => `${queue.name}: ${run.before(queue.name)} before, ${queue.counts.messages} now`),
+    ...queues
+      .slice(1)
+      .map((queue) => !queue.refuses && roomIn(queue, run.planned.meanBytes) === 0 && dropText(queue.name)),
+    run.left > 0 && `${counted(run.left, 'planned message')} could no longer be taken from ${name}.`,
+    surplus > 0 &&
+      `${name} has ${surplus} more than the move explains: new messages, messages that consumers rejected again, or messages that a full or stopped target refused.`,
+    arrived < moved &&
+      `${target} ${has} ${moved - arrived} fewer than the move explains: consumers, a message TTL or a length limit can remove messages.`,
+    arrived > moved &&
+      `${target} ${has} ${arrived - moved} more than the move explains: messages of other publishers, or duplicates after a fault.`,
+  ];
+  return {
+    message: `${exact ? '' : 'about '}${counted(moved, 'message')} moved from ${name} to ${to ?? counted(run.targets.length, 'queue')}`,
+    hint: lines.filter((line) => line !== false).join('\n'),
+    moved: { messages: moved, exact },
+  };
+}

@@ -1,0 +1,135 @@
+// One shovel for the whole move would count refused messages as moved, count from zero after a restart, and use up a
+// delivery limit within seconds on a full target. So each shovel moves one batch, and then deletes itself.
+
+import { deleteParameter, getParameter } from '../../api/parameters.js';
+import { isFound } from '../../api/refusals.js';
+import { CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
+import { declareEntrance, prefetchFor, putShovel } from '../steps/shovels.js';
+import { alarmText } from './checks.js';
+import { type Batch, type CountedQueue, checkHealth, type MoveRun, movePrefix } from './move-run.js';
+import { hasLateRoom } from './queue-facts.js';
+import { Room } from './room.js';
+
+/** Moves the planned number of messages, or fewer if the source runs empty. Throws TimedOut if a batch does not end. */
+export async function moveWithShovels(run: MoveRun, target: string): Promise<void> {
+  const { vhost, source } = run.options;
+  const exchange = `${movePrefix}${run.engine.run}`;
+  const room = new Room(run);
+  if (run.progress.batch !== undefined) await endBatch(run, room, target, run.progress.batch);
+  const recountRefused = async (full: CountedQueue) => {
+    const doubtful = room.takeDoubtful(full);
+    if (doubtful > 0) await run.recount(0, doubtful);
+  };
+  // If rejected messages keep the source long, every recount finds that nothing has moved.
+  let budget = 2 * run.left;
+  while (run.left > 0) {
+    if (budget <= 0)
+      throw new CheckFailed(
+        `queue ${source} does not become shorter, and queue ${target} may have refused its messages`,
+        {
+          hint: 'Compare the lengths of both queues. Then resume to send the rest, or abort.',
+        },
+      );
+    const ready = await countReady(run);
+    if (ready === 0) return;
+    const wanted = Math.min(run.left, ready, prefetchFor(run.planned.meanBytes));
+    const size = await room.awaitRoom(target, wanted, recountRefused);
+    budget -= size;
+    // A target that was deleted and declared again has lost its entrance.
+    await declareEntrance(run, vhost, exchange, target);
+    await run.save({ batch: { size, isSound: false }, batches: run.progress.batches + 1 });
+    const { name } = shovelOf(run);
+    await putShovel(run.api, { name, from: vhost, to: vhost, source, exchange, prefetch: size, count: size });
+    const batch = { size, isSound: true };
+    await run.save({ batch });
+    await endBatch(run, room, target, batch);
+  }
+}
+
+const shovelOf = ({ options, engine, progress }: MoveRun) => ({
+  ...{ component: 'shovel', vhost: options.vhost },
+  name: `${movePrefix}${engine.run}.${progress.batches}`,
+});
+
+/** The count of a quorum queue can be from a moment at which the last shovel held its messages. */
+async function countReady(run: MoveRun): Promise<number> {
+  const [{ type, counts }] = await run.queues(run.options.source);
+  if (type !== 'quorum' || run.areCountsCurrent) return counts.ready;
+  if (counts.messages > 0) return counts.messages;
+  await run.awaitCurrentCounts();
+  return countReady(run);
+}
+
+/** Waits for the end of the batch and counts it. After an interruption, the shovel completes the batch alone. */
+async function endBatch(run: MoveRun, room: Room, target: string, { size, isSound }: Batch): Promise<void> {
+  const { clock, signal } = run.engine;
+  const startedAt = clock.now();
+  try {
+    const end = await awaitShovel(run);
+    if (end !== 'complete') await stopShovel(run);
+    room.sent(target, size);
+    let [queue] = await run.queues(target);
+    if (size >= run.left && hasLateRoom(queue)) {
+      await run.awaitCurrentCounts();
+      [queue] = await run.queues(target);
+    }
+    // A shovel also counts the messages that a full or stopped target refused.
+    const mayHaveRefused = !room.in(queue) || run.faultAt >= startedAt;
+    if (isSound && end === 'complete' && !mayHaveRefused)
+      await run.save({ moved: run.progress.moved + size, batch: undefined });
+    else await run.recount(size, Math.max(0, room.takeDoubtful(queue) - size));
+    if (end === 'stalled' && (await countReady(run)) > 0) throw await stalledError(run);
+  } catch (error) {
+    if (error instanceof CliError && !(error instanceof Locked) && !signal.aborted) await giveUpBatch(run);
+    throw error;
+  }
+}
+
+/** A shovel waits for its full count, even if other consumers have emptied the source. */
+async function awaitShovel(run: MoveRun): Promise<'complete' | 'source empty' | 'stalled'> {
+  const { clock, signal } = run.engine;
+  const startedAt = clock.now();
+  for (let pause = 50; ; pause = Math.min(1000, pause * 1.3)) {
+    await clock.sleep(pause, signal);
+    let exists = true;
+    await run.wait(async () => {
+      exists = (await getParameter(run.api, shovelOf(run))) !== undefined;
+      return true;
+    });
+    if (!exists) return 'complete';
+    run.report();
+    if (pause < 1000) continue;
+    const [source] = await run.queues(run.options.source);
+    if (source.counts.messages === 0) return 'source empty';
+    if (clock.now() - Math.max(startedAt, run.faultAt) >= run.timeout * 1000) return 'stalled';
+  }
+}
+
+/** The messages that the shovel holds return to the source. */
+const stopShovel = (run: MoveRun): Promise<boolean> => isFound(deleteParameter(run.api, shovelOf(run)));
+
+/** Leaves no shovel behind a pause. If no node answers, the resumed run finds it. */
+async function giveUpBatch(run: MoveRun): Promise<void> {
+  const { batch } = run.progress;
+  if (batch === undefined) return;
+  try {
+    await stopShovel(run);
+    await run.save({ batch: { ...batch, isSound: false } });
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Locked) throw error;
+    const message = `shovel ${shovelOf(run).name} may still move its batch: ${error.message}`;
+    run.engine.emit({ event: 'warning', message });
+  }
+}
+
+async function stalledError(run: MoveRun): Promise<TimedOut> {
+  const alarm = await alarmText(run.api);
+  const causes =
+    "The source may have an exclusive or single active consumer, or the broker refused a message: see the broker's log.";
+  return new TimedOut(
+    `a batch has not left queue ${run.options.source} in ${run.timeout} s${alarm ? `: ${alarm}` : ''}`,
+    {
+      hint: alarm === undefined ? `${causes}\n${checkHealth()}` : checkHealth(),
+    },
+  );
+}

@@ -1,0 +1,179 @@
+import { describe, expect, it } from 'vitest';
+import type { Message } from '../../src/amqp/message.js';
+import { Unavailable } from '../../src/errors.js';
+import { originOf } from '../../src/operations/move-messages/dead-letters.js';
+import { moveMessages } from '../../src/operations/move-messages/procedure.js';
+import { MoveScene } from './move-scene.js';
+
+async function planned(change: (scene: MoveScene) => unknown = () => {}, limit?: number) {
+  const scene = new MoveScene();
+  change(scene);
+  const { plan, verdicts } = await scene.plan({ limit });
+  return { scene, plan, verdicts, run: () => moveMessages.run(scene.engine(plan)) };
+}
+
+describe('the plan', () => {
+  const quorum = (args: object) => ({ type: 'quorum', arguments: args });
+  const bytes = (overflow: string) => ({ arguments: { 'x-max-length-bytes': 5000, 'x-overflow': overflow } });
+  it.each<[string, object, object, string]>([
+    ['an auto-delete source', { auto_delete: true }, {}, 'would delete it with its messages'],
+    ['a stream', { type: 'stream' }, {}, 'has the type stream'],
+    ['an exclusive target', {}, { exclusive: true }, 'is exclusive'],
+    ['a transient target', {}, { durable: false }, 'is not durable'],
+    ['a stopped target that reports 0 messages', {}, { state: 'stopped' }, 'queue orders does not answer'],
+    ['a delivery limit of 1', quorum({ 'x-delivery-limit': 1 }), {}, 'has a delivery limit of 1'],
+    [
+      'a short target',
+      {},
+      { messages: 3, arguments: { 'x-max-length': 10 } },
+      '-p shop --to orders --limit 7 run dead',
+    ],
+    ['a limit in bytes without statistics', { message_bytes: undefined }, bytes('drop-head'), 'do not show the size'],
+    ['a head that may be too large', {}, bytes('drop-head'), 'have up to 25000'],
+  ])('blocks %s', async (_, source, target, message) => {
+    const change = ({ dead, orders }: MoveScene) => [Object.assign(dead, source), Object.assign(orders, target)];
+    const { verdicts } = await planned(change, 100);
+    expect(verdicts.filter(({ level }) => level === 'blocker')).toMatchObject([
+      { message: expect.stringContaining(message) },
+    ]);
+  });
+
+  it('blocks without permissions, without the plugin, and a classic target in a cluster before 3.12', async () => {
+    const blockers = async (change: (scene: MoveScene) => unknown) =>
+      (await planned(change)).verdicts.filter(({ level }) => level === 'blocker').map(({ check }) => check);
+    const node = { name: 'rabbit@mq1', running: true, enabled_plugins: ['rabbitmq_management'] };
+    expect(await blockers(({ answers }) => (answers['vhosts/shop/permissions'] = []))).toEqual(['permissions']);
+    expect(await blockers(({ answers }) => (answers.nodes = [node]))).toEqual(['plugins']);
+    const old = (scene: MoveScene) => {
+      scene.version = '3.10.8';
+      scene.answers.nodes = [0, 1].map(() => ({ ...node, enabled_plugins: ['rabbitmq_shovel'] }));
+    };
+    expect(await blockers(old)).toEqual(['queues']);
+  });
+});
+
+describe('a run', () => {
+  it('moves exactly its limit, whichever request it is killed at', async () => {
+    for (let fatal = 1, wasKilled = true; wasKilled; fatal++) {
+      const { scene, run } = await planned(undefined, 2100);
+      let requests = 0;
+      scene.beforeRequest = () => {
+        if (++requests >= fatal) throw new Error('killed');
+      };
+      wasKilled = await run().then(
+        () => false,
+        (error) => expect(error.message).toBe('killed') ?? true,
+      );
+      scene.beforeRequest = () => {};
+      expect((await run())?.moved, `request ${fatal}`).toEqual({ messages: 2100, exact: true });
+      expect([scene.orders.messages, scene.temporary]).toEqual([2100, []]);
+    }
+  });
+
+  it('does not count a batch that a full target refused', async () => {
+    const { scene, run } = await planned(({ orders }) => (orders.arguments = { 'x-max-length': 3000 }));
+    scene.shovel = () => {
+      scene.transfer(400);
+      scene.orders.messages = 3000;
+      return true;
+    };
+    await expect(run()).rejects.toThrow('queue orders is full');
+    expect(scene.batches).toEqual([1000]);
+    [scene.orders.messages, scene.shovel] = [0, (count) => scene.transfer(count)];
+    expect(await run()).toMatchObject({ message: 'about 2500 messages moved from dead to orders' });
+    expect(scene.dead.messages).toBe(0);
+  });
+
+  it('does not count a batch that ended while the target was down, also after a pause', async () => {
+    const { scene, run } = await planned();
+    scene.shovel = () => Boolean(Object.assign(scene.orders, { state: 'down' }));
+    await expect(run()).rejects.toThrow('queue orders does not answer');
+    [scene.orders.state, scene.shovel] = ['running', (count) => scene.transfer(count)];
+    expect((await run())?.moved).toEqual({ messages: 2500, exact: true });
+    expect(scene.orders.messages).toBe(2500);
+  });
+
+  it('sends at most five batches to a limited quorum queue whose count is old', async () => {
+    const { scene, run } = await planned(({ dead, orders }) => {
+      dead.messages = 50_000;
+      Object.assign(orders, { type: 'quorum', arguments: { 'x-max-length': 60_000, 'x-overflow': 'reject-publish' } });
+    });
+    scene.shovel = () => true;
+    scene.beforeRequest = () => {
+      if (scene.now > 5000) scene.orders.messages = 60_000;
+    };
+    await expect(run()).rejects.toThrow('queue orders is full');
+    expect(scene.batches).toHaveLength(5);
+    [scene.orders.messages, scene.shovel, scene.beforeRequest] = [0, (count) => scene.transfer(count), () => {}];
+    await run();
+    expect(scene.dead.messages).toBe(0);
+  });
+
+  it('gives up if the target is full after every batch and the source stays long', async () => {
+    const { scene, run } = await planned(({ orders }) => (orders.arguments = { 'x-max-length': 3000 }));
+    scene.shovel = () => Boolean(Object.assign(scene.orders, { messages: 3000 }));
+    scene.beforeRequest = (request) => request.includes('alarms') && Object.assign(scene.orders, { messages: 0 });
+    await expect(run()).rejects.toThrow('queue dead does not become shorter');
+    expect(scene.batches).toHaveLength(5);
+  });
+
+  it('does not believe the 0 of a quorum queue whose node has just started', async () => {
+    const { scene, run } = await planned(({ dead }) => (dead.type = 'quorum'), 2500);
+    scene.beforeRequest = (request) => {
+      if (request !== 'GET queues/shop' || scene.batches.length !== 1) return;
+      if (scene.now < 3000) throw new Unavailable('no node answers');
+      scene.dead.messages = scene.now < 8000 ? 0 : 1500;
+    };
+    expect((await run())?.moved).toEqual({ messages: 2500, exact: true });
+  });
+
+  it('deletes a shovel that hangs, and pauses', async () => {
+    const { scene, run } = await planned();
+    scene.shovel = () => false;
+    await expect(run()).rejects.toThrow('a batch has not left queue dead in 60 s');
+    expect(scene.temporary).toEqual(['exchanges/shop/rabbitctl-move.r1']);
+  });
+
+  it('ends when another consumer has emptied the source, and calls the count an estimate', async () => {
+    const { scene, run } = await planned();
+    scene.shovel = () => {
+      [scene.dead.messages, scene.orders.messages] = [0, 300];
+      return false;
+    };
+    expect((await run())?.moved?.exact).toBe(false);
+    expect([scene.batches, scene.temporary]).toEqual([[1000], []]);
+  });
+
+  it('pauses if the target vanishes, and can then be aborted', async () => {
+    const { scene, plan, run } = await planned();
+    scene.shovel = () => !scene.queues.pop();
+    await expect(run()).rejects.toThrow('queue orders no longer exists');
+    const { message } = await (await moveMessages.planAbort(scene.engine(plan))).go();
+    expect(message).toBe('0 of 2500 messages moved from dead to orders, and up to 1000 more in the last batch');
+    expect(scene.temporary).toEqual([]);
+  });
+});
+
+describe('the origin of a dead letter', () => {
+  const death = { queue: 'orders', reason: 'rejected', 'routing-keys': ['paid', 'copy'] };
+  const find = (deaths: unknown, changes: object = {}, tags: string[] = []) => {
+    const { user_id, ...rest } = changes as { user_id?: string };
+    const message = { routingKey: 'dead', properties: { user_id, headers: { 'x-death': deaths } }, ...rest };
+    return originOf(message as unknown as Message, 'dead', { name: 'ops', tags });
+  };
+
+  it('is the latest death, with the routing key that the message had there', () => {
+    expect(find([death, { queue: 'delay' }])).toEqual({ queue: 'orders', reason: 'rejected', routingKey: 'paid' });
+    expect(find([{ queue: 'orders' }])).toEqual({ queue: 'orders', reason: 'unknown', routingKey: 'dead' });
+    expect(find([death], { user_id: 'app' }, ['impersonator'])).toMatchObject({ queue: 'orders' });
+  });
+
+  it.each<[unknown, object, string]>([
+    ...[undefined, 'text', [], [null], [{ queue: 7 }]].map((x): [unknown, object, string] => [x, {}, 'no x-death']),
+    [[{ queue: 'dead' }], {}, 'this queue'],
+    [[death], { user_id: 'app' }, 'impersonator'],
+    [[death], { inexact: { reasons: [] } }, 'would change a property'],
+  ])('is refused for %j with %j', (deaths, changes, cause) => {
+    expect(find(deaths, changes)).toContain(cause);
+  });
+});

@@ -1,0 +1,100 @@
+import type { RequestOptions } from '../../src/api/management-api.js';
+import type { Queue } from '../../src/api/queues.js';
+import type { Cluster } from '../../src/cluster/cluster.js';
+import type { RunNodes } from '../../src/cluster/runs/member.js';
+import { NotFound } from '../../src/errors.js';
+import type { Engine } from '../../src/operations/engine/engine.js';
+import { parseMoveInput } from '../../src/operations/move-messages/input.js';
+import { moveMessages } from '../../src/operations/move-messages/procedure.js';
+import type { Plan } from '../../src/operations/records/plan.js';
+
+type FakeQueue = { -readonly [Key in keyof Queue]: Queue[Key] } & { messages: number };
+
+/** A broker with the classic queues `dead` and `orders`. A shovel does its work as soon as it is stored. */
+export class MoveScene {
+  readonly dead: FakeQueue = {
+    name: 'dead',
+    type: 'classic',
+    durable: true,
+    state: 'running',
+    messages: 2500,
+    message_bytes: 25_000,
+  };
+  readonly orders: FakeQueue = { ...this.dead, name: 'orders', messages: 0 };
+  queues = [this.dead, this.orders];
+  readonly stored = new Map<string, unknown>();
+  /** The size of each batch. */
+  readonly batches: number[] = [];
+  readonly answers: Record<string, unknown> = {
+    ...{ 'vhosts/shop': {}, whoami: { name: 'ops' }, 'vhosts/shop/permissions': [{ user: 'ops' }], 'users/ops': {} },
+    ...{ 'health/checks/alarms': { status: 'ok' }, 'policies/shop': [], 'operator-policies/shop': [] },
+    nodes: [{ name: 'rabbit@mq1', running: true, enabled_plugins: ['rabbitmq_shovel'] }],
+  };
+  version = '4.2.5';
+  /** ms. */
+  now = 0;
+  /** Returns false if the shovel does not end. */
+  shovel = (count: number): boolean => this.transfer(count);
+  beforeRequest = (_request: string): void => {};
+
+  transfer(count: number): true {
+    this.dead.messages -= count;
+    this.orders.messages += count;
+    return true;
+  }
+
+  /** The shovels and exchanges that exist. */
+  get temporary(): readonly string[] {
+    return [...this.stored.keys()].filter((path) => /^(parameters|exchanges)\//.test(path));
+  }
+
+  readonly cluster = {
+    name: 'lab',
+    version: async () => ({ rabbitmq: this.version }),
+    members: async () => [],
+    api: {
+      request: async (method: string, path: string, options?: RequestOptions) => this.#answer(method, path, options),
+      items: (path: string) => this.#items(path),
+    },
+  } as unknown as Cluster;
+
+  plan(flags: Partial<Parameters<typeof parseMoveInput>[1]> = {}) {
+    const { options } = parseMoveInput(['dead'], {
+      ...{ vhost: 'shop', to: 'orders', 'to-origin': false, limit: undefined },
+      ...{ 'state-timeout': {}, 'allow-message-loss': false, ...flags },
+    });
+    return moveMessages.plan(this.cluster, { members: [] } as unknown as RunNodes, options());
+  }
+
+  engine(plan: Plan): Engine {
+    return {
+      ...{ run: 'r1', plan, cluster: this.cluster, signal: new AbortController().signal, emit: () => {} },
+      clock: { now: () => this.now, sleep: async (ms: number) => (this.now += ms) },
+      lock: { check: async () => {}, announce: async () => {} },
+      stopwatch: { waited: 0, waiting: (work: () => unknown) => work() },
+    } as unknown as Engine;
+  }
+
+  async *#items(path: string) {
+    yield this.#answer('GET', path);
+  }
+
+  #answer(method: string, path: string, { body }: RequestOptions = {}): unknown {
+    this.beforeRequest(`${method} ${path}`);
+    if (method === 'DELETE' && !this.stored.delete(path)) throw new NotFound('not found');
+    if (method === 'PUT') {
+      const count = (body as { value?: Record<string, number> }).value?.['src-delete-after'];
+      if (count !== undefined) this.batches.push(count);
+      if (count === undefined || !this.shovel(count)) this.stored.set(path, body);
+    }
+    if (method !== 'GET') return undefined;
+    const below = (start: string) => [...this.stored].filter(([key]) => key.startsWith(start));
+    if (path === 'queues/shop') return this.queues.map((queue) => ({ messages_ready: queue.messages, ...queue }));
+    if (path === 'parameters') return below('parameters/').map(([, parameter]) => parameter);
+    if (path === 'exchanges/shop') return below('exchanges/').map(([key]) => ({ name: key.split('/')[2] }));
+    if (path.startsWith('bindings/')) return [{}];
+    const answer = this.answers[path] ?? this.stored.get(path);
+    if (answer === undefined) throw new NotFound(`no ${path}`);
+    return answer;
+  }
+}
