@@ -89,6 +89,15 @@ it('a run that throws still reports its progress', async () => {
   expect(parseValid(stdout, 'rolling-upgrade')).toMatchObject({ outcome: 'failed', nodes: { 'rabbit@mq1': 'done' } });
 });
 
+it('a run with parts has its own outcome, and a report for each part', async () => {
+  const part = wholeRun();
+  const started = { version: 1, run: 'whole', event: 'started', kind: 'upgrade-via', nodes: [] };
+  const { stdout } = await printed('rolling-upgrade', 'json', printing([started, ...part], new Unavailable('gone')));
+  const report = parseValid(stdout, 'rolling-upgrade');
+  expect(report).toMatchObject({ run: 'whole', outcome: 'failed', parts: [{ run: part[0]?.run, outcome: 'done' }] });
+  expect(report.steps).toEqual(report.parts[0].steps);
+});
+
 it('Ctrl-C closes the list of a stream, but a failure does not', async () => {
   const ending = async (error: Error) => (await printed('watch', 'json', printing([{ version: 1 }], error))).stdout;
   expect(parseValid(await ending(new Interrupted('interrupted')), 'watch')).toHaveLength(1);

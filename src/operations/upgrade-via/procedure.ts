@@ -51,7 +51,8 @@ async function takeSteps(engine: Engine, runner: PartRuns): Promise<ClosingWords
       const partOptions: RunOptions = { ...own, partOf: { run: engine.run, step: number } };
       const cluster = withVersion(engine.cluster);
       const start = () => runner.startPart(engine, { cluster, options: partOptions, state: step.state, timeout });
-      const resumed = held && (await runner.resumePart(engine, held, cluster).catch(asPause(step)));
+      const resumed =
+        held?.partOf?.step === number && (await runner.resumePart(engine, held, cluster).catch(asPause(step)));
       const result = resumed && resumed.outcome !== 'aborted' ? resumed : await start().catch(asPause(step));
       engine.stopwatch.addWaited(result.waited ?? 0);
       pauseUnlessDone(result, step, title);
