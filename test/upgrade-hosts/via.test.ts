@@ -96,9 +96,9 @@ withOwnLab({ suite: '3.12', hosts: 3, prefix: 'wb' }, 'from 3.12.13 to 4.3.6 wit
         await killed(
           one,
           ['resume', '--yes'],
-          (event) => event.event === 'note' && event.message.endsWith('4.2.5 → 4.3.6'),
+          (event) => event.event === 'note' && event.message.endsWith('3.13.7 → 4.2.5'),
         );
-        expect(await standings(other)).toEqual(['done', 'done', 'done', 'done', 'to-do']);
+        expect(await standings(other)).toEqual(['done', 'done', 'done', 'to-do', 'to-do']);
 
         const ran = await other.start(['rolling-upgrade', 'resume', '--take-over', '--yes']).ended;
         expect(ran.code, toldBy(ran)).toBe(0);
