@@ -20,7 +20,9 @@ const properties: Options.Publish = {
   ...{ timestamp: 1_700_000_001, type: 't', appId: 'app', headers },
 };
 const deadLettersTo = (queue: string) => ({ 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': queue });
-const diedIn = (queue: string) => ({ headers: { 'x-death': [{ queue, reason: 'rejected', 'routing-keys': ['k'] }] } });
+/** 3.13 parses a published x-death, and drops an entry that lacks a field. */
+const death = { reason: 'rejected', count: typed('int64', 1), time: typed('timestamp', 1), exchange: '' };
+const diedIn = (queue: string) => ({ headers: { 'x-death': [{ ...death, queue, 'routing-keys': ['k'] }] } });
 
 for (const suite of runsTier('all') ? ['3.13', 'trixie', '4.2', 'forky'] : ['trixie'])
   withLab(suite, 'move-messages', (lab) => {

@@ -39,7 +39,6 @@ export function moveScene(lab: () => Lab) {
   const ids = async (queue: string) => (await take(queue)).map(({ properties }) => Number(properties.messageId));
   return {
     ...{ bench, reconnect, count, awaitCount, take, ids },
-    channel: () => channel,
     newChannel: () => connection.createChannel(),
     declare: (name: string, type: string, args: Table = {}) =>
       channel.assertQueue(name, { arguments: { 'x-queue-type': type, ...args } }),

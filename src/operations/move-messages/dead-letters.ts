@@ -46,20 +46,27 @@ export async function connect(cluster: Cluster, vhost: string, signal?: AbortSig
   return openAmqp(cluster, { vhost, name: 'rabbitctl (move-messages)', url: cluster.amqpUrl, signal, warn: () => {} });
 }
 
+interface Wanted {
+  readonly missing: number;
+  /** The messages that were read and stay in the queue. */
+  readonly skipped: number;
+}
+
 /**
- * Yields at most `count` messages from the head of the queue, and leaves them unacknowledged. It fetches only as many
- * at a time as the caller still wants. Throws like `QueueReader.read`.
+ * Yields at most `count` messages from the head of the queue, and leaves them unacknowledged. It fetches only the
+ * missing number at a time, and more once it has had to pass many others. Throws like `QueueReader.read`.
  */
 export async function* readMessages(
   session: AmqpSession,
   { name, type, definition }: QueueFacts,
-  { count, wanted, signal }: { readonly count: number; readonly wanted: () => number; readonly signal: AbortSignal },
+  { count, wanted, signal }: { readonly count: number; readonly wanted: () => Wanted; readonly signal: AbortSignal },
 ): AsyncGenerator<Delivery> {
   const reader = new QueueReader(session, name, signal);
   // An auto-delete queue vanishes when its last consumer leaves, and a second single consumer gets nothing.
   const polls = type === 'classic' && (definition.auto_delete === true || hasSingleConsumer(definition));
   for (let read = 0; read < count; ) {
-    const end = Math.min(count, read + wanted());
+    const { missing, skipped } = wanted();
+    const end = Math.min(count, read + Math.max(missing, Math.floor(skipped / 4)));
     for await (const { deliveries } of reader.read(end, { polls })) {
       read += deliveries.length;
       yield* deliveries;

@@ -66,14 +66,18 @@ async function* readBatches(
   // The messages that the plan or a killed run held may not be ready again yet.
   const count = Math.max(run.before(source), (await reader.count(source)).ready);
   let [batch, bytes]: [DeadLetter[], number] = [[], 0];
-  const wanted = () => Math.min(batchSize, run.left) - batch.length;
+  let skipped = 0;
+  const wanted = () => ({ missing: Math.min(batchSize, run.left) - batch.length, skipped });
   for await (const delivery of readMessages(reader, queue, { count, wanted, signal: run.engine.signal })) {
     run.report();
     const origin = originOf(delivery, source, user);
-    if (typeof origin === 'string' || !planned.has(origin.queue)) continue;
+    if (typeof origin === 'string' || !planned.has(origin.queue)) {
+      skipped++;
+      continue;
+    }
     batch.push({ delivery, origin });
     bytes += delivery.body.length;
-    if (wanted() > 0 && bytes < bytesInFlight) continue;
+    if (wanted().missing > 0 && bytes < bytesInFlight) continue;
     yield batch;
     if (run.left === 0) return;
     [batch, bytes] = [[], 0];

@@ -75,9 +75,9 @@ async function countOrigins(cluster: Cluster, { vhost, limit }: MoveOptions, sou
   const user = await getCurrentUser(cluster.api);
   const session = await connect(cluster, vhost);
   try {
-    let found = 0;
+    let [found, skipped] = [0, 0];
     const { ready: count } = await session.count(source.name);
-    const wanted = () => (limit ?? Number.POSITIVE_INFINITY) - found;
+    const wanted = () => ({ missing: (limit ?? Number.POSITIVE_INFINITY) - found, skipped });
     for await (const message of readMessages(session, source, {
       count,
       wanted,
@@ -85,7 +85,10 @@ async function countOrigins(cluster: Cluster, { vhost, limit }: MoveOptions, sou
     })) {
       const origin = originOf(message, source.name, user);
       const cause = typeof origin === 'string' ? origin : problemOfOrigin(origin.queue, queues);
-      if (cause !== undefined) staying.set(cause, (staying.get(cause) ?? 0) + 1);
+      if (cause !== undefined) {
+        staying.set(cause, (staying.get(cause) ?? 0) + 1);
+        skipped++;
+      }
       if (cause !== undefined || typeof origin === 'string') continue;
       const key = JSON.stringify([origin.queue, origin.reason]);
       const group = groups.get(key) ?? { queue: origin.queue, reason: origin.reason, messages: 0, bytes: 0 };
