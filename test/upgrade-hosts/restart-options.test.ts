@@ -35,8 +35,9 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'ra' }, 'rolling-restart with work
     const state = join(operator.home, 'state');
     const files = readdirSync(state, { recursive: true, encoding: 'utf8' }).map((name) => join(state, name));
     const stored = files.filter((file) => statSync(file).isFile()).map((file) => readFileSync(file, 'utf8'));
-    const parameters = await asAdministrator(lab(), lab().hosts[0] as LabHost)('GET', 'global-parameters');
-    const logs = await onAll('journalctl --no-pager -o cat');
+    const on = lab().hosts.filter((host) => host.isOn());
+    const parameters = await asAdministrator(lab(), on[0] as LabHost)('GET', 'global-parameters');
+    const logs = await Promise.all(on.map((host) => shellOn(host, 'journalctl --no-pager -o cat')));
     expect([stdout, stderr, ...stored, JSON.stringify(parameters), ...logs].join()).not.toContain(secret);
   };
 

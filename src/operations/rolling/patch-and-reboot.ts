@@ -28,7 +28,9 @@ export const hookStopped: Step<RestartFacts> = {
       const argv = recordArgv(engine.run, member.name, [hookScript, await stoppedUnit(context), ...hook]);
       await runJob(context, 'hook', argv, checkBrokerDown);
       const output = await member.launcher.output(jobName(engine, 'hook', member.name));
-      for (const line of output.split('\n').slice(-10)) if (line.trim() !== '') context.note(line);
+      // dpkg redraws its progress on one line.
+      const lines = output.split('\n').map((line) => line.trimEnd().split('\r').at(-1) ?? '');
+      for (const line of lines.filter(Boolean).slice(-10)) context.note(line);
     }
     const changed = await checkPackages(context);
     if (changed !== undefined) context.warn(`the packages have changed despite the hold: ${changed}`);

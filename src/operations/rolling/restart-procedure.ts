@@ -5,6 +5,7 @@ import { type Engine, runClusterState } from '../engine/engine.js';
 import { nodeConditions, type Step, type Turn, turnRunner } from '../engine/node-turn.js';
 import type { NodeStatusInput, Procedure } from '../engine/procedure.js';
 import type { NodeStatus } from '../progress/status-text.js';
+import { forEachLimited } from '../steps/before-nodes.js';
 import { prepareMachine, readRecord } from '../steps/restart-record.js';
 import { awaitRejoin } from './health-gates.js';
 import { hookStopped, reboot } from './patch-and-reboot.js';
@@ -35,16 +36,12 @@ const hasWork = ({ plan }: Pick<Engine, 'plan'>): boolean => changesMachines(pla
 
 /** A machine that cannot hold its packages or take the file stops the run before the first node stops. */
 const prepareMachines = (engine: Engine): Promise<void> =>
-  runClusterState(engine, 'prepare-machines', async (timeout) => {
-    const outcomes = await Promise.allSettled(
-      engine.plan.nodes.map(async (node) => {
-        const member = memberNamed(engine, node.name);
-        if (member !== undefined && node.standing !== 'done') await prepareMachine(engine, member, node, timeout);
-      }),
-    );
-    const failure = outcomes.find((outcome) => outcome.status === 'rejected');
-    if (failure) throw failure.reason;
-  });
+  runClusterState(engine, 'prepare-machines', (timeout) =>
+    forEachLimited(engine.plan.nodes, engine.plan.options.parallelStage, async (node) => {
+      const member = memberNamed(engine, node.name);
+      if (member !== undefined && node.standing !== 'done') await prepareMachine(engine, member, node, timeout);
+    }),
+  );
 
 /** The turn of a restart, with the work on the machine before `start`. The reboot comes last, because it starts the broker. */
 function turnWithWork(options: RunOptions): Turn<RestartFacts> {

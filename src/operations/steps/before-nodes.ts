@@ -101,7 +101,7 @@ function nodesToUpgrade({ plan, members }: Engine): readonly { readonly member: 
 }
 
 /** Runs `work` with limited concurrency. Throws the first failure after all workers have ended. */
-async function forEachLimited<T>(
+export async function forEachLimited<T>(
   items: readonly T[],
   concurrency: number,
   work: (item: T) => Promise<void>,

@@ -53,7 +53,8 @@ const workOf = ({ hookStopped, put, reboot }: RunOptions): readonly MachineWork[
  * run needs no local file. Throws the errors of `readSettingsFile` and `runOnRecord`.
  */
 export async function prepareMachine(engine: Engine, member: Member, node: NodePlan, seconds: number): Promise<void> {
-  if ((await readRecord(engine, member)).isPrepared) return;
+  const { isPrepared, left } = await readRecord(engine, member);
+  if (isPrepared || left.length === 0) return;
   const { put, hookStopped } = engine.plan.options;
   const input = put === undefined ? '' : readSettingsFile(put, engine.plan.putStamp).content;
   const argv = [prepareScript, hookStopped === undefined ? '' : 'hold', node.settings?.path ?? ''] as const;

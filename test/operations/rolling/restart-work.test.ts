@@ -101,6 +101,16 @@ describe('a hook, a file and a reboot', () => {
     },
   );
 
+  it('repeat nothing if another machine takes over after the holds were released', async () => {
+    const scene = open(patch);
+    const cut = () => Object.assign(scene.first, { sshCut: true });
+    expect(await scene.use('run', { meanwhile: { release: cut } })).toMatchObject({ code: 75 });
+    scene.first.sshCut = false;
+    rmSync(scene.file);
+    expect(await scene.use('resume --take-over', {}, scene.other)).toMatchObject({ code: 0 });
+    expect(summaryOf(scene)).toEqual([done, done, done]);
+  });
+
   it('do not take a power failure during the hook for the reboot', async () => {
     const scene = open(patch);
     const fail = once(() => {

@@ -89,6 +89,7 @@ const prepare: Program = (_world, node, [, , hold], input) => {
 };
 
 const end: Program = (_world, node) => {
+  for (const name of ['prepared', 'new']) machineOf(node).notes.delete(name);
   if (machineOf(node).notes.delete('held')) node.disk.held = false;
   return {};
 };
