@@ -44,6 +44,7 @@ export const sweepFiles = [
   'hosts/examples.test.ts',
   'hosts/forget-offline.test.ts',
   'hosts/join-refusals.test.ts',
+  'hosts/keepalived.test.ts',
   'hosts/lifecycle.test.ts',
   'hosts/local-nodes.test.ts',
   'hosts/login-shell.test.ts',

@@ -7,6 +7,7 @@ import nginx from '../../src/commands/generate/nginx.js';
 import prometheus from '../../src/commands/generate/prometheus.js';
 import override from '../../src/commands/generate/systemd-override.js';
 import { type CliError, DataError } from '../../src/errors.js';
+import { alertRules } from '../../src/generate/alert-rules.js';
 import { run } from '../cli/world.js';
 import { clusterOf, listenersOf, three } from '../generate/clusters.js';
 import { instanceOf } from './fakes.js';
@@ -94,6 +95,38 @@ test('prometheus: reports nodes without the plugin, and fails with a hint if no 
   const error = await text(prometheus, metrics, none).catch((thrown: unknown) => thrown);
   expect(error).toBeInstanceOf(DataError);
   expect((error as CliError).hint).toContain('plugins enable --all-nodes rabbitmq_prometheus');
+});
+
+test('prometheus --alerts: follows the thresholds and skipped checks of the config file', () => {
+  const set = <T>(value: T) => ({ value, origin: 'test' });
+  const health = { memory: set([97]), 'queue-length': set([]), skip: set(['unacknowledged', 'alarms']) };
+  const rules = alertRules({ cluster: 'prod', job: 'mq', interval: 60_000, health });
+  expect(rules.match(/MemoryHigh(\n.*){4}/g)).toEqual([expect.stringMatching(/> 97\n.*severity: critical/s)]);
+  expect(rules).toContain('rate(rabbitmq_channels_opened_total{job="mq", cluster="prod"}[240s]) > 100\n');
+  expect(rules).not.toMatch(/queue|Alarm/);
+});
+
+const pair = { address: '10.0.0.100/24', interface: 'eth0', local: '10.0.0.11', peer: '10.0.0.12' };
+const keepalived = (options: object) =>
+  run(['generate', 'keepalived', ...Object.entries(options).map(([name, value]) => `--${name}=${value}`)]);
+
+test('keepalived: writes each option into its place', async () => {
+  const { stdout } = await keepalived({ ...pair, 'router-id': 7, service: 'nginx' });
+  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
+    /--quiet nginx".* interface eth0 virtual_router_id 7 .* unicast_src_ip 10.0.0.11 unicast_peer { 10.0.0.12 } virtual_ipaddress { 10.0.0.100\/24 }/,
+  );
+});
+
+test.each([
+  [{ address: pair.address }, 'missing options: --interface, --local, --peer'],
+  [{ ...pair, peer: '10.0.0.100' }, 'three different addresses'],
+  [{ ...pair, address: 'fd00::1/64' }, 'takes an IPv4 address'],
+  [{ ...pair, address: '10.0.0.100/33' }, 'takes an IPv4 address'],
+  [{ ...pair, interface: 'eth0\n}' }, 'takes a name'],
+  [{ ...pair, service: 'a" b' }, 'takes a unit'],
+  [{ ...pair, 'router-id': 256 }, 'from 1 to 255'],
+])('keepalived: refuses %j', async (options, reason) => {
+  expect(await keepalived(options)).toMatchObject({ code: 64, stdout: '', stderr: expect.stringContaining(reason) });
 });
 
 test('a node that is down is reported on stderr and in the file', async () => {

@@ -28,7 +28,7 @@ const story = words(`
   plugins_directories plugins_is_enabled plugins_list plugins_enable plugins_set shovel_status plugins_disable
   encode decode encrypt_conf_value decrypt_conf_value hash_password
   export_definitions import_definitions diff-definitions backup restore
-  generate_haproxy generate_nginx generate_systemd-override generate_client-uris
+  generate_haproxy generate_keepalived generate_nginx generate_systemd-override generate_client-uris
   check-config restart-node drain-node remove-node stop-cluster rolling-restart start-cluster on-node watch
   disable_auth_attempt_source_tracking enable_auth_attempt_source_tracking reset_node_auth_attempt_metrics reset_stats_db
   set_disk_free_limit set_log_level set_vm_memory_high_watermark deactivate_free_disk_space_monitoring

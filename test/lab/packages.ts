@@ -65,6 +65,13 @@ export function dnfToolPackages(suite: string, report: Report = reportToStderr):
   );
 }
 
+/** Returns HAProxy and keepalived, with their dependencies. */
+export function balancerPackages(suite: string, report: Report = reportToStderr): Promise<readonly string[]> {
+  return cachedPackages(suite, 'balancer', report, (base, directory) =>
+    download(base, debianRelease(suite), ['haproxy', 'keepalived'], directory),
+  );
+}
+
 /** Downloads packages of a suite, with the dependencies that the base system lacks. */
 async function download(base: BaseSystem, suite: string, names: readonly string[], directory: string): Promise<void> {
   const scratch = `${directory}.scratch`;

@@ -1,10 +1,11 @@
-import { isIP } from 'node:net';
+import { isIP, isIPv4 } from 'node:net';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { type BalancerProtocol, protocolNames } from '../../cluster/load-balancer.js';
 import { UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
 import { parseSize, plainVersion } from '../../quantities.js';
 import { accumulates, oneOf, option, parsedOption, parsePositiveInteger, rabbitctlOnly, withDefault } from './input.js';
+import { count } from './topology.js';
 
 type Ports = Readonly<Record<string, number>>;
 
@@ -70,6 +71,22 @@ function checked<D extends string | undefined>(
   const text = value === undefined ? description : `${description}; default ${value}`;
   return rabbitctlOnly(withDefault<string | undefined, D>(parsedOption(text, parse), value));
 }
+
+const ownAddress = (description: string) => checked(description, { test: isIPv4 }, 'an IPv4 address', undefined);
+
+export const keepalivedFlags = {
+  address: checked(
+    'the shared address, to which clients connect',
+    { test: (word) => isIPv4(word.replace(/\/([1-9]|[12]\d|3[0-2])$/, '')) },
+    'an IPv4 address, such as 10.0.0.100/24',
+    undefined,
+  ),
+  interface: checked('network interface of the address', /^\w[\w.-]{0,14}$/, 'a name such as eth0', undefined),
+  local: ownAddress('address of the machine that gets this file'),
+  peer: ownAddress('address of the other machine'),
+  'router-id': rabbitctlOnly(withDefault(count('VRRP id, the same on both machines; default 51', 255), 51)),
+  service: checked('systemd unit of the balancer', /^\w[\w.@-]*$/, 'a unit such as haproxy or nginx', 'haproxy'),
+};
 
 /** Older series import queues before the other nodes have joined, which leaves each queue with one replica. */
 const isSupported = (version: string): boolean =>

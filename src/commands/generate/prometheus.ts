@@ -13,11 +13,13 @@ const setting = (description: string, value: string) =>
 
 export default class GeneratePrometheus extends BaseCommand<typeof GeneratePrometheus> {
   static override readonly section = 'whole_cluster';
-  static override summary = 'Prints a Prometheus configuration that scrapes every node';
+  static override summary = 'Prints a Prometheus configuration that scrapes every node, or alert rules';
   static override needs: Needs = { via: 'cluster', tag: 'monitoring', lines: [httpTo('the nodes', 'monitoring')] };
   static override takesRetry = true;
   static override guide = 'docs/generate.md';
   static override flags = {
+    alerts: rabbitctlOnly(flag('print alert rules with the thresholds of health; asks no node')),
+    'queue-metrics': rabbitctlOnly(flag('add a job for the length of each queue, which the alerts need')),
     job: setting('name of the job', 'rabbitmq'),
     interval: duration('scrape interval: 30s, 1m; default 15s', 15_000),
     path: setting('metrics path: /metrics/per-object, /metrics/detailed', '/metrics'),
@@ -27,10 +29,14 @@ export default class GeneratePrometheus extends BaseCommand<typeof GenerateProme
   static override examples = [
     'rabbitctl -C prod generate prometheus > prometheus.yml',
     'rabbitctl -C prod generate prometheus --interval 30s --path /metrics/per-object',
+    'rabbitctl -C prod generate prometheus --alerts > rabbitmq-rules.yml',
   ];
 
   async run(): Promise<Result> {
-    return runPrometheus(this.context);
+    const { cluster, settings, flags } = this.context;
+    if (!flags.alerts) return runPrometheus(this.context);
+    const { alertRules } = await import('../../generate/alert-rules.js');
+    return fileResult(alertRules({ ...flags, cluster: cluster.name, health: settings.health }));
   }
 }
 
@@ -42,6 +48,7 @@ interface PrometheusContext {
     readonly interval: number;
     readonly path: string;
     readonly tls: boolean;
+    readonly 'queue-metrics': boolean;
     readonly 'ca-file': string | undefined;
   };
   note(line: string): void;
@@ -50,7 +57,7 @@ interface PrometheusContext {
 /** Generates the Prometheus configuration for the current cluster. Lists nodes without metrics on stderr. */
 async function runPrometheus({ cluster, flags, note }: PrometheusContext): Promise<Result> {
   const topology = await clusterServices(cluster);
-  const text = prometheus(topology, { ...flags, caFile: flags['ca-file'] });
+  const text = prometheus(topology, { ...flags, caFile: flags['ca-file'], queueMetrics: flags['queue-metrics'] });
   const omitted = nodesWithoutMetrics(topology, flags.tls);
   if (omitted.length > 0) note(`Omitted nodes without a Prometheus listener: ${omitted.join(', ')}`);
   for (const line of describeDownNodes([selectMetricsService(topology, flags.tls)], 'now')) note(line);
@@ -66,6 +73,7 @@ export interface PrometheusOptions {
   readonly tls: boolean;
   /** Path on the Prometheus server. */
   readonly caFile: string | undefined;
+  readonly queueMetrics?: boolean;
 }
 
 /**
@@ -76,10 +84,9 @@ export function prometheus(topology: ClusterServices, options: PrometheusOptions
   const { job, interval, path, caFile } = options;
   const service = selectMetricsService(topology, options.tls);
   const isTls = service.protocol === 'prometheus-tls';
-  const lines = [
-    ['scrape_configs:'],
-    [`  - job_name: ${quoted(job)}`],
-    [`    scrape_interval: ${formatInterval(interval)}`, `    metrics_path: ${quoted(path)}`],
+  const jobLines = (name: string, metricsPath: string) => [
+    [`  - job_name: ${quoted(name)}`],
+    [`    scrape_interval: ${formatInterval(interval)}`, `    metrics_path: ${quoted(metricsPath)}`],
     [`    scheme: ${isTls ? 'https' : 'http'}`],
     isTls && caFile !== undefined ? ['    tls_config:', `      ca_file: ${quoted(caFile)}`] : [],
     ['    static_configs:'],
@@ -88,8 +95,17 @@ export function prometheus(topology: ClusterServices, options: PrometheusOptions
       `        labels: { cluster: ${quoted(topology.cluster)}, node: ${quoted(server.node)} }`,
     ]),
   ];
+  const queueJob = [...jobLines(`${job}-queues`, '/metrics/detailed'), queueJobLines];
+  const lines = [['scrape_configs:'], ...jobLines(job, path), ...(options.queueMetrics ? queueJob : [])];
   return `${headerComment('prometheus', topology, [service])}${lines.flat().join('\n')}\n`;
 }
+
+/** The dashboards join on rabbitmq_identity_info, so this job drops its copy of that series. */
+const queueJobLines = [
+  '    params: { family: [queue_coarse_metrics] }',
+  '    metric_relabel_configs:',
+  '      - { source_labels: [__name__], regex: "rabbitmq_detailed_queue_messages.*", action: keep }',
+];
 
 /** Returns the nodes that have no target because their plugin is disabled. */
 function nodesWithoutMetrics(topology: ClusterServices, tls: boolean): readonly string[] {

@@ -160,6 +160,7 @@ export const reportAnswers: Answers = {
   ...each(named('value', erlangValue), 'decode decrypt_conf_value eval eval_file exec'),
   ...each(plainText, 'report maybe_stuck completion'),
   ...each(plainText, 'generate:haproxy generate:nginx generate:prometheus generate:systemd-override'),
+  'generate:keepalived': plainText,
   'generate:kubernetes': plainText,
   'generate:compose': single('json', { directory: text, files: texts, nodes: texts }),
   'generate:client-uris': single('json', { uris: texts, addresses: texts }),
