@@ -21,6 +21,8 @@ export interface MirroringPolicy {
   readonly convertible: readonly string[];
   /** Its other classic queues. */
   readonly staying: readonly string[];
+  /** Those of `staying` that are not durable. */
+  readonly nonDurable: readonly string[];
   /** The quorum queues and streams that would get its other keys if only the ha-* keys were removed. */
   readonly gaining: readonly string[];
   /** The lower policies with keys for exchanges, which it may hide from them. */
@@ -68,7 +70,8 @@ function analyse(policies: readonly FullPolicy[], queues: readonly Queue[], vers
     const certain = candidates.find(({ pattern }) => patternMatches(pattern, name) === true);
     const winners = candidates.filter(({ priority }) => priority >= (certain?.priority ?? -Infinity));
     const role = type !== 'classic' ? 'gaining' : reasonToStay(queue) === undefined ? 'convertible' : 'staying';
-    return { name, role, winners: winners.map((policy) => policy.name), hasRival: candidates.length > 1 };
+    const isLostInRestart = queue.durable === false && queue.exclusive !== true;
+    return { name, role, isLostInRestart, winners: winners.map((policy) => policy.name), hasRival: candidates.length > 1 };
   });
   return policies.filter(mirrors).map((policy) => {
     const users = judged.filter(({ winners }) => winners.includes(policy.name));
@@ -81,6 +84,7 @@ function analyse(policies: readonly FullPolicy[], queues: readonly Queue[], vers
     return {
       hidden: hidesFromExchanges ? lower.map(({ name }) => name) : [],
       ...{ policy, convertible: named('convertible'), staying: named('staying'), gaining: named('gaining') },
+      nonDurable: users.filter(({ isLostInRestart }) => isLostInRestart).map(({ name }) => name),
       replacements: withoutMirroring(policy, policies, hidesOthers),
     };
   });

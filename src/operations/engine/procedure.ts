@@ -106,6 +106,8 @@ export interface PlanResult {
   readonly verdicts: readonly Verdict[];
   /** The plan that a trial can try today, if it is not `plan`. */
   readonly firstHop?: Plan;
+  /** Steps without a return precede the trial of the run, so one more trial comes before the question. */
+  readonly triesFirst?: boolean;
 }
 
 export interface Rollback {

@@ -3,7 +3,7 @@ import { getGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { memberNames } from '../../cluster/discovery.js';
-import { type LockRecord, lockParameter, lockRecordOf, parametersOf } from '../../cluster/runs/lock-record.js';
+import { isDeadHere, type LockRecord, lockParameter, lockRecordOf, parametersOf } from '../../cluster/runs/lock-record.js';
 import { isUpgrade, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError, Unavailable } from '../../errors.js';
@@ -48,14 +48,21 @@ export async function readClusterLock(cluster: Cluster, kind: RunKind): Promise<
 }
 
 /**
- * Returns the lock that keeps a new run out, if any. Between its steps, an upgrade in several hops keeps out only other
- * upgrades: the remedy for a blocked hop may be a restart or a migration. Throws like `readClusterLock`.
+ * Returns the lock that keeps a new run out, if any. While it is paused between its steps, an upgrade in several hops
+ * keeps out only other upgrades: the remedy for a blocked hop may be a restart or a migration. Throws like `readClusterLock`.
  */
 export async function readBlockingLock(cluster: Cluster, { kind }: RunOptions): Promise<LockRecord | undefined> {
   const { held } = await readClusterLock(cluster, kind);
   if (held !== undefined) return held;
   if (kind === 'upgrade-via') return (await readClusterLock(cluster, 'upgrade')).held;
-  return isUpgrade(kind) ? (await readClusterLock(cluster, 'upgrade-via')).held : undefined;
+  if (kind === 'start-cluster') return undefined;
+  try {
+    const { held: way } = await readClusterLock(cluster, 'upgrade-via');
+    return way && (isUpgrade(kind) || !(way.paused || isDeadHere(way))) ? way : undefined;
+  } catch (error) {
+    if (!mayBeStopped(kind) || !mayBeUnreachable(error)) throw error;
+    return undefined;
+  }
 }
 
 /** During an outage the machines have the current lock. Their files do not count if the cluster has no such run. */

@@ -19,7 +19,7 @@ import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { compareDefinitions, objectText } from '../../cluster/definitions/differences.js';
 import { fetchDefinitions } from '../../cluster/definitions/read-definitions.js';
-import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
+import { runParameters } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import type { RepairOptions, RunOptions } from '../../cluster/runs/run-options.js';
 import { Defect } from '../../errors.js';
@@ -143,7 +143,7 @@ const changesOf =
   };
 
 async function definitionChanges({ name, node }: Member, cluster: Cluster): Promise<readonly string[]> {
-  const options = { without: new Set([lockParameter, planParameter]) };
+  const options = { without: runParameters };
   const [kept, lost] = await Promise.all([
     fetchDefinitions(cluster.api, cluster.name, {}, options),
     fetchDefinitions(node.api, name, {}, options),

@@ -25,7 +25,10 @@ import { runPlan } from './start-run.js';
 export async function startPart(whole: Engine, part: NewPart): Promise<RunResult> {
   const { cluster, options } = part;
   const runNodes = await openRunNodes(cluster, options);
-  const planned = await planWhenSettled(whole, part, () => procedureOf(options.kind).plan(cluster, runNodes, options));
+  const planned = await planWhenSettled(whole, part, async () => {
+    const found = await procedureOf(options.kind).plan(cluster, runNodes, options);
+    return { ...found, verdicts: [...found.verdicts, ...(part.compare?.(found.plan) ?? [])] };
+  });
   const { plan, verdicts } = planned;
   const blockers = blockersIn(verdicts).length;
   if (blockers > 0) {

@@ -47,14 +47,13 @@ export async function startRun(console: RunConsole, options: RunOptions): Promis
     const verdicts = [...earlier, ...found];
     const run = newRunId(clock.now());
     const early = earlyResult(plan, verdicts);
-    if (early?.outcome === 'blocked' && options.trial === true) {
-      // This run never reaches the state `trial`, and the plan should show every blocker.
-      const tried = await withTrial(console, runNodes, { ...planned, verdicts });
-      return endWithoutRunning(console, run, tried.plan, tried.verdicts, earlyResult(plan, tried.verdicts) ?? early);
-    }
-    if (early !== undefined) return endWithoutRunning(console, run, plan, verdicts, early);
-    const shown = await withTrialWarnings(console, runNodes, { ...planned, verdicts });
-    console.print(`${planText(plan, shown.verdicts)}\n`);
+    // A blocked run never reaches the state `trial`, and its plan should show every blocker.
+    const triesNow = options.trial === true && (early === undefined ? planned.triesFirst : early.outcome === 'blocked');
+    if (early !== undefined && !triesNow) return endWithoutRunning(console, run, plan, verdicts, early);
+    const shown = await (triesNow ? withTrial : withTrialWarnings)(console, runNodes, { ...planned, verdicts });
+    const blocked = earlyResult(plan, shown.verdicts);
+    if (blocked !== undefined) return endWithoutRunning(console, run, shown.plan, shown.verdicts, blocked);
+    console.print(`${planText(shown.plan, shown.verdicts)}\n`);
     if (!(await console.confirm(runTextsOf(options.kind).question(plan))))
       return endWithoutRunning(console, run, plan, [], declined);
     const chosen = console.person ? await procedure.choose?.(plan, (question) => console.confirm(question)) : undefined;

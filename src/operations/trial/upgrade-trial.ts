@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { exportDefinitions } from '../../api/definitions.js';
-import { parseJson } from '../../api/json.js';
+import { parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
 import { errorWithHint } from '../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
@@ -107,11 +107,20 @@ async function readSteps({ cluster, plan, signal }: TrialScope) {
     for await (const chunk of exportDefinitions(cluster.api, undefined, { deadline, signal })) chunks.push(chunk);
     const text = Buffer.concat(chunks).toString();
     verifyDefinitionsText(text, `the export of ${cluster.name}`);
-    return { steps: definitionSteps(asRecord(parseJson(withoutLock(text), true))), findings: [] };
+    const definitions = asRecord(parseJson(withoutLock(text), true));
+    const tried = plan.options.migrateQueues ? withoutMirroringPolicies(definitions) : definitions;
+    return { steps: definitionSteps(tried), findings: [] };
   } catch (error) {
     if (!(error instanceof CliError) || signal.aborted) throw error;
     return { steps: [], findings: unchecked('the definitions', error) };
   }
+}
+
+/** `--migrate-queues` replaces these policies before RabbitMQ 4 could refuse them. Operator policies are parameters. */
+function withoutMirroringPolicies(definitions: Readonly<Record<string, unknown>>) {
+  const without = (objects: unknown) =>
+    Array.isArray(objects) ? objects.filter((object) => !printJson(object).includes('"ha-mode"')) : objects;
+  return { ...definitions, policies: without(definitions.policies), parameters: without(definitions.parameters) };
 }
 
 /** A failure of the trial itself says nothing about the new version, so it does not block. */

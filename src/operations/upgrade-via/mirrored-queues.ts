@@ -17,6 +17,7 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { duration } from '../../format/time-text.js';
 import { parseMigration, readMigrations } from '../migrate-queues/plan/record.js';
 import { planRun } from '../migrate-queues/run-plan.js';
+import type { Plan } from '../records/plan.js';
 import type { MigrationStep, PoliciesStep, WayStep } from '../records/way.js';
 import { migrationOptions, withVersion } from './part-runs.js';
 
@@ -64,7 +65,7 @@ export async function planMirroredQueues(
       ...migrations.map(({ step }) => step),
       policiesStep(policies, from),
     ],
-    verdicts: [...migrations.flatMap(({ verdicts }) => verdicts), ...policies.flatMap(routingBlocker)],
+    verdicts: [...migrations.flatMap(({ verdicts }) => verdicts), ...policies.flatMap(routingBlocker), ...policies.flatMap(lossWarning)],
     covers,
   };
 }
@@ -113,6 +114,21 @@ function policiesStep(policies: readonly MirroringPolicy[], from: string): Polic
   ]);
   const names = policies.map(({ kind, vhost, policy }) => ({ kind, vhost, name: policy.name }));
   return { state: 'policies', from, policies: names, details };
+}
+
+/** The check `unreplicated` does not name these queues today, because they still have mirrors. */
+function lossWarning({ vhost, nonDurable }: MirroringPolicy): readonly Verdict[] {
+  if (nonDurable.length === 0) return [];
+  const message = `non-durable queues lose their mirrors, and the next hop deletes them with their messages: ${joinNames(nonDurable.map((name) => queueName(vhost, name)))}`;
+  return [{ check, level: 'warning', message }];
+}
+
+/** The operator has confirmed an outage. One that is twice as long, and a minute longer, needs a new confirmation. */
+export function longerOutage({ vhost, outageSeconds: confirmed = 0 }: MigrationStep, plan: Plan): readonly Verdict[] {
+  const { predictedSeconds: now = 0 } = parseMigration(plan.task);
+  if (now <= Math.max(2 * confirmed, confirmed + 60)) return [];
+  const message = `the backlog has grown: the outage would last about ${duration(now)}, and the plan said ${duration(confirmed)}\nLet the backlog shrink, or confirm this migration by itself: ${commandToType('migrate-queues run', [], { vhost })}`;
+  return [{ check, level: 'blocker', message }];
 }
 
 /** Only the operator can tell whether the exchanges may get another policy. */

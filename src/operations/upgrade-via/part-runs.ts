@@ -1,4 +1,5 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster, NodeVersion } from '../../cluster/cluster.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -7,6 +8,7 @@ import type { Engine } from '../engine/engine.js';
 import type { Abort } from '../engine/procedure.js';
 import { defaultOperationFlags, runOptionsOf } from '../options/operation-flags.js';
 import type { RunResult } from '../records/event.js';
+import type { Plan } from '../records/plan.js';
 import type { Hop } from '../records/way.js';
 
 /** What the runner does for the hops and migrations of a way. `whole` is the engine of the way. */
@@ -24,6 +26,8 @@ export interface NewPart {
   /** The state of the way, and the seconds for which it waits for blockers to pass. */
   readonly state: ClusterState;
   readonly timeout: number;
+  /** Compares the plan of the part with what the operator has confirmed. */
+  readonly compare?: (plan: Plan) => readonly Verdict[];
 }
 
 /** The options of a hop's run. Only the last hop may leave feature flags off. */

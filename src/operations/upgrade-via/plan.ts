@@ -38,10 +38,12 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
   const flagsFirst = flagsStep(today, hops[0], options);
   const later = (survey: Survey): Survey => ({ ...survey, isGoneByThen: mirroring.covers });
 
-  const firstHop = await makePlan(cluster, members, first.options, { checks: firstHopChecks(flagsFirst) });
+  const convertsFirst = hops[0] === intoFour && mirroring.steps.length > 0;
+  const checks = firstHopChecks(flagsFirst, convertsFirst);
+  const firstHop = await makePlan(cluster, members, first.options, { checks });
   const ofHops = forecasts.map(async (forecast, index) => {
-    const checks = index === 0 ? { declarations } : laterHopChecks;
-    const found = await preflight(later(forecast.survey), forecast.options, checks);
+    const own = index === 0 ? { declarations } : laterHopChecks;
+    const found = await preflight(later(forecast.survey), forecast.options, own);
     return [...(index === 0 ? firstHop.verdicts : []), ...found, ...erlangJump(forecast)].map((verdict) =>
       hops.length > 1 && hopChecks.has(verdict.check) && !verdict.unchecked
         ? { ...verdict, message: `for ${hops[index]?.to}, ${verdict.message}` }
@@ -71,7 +73,8 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
       details: steps.flatMap(stepLines),
     },
   };
-  return { plan, verdicts: withoutContradiction(verdicts), firstHop: firstHop.plan };
+  const triesFirst = convertsFirst || flagsFirst?.flags.includes('khepri_db') === true;
+  return { plan, verdicts: withoutContradiction(verdicts), firstHop: firstHop.plan, triesFirst };
 }
 
 const isBefore = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
@@ -132,11 +135,12 @@ function flagsStep(today: Survey, hop: Hop | undefined, options: RunOptions): Fl
 }
 
 /** The checks of an ordinary upgrade, without those that `planWay` runs for the whole way. */
-function firstHopChecks(flagsFirst: FlagsStep | undefined): Readonly<Record<string, Check>> {
+function firstHopChecks(flagsFirst: FlagsStep | undefined, convertsFirst: boolean): Readonly<Record<string, Check>> {
   const { declarations: _, 'deprecated-features': __, 'ram-nodes': ___, ...checks } = rollingUpgradeChecks;
   const isPlanned = (name = '') => name === 'khepri_db' || flagsFirst?.flags.includes(name);
+  const { mirrors: _mirrors, 'mirror-sync': _sync, ...withoutMirrors } = checks;
   return {
-    ...checks,
+    ...(convertsFirst ? withoutMirrors : checks),
     flags: (survey, options) =>
       flags({ ...survey, flags: survey.flags?.filter(({ name }) => !isPlanned(name)) }, options),
   };

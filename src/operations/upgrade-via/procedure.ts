@@ -11,11 +11,12 @@ import { waitUntil } from '../engine/wait-until.js';
 import { readClusterLock } from '../lock/read-lock.js';
 import { lockedBy } from '../lock/run-lock.js';
 import type { RunResult } from '../records/event.js';
+import type { Plan } from '../records/plan.js';
 import { type PoliciesStep, stepTitle, type WayStep } from '../records/way.js';
 import { enableFlags } from '../steps/after-nodes.js';
 import { saveInitialDefinitions } from '../steps/before-nodes.js';
 import { runToolOrThrow } from '../steps/node-tool.js';
-import { routingBlocker } from './mirrored-queues.js';
+import { longerOutage, routingBlocker } from './mirrored-queues.js';
 import { hopOptions, migrationOptions, type PartRuns, withVersion } from './part-runs.js';
 import { planWay } from './plan.js';
 import { isStepDone, lowestVersion, remainingPolicies, wayProgress } from './progress.js';
@@ -50,7 +51,8 @@ async function takeSteps(engine: Engine, runner: PartRuns): Promise<ClosingWords
           : migrationOptions(options, step.vhost);
       const partOptions: RunOptions = { ...own, partOf: { run: engine.run, step: number } };
       const cluster = withVersion(engine.cluster);
-      const start = () => runner.startPart(engine, { cluster, options: partOptions, state: step.state, timeout });
+      const compare = (plan: Plan) => (step.state === 'migrate' ? longerOutage(step, plan) : []);
+      const start = () => runner.startPart(engine, { cluster, options: partOptions, state: step.state, timeout, compare });
       const resumed =
         held?.partOf?.step === number && (await runner.resumePart(engine, held, cluster).catch(asPause(step)));
       const result = resumed && resumed.outcome !== 'aborted' ? resumed : await start().catch(asPause(step));

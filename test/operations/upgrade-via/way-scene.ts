@@ -56,7 +56,7 @@ export const versionsIn = ({ world }: Scene): readonly string[] => [...new Set(w
 export const simulatedMigration: ClusterProcedure = {
   plan: async (cluster, { members }, options) => {
     const queues = current?.queues.filter(({ type }) => type === 'classic') ?? [];
-    const task = JSON.stringify({ vhost: '/', queues, predictedSeconds: 12 });
+    const task = JSON.stringify({ vhost: '/', queues, predictedSeconds: 12 * queues.length });
     const plan = { cluster: cluster.name, options, nodes: [], members: members.map(({ name }) => name), task };
     return { plan: { ...plan, toDo: queues.length > 0 ? ['replace'] : [] }, verdicts: [] };
   },

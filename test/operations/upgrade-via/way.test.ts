@@ -190,6 +190,16 @@ describe('a run', () => {
     ]);
   });
 
+  it('pauses before an outage that has grown far beyond the confirmed one', async () => {
+    const scene = open(wayFrom('3.12.13-1', { migrateQueues: true, canary: 1 }));
+    addMirroredQueue(scene);
+    expect((await scene.use('run')).code).toBe(75);
+    for (let more = 0; more < 9; more++) addMirroredQueue(scene, `orders${more}`);
+    expect((await scene.use('resume')).code).toBe(75);
+    expect(JSON.stringify(recordedRuns(scene.one.stateDirectory))).toContain('the backlog has grown');
+    expect(milestones(scene).join()).not.toContain('converted');
+  });
+
   it('keeps a policy that mirrors a new queue, and converts that queue on resume', async () => {
     const scene = openMirrored('3.13.7-1');
     expect((await scene.use('run', { meanwhile: { policies: () => addMirroredQueue(scene, 'orders-2') } })).code).toBe(
