@@ -1,11 +1,13 @@
 import { commandToType } from '../advice.js';
+import type { Queue } from '../api/queues.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { type DeliveryLimit, findDeliveryLimit } from '../cluster/definitions/quorum/delivery-limit.js';
 import { CheckFailed, CliError, DataError, Unavailable, UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
+import { withoutDeliveryCounts, withoutHeaders } from './added-headers.js';
+import { countQueue } from './count-queue.js';
 import { DumpFile } from './dump-file.js';
 import { findQueue } from './find-queue.js';
-import type { Message } from './message.js';
 import { formatLine, maxBodyBytes, type Origin } from './message-line.js';
 import { openAmqp } from './open.js';
 import { type Chunk, QueueReader, readStream } from './read-queue.js';
@@ -66,13 +68,12 @@ export class Dump {
       const reader = new QueueReader(session, queue, signal);
       let isClosed: boolean;
       try {
-        const isSingle = definition.arguments?.['x-single-active-consumer'] === true;
-        yield* this.#copy(await this.#chunks(session, reader, definition.auto_delete === true, isSingle), reader, file);
+        yield* this.#copy(await this.#chunks(session, reader, definition), reader, file);
       } finally {
         // If this fails, the broker returns the messages itself, and the close reports the failure.
         await reader.giveBack().catch(() => undefined);
         isClosed = await session.close();
-        if (this.#atLimit > 0 && !this.#request.removes && this.#deliveryLimit?.countsNacks)
+        if (this.#atLimit > 0 && this.#deliveryLimit?.countsNacks)
           note(
             `Warning: this dump took ${counted(this.#atLimit, 'message')} past the delivery limit. The queue drops or dead-letters them.`,
           );
@@ -98,9 +99,10 @@ export class Dump {
     const found = await findDeliveryLimit(this.#context.cluster, vhost, queue);
     if (found instanceof CliError) throw found;
     this.#deliveryLimit = found;
-    if (removes || !found?.countsNacks) return;
+    // With --remove, only a failure returns messages. Under a low limit, that can cost a whole batch.
+    if (found === undefined || (removes ? found.limit >= 3 : !found.countsNacks)) return;
     const question = [
-      `A dump that keeps the messages counts against the delivery limit of queue "${queue}", which is ${found.limit}.`,
+      `A dump that ${removes ? 'fails' : 'keeps the messages'} counts against the delivery limit of queue "${queue}", which is ${found.limit}.`,
       'The queue drops or dead-letters a message that passes the limit.',
       `To look without counting: ${commandToType('peek', [queue, '1'], { vhost })}`,
       'Dump the queue?',
@@ -108,11 +110,12 @@ export class Dump {
     if (!(await this.#context.confirm(question.join('\n')))) throw new UsageError('not confirmed, so nothing was read');
   }
 
-  async #chunks(session: AmqpSession, reader: QueueReader, isAutoDelete: boolean, hasSingleConsumer: boolean) {
-    const { queue, offset: from, limit = Number.POSITIVE_INFINITY } = this.#request;
-    const { signal, note } = this.#context;
+  async #chunks(session: AmqpSession, reader: QueueReader, definition: Queue) {
+    const { vhost, queue, offset: from, limit = Number.POSITIVE_INFINITY } = this.#request;
+    const { cluster, signal, note } = this.#context;
     if (this.#type === 'stream') return readStream(session, queue, { from, limit, signal });
-    const { ready, consumers } = await session.count(queue);
+    const { ready, consumers } = await countQueue(session, cluster, vhost, { ...definition, name: queue });
+    const hasSingleConsumer = definition.arguments?.['x-single-active-consumer'] === true;
     if (hasSingleConsumer && consumers > 0 && this.#type === 'quorum')
       throw new CheckFailed(`quorum queue "${queue}" delivers only to its single active consumer`, {
         hint: 'Stop its consumers first.',
@@ -122,7 +125,7 @@ export class Dump {
         `Warning: queue "${queue}" has ${counted(consumers, 'consumer')}. The dump lacks the messages that they take or hold.`,
       );
     // An auto-delete queue vanishes when its last consumer leaves, and a second single consumer gets nothing.
-    const polls = this.#type !== 'quorum' && (isAutoDelete || hasSingleConsumer);
+    const polls = this.#type !== 'quorum' && (definition.auto_delete === true || hasSingleConsumer);
     return reader.read(Math.min(ready, limit), { polls });
   }
 
@@ -145,6 +148,7 @@ export class Dump {
       await file.sync();
       reader.remove();
       this.removed = this.written;
+      this.#atLimit = 0;
     }
     await file?.sync();
   }
@@ -165,7 +169,7 @@ export class Dump {
     }
     const headers = delivery.properties.headers;
     if (this.#type === 'stream')
-      return formatLine(without(delivery, ['x-stream-offset']), {
+      return formatLine(withoutHeaders(delivery, ['x-stream-offset']), {
         vhost,
         queue,
         offset: Number(headers?.['x-stream-offset']),
@@ -175,7 +179,7 @@ export class Dump {
     // A first delivery has no count, so a header of that name is the publisher's.
     const deliveryCount = delivery.redelivered ? Number(headers?.['x-delivery-count'] ?? 0) : 0;
     if (deliveryCount >= (this.#deliveryLimit?.limit ?? Number.POSITIVE_INFINITY)) this.#atLimit++;
-    return formatLine(without(delivery, ['x-delivery-count', 'x-acquired-count']), { ...origin, deliveryCount });
+    return formatLine(withoutDeliveryCounts(delivery), { ...origin, deliveryCount });
   }
 
   #whereabouts(): string {
@@ -185,12 +189,4 @@ export class Dump {
     if (this.removed === 0) return `${has}. None was removed.`;
     return `${has}: keep it. Up to ${this.removed} of them were removed, and all other messages are still in the queue.`;
   }
-}
-
-/** Drops the headers that the queue adds to a delivery: they are not part of the message. */
-function without(message: Message, names: readonly string[]): Message {
-  const { headers = {}, ...others } = message.properties;
-  if (!names.some((name) => name in headers)) return message;
-  const kept = Object.entries(headers).filter(([name]) => !names.includes(name));
-  return { ...message, properties: kept.length === 0 ? others : { ...others, headers: Object.fromEntries(kept) } };
 }

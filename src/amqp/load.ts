@@ -11,6 +11,7 @@ import { fileError } from '../file-error.js';
 import { counted } from '../format/prose.js';
 import { decodeChunks } from '../text-input.js';
 import { Confirms } from './confirms.js';
+import { countQueue } from './count-queue.js';
 import { findQueue } from './find-queue.js';
 import type { Message } from './message.js';
 import { parseLine } from './message-line.js';
@@ -50,9 +51,10 @@ const maxLineLength = 260 * 2 ** 20;
 export async function loadMessages(request: LoadRequest, context: LoadContext): Promise<number> {
   const { vhost, target, amqpUrl: url } = request;
   const { cluster, signal, note } = context;
-  const room = await checkTarget(request, cluster);
+  const limited = await checkTarget(request, cluster);
   const user = await getCurrentUser(cluster.api);
   const session = await openAmqp(cluster, { vhost, url, signal, name: 'rabbitctl (load-messages)', warn: note });
+  const room = limited && { known: limited.room, count: () => countQueue(session, cluster, vhost, limited.queue) };
   const publishTo = (exchange: string) => publishLines(request, { session, exchange, room, user, signal });
   try {
     return await ('queue' in target
@@ -63,13 +65,12 @@ export async function loadMessages(request: LoadRequest, context: LoadContext): 
   }
 }
 
-async function checkTarget(
-  { vhost, target, allowsOverflow }: LoadRequest,
-  cluster: Cluster,
-): Promise<Room | undefined> {
+/** Returns the target if it is a queue that can overflow. Throws DataError if the target does not exist. */
+async function checkTarget({ vhost, target, allowsOverflow }: LoadRequest, cluster: Cluster) {
   if ('queue' in target) {
     const queue = await findQueue(cluster, vhost, target.queue);
-    return allowsOverflow ? undefined : Room.of(queue, await policyInForce(cluster, vhost, queue));
+    const room = allowsOverflow ? undefined : Room.of(queue, await policyInForce(cluster, vhost, queue));
+    return room && { queue, room };
   }
   await mapNotFound(
     getExchange(cluster.api, vhost, target.exchange || 'amq.default'),
@@ -115,13 +116,13 @@ async function withEntrance<T>(
 interface Publishing {
   readonly session: AmqpSession;
   readonly exchange: string;
-  readonly room: Room | undefined;
+  readonly room: { readonly known: Room; count(): Promise<{ readonly ready: number }> } | undefined;
   readonly user: CurrentUser;
   readonly signal: AbortSignal;
 }
 
 async function publishLines(request: LoadRequest, { session, exchange, room, user, signal }: Publishing) {
-  const { source, input, fromLine, target } = request;
+  const { source, input, fromLine } = request;
   const confirms = new Confirms(session, signal, request.timeout);
   // A pipe may stay silent for long.
   if (input instanceof Readable) addAbortSignal(confirms.stopped, input);
@@ -133,9 +134,9 @@ async function publishLines(request: LoadRequest, { session, exchange, room, use
       for (const text of texts) {
         if (line >= fromLine && /\S/.test(text)) {
           const message = { ...acceptLine(text, request, user), exchange };
-          if (room !== undefined && !room.take(message.body.length) && 'queue' in target) {
+          if (room !== undefined && !room.known.take(message.body.length)) {
             await confirms.awaitAll();
-            room.recount((await session.count(target.queue)).ready, message.body.length);
+            room.known.recount((await room.count()).ready, message.body.length);
           }
           if (!confirms.hasRoomFor(text.length)) await confirms.awaitRoomFor(text.length);
           confirms.publish(message, line, text.length);

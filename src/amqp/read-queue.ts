@@ -90,7 +90,7 @@ export class QueueReader {
       while (inbox.received < end && emptyAnswers < 4) {
         if (inbox.isFull || inbox.size >= chunkSize) yield { deliveries: inbox.take(), endsBatch: false };
         if (await inbox.fill(Math.min(end, inbox.received - inbox.size + chunkSize))) [idle, emptyAnswers] = [0, 0];
-        else if ((await session.count(this.#queue)).ready === 0) emptyAnswers++;
+        else if (await this.#isEmpty()) emptyAnswers++;
         else if (++idle * idleAfter >= stalledAfter) throw stalled(this.#queue);
       }
       isAbandoned = false;
@@ -99,6 +99,12 @@ export class QueueReader {
       if (session.failure === undefined) await cancel();
     }
     inbox.check();
+  }
+
+  /** The reader is a consumer itself. An answer without one comes from a quorum queue whose leader is gone or slow. */
+  async #isEmpty(): Promise<boolean> {
+    const { ready, consumers } = await this.#session.count(this.#queue);
+    return ready === 0 && consumers > 0;
   }
 }
 

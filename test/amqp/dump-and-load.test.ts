@@ -2,17 +2,20 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it, vi } from 'vitest';
+import { countQueue } from '../../src/amqp/count-queue.js';
 import { DumpFile } from '../../src/amqp/dump-file.js';
 import type { Message } from '../../src/amqp/message.js';
 import { chooseEndpoint, openAmqp, parseAmqpUrl } from '../../src/amqp/open.js';
 import { Room } from '../../src/amqp/room.js';
 import type { AmqpSession, Delivery, PublishOutcome } from '../../src/amqp/session.js';
+import type { ManagementApi } from '../../src/api/management-api.js';
 import dumpMessages from '../../src/commands/dump-messages.js';
 import loadMessages from '../../src/commands/load-messages.js';
 import { FileError } from '../../src/errors.js';
 import { administrator, runCommand } from '../commands/fakes.js';
 
 vi.mock('../../src/amqp/open.js', async (original) => ({ ...(await original<object>()), openAmqp: vi.fn() }));
+vi.mock('node:timers/promises', () => ({ setTimeout: async () => {} }));
 
 let steps: string[];
 let file: string;
@@ -77,6 +80,20 @@ it('dump-messages ends when other consumers have emptied the queue', async () =>
     },
   });
   expect(await remove()).toMatchObject({ error: undefined, notes: [expect.stringContaining('has 1 consumer')] });
+});
+
+it('does not take the zeros of a quorum queue without a leader for its count', async () => {
+  const count = (answers: number[], overHttp: object) =>
+    countQueue(
+      { count: async () => ({ ready: answers.shift() ?? 0, consumers: 0 }) } as unknown as AmqpSession,
+      { api: { request: async () => overHttp } as unknown as ManagementApi },
+      '/',
+      { name: 'q', type: 'quorum' },
+    );
+  expect(await count([0, 7], { state: 'running' })).toMatchObject({ ready: 7 });
+  expect(await count([0, 0, 0, 0, 7], { state: 'running', messages_ready: 5 })).toMatchObject({ ready: 7 });
+  expect(await count([], { state: 'running', messages_ready: 0 })).toMatchObject({ ready: 0 });
+  await expect(count([], { state: 'minority' })).rejects.toThrow('does not report its messages');
 });
 
 it('load-messages names the first refused line, even if its answer comes after a later error', async () => {

@@ -71,7 +71,13 @@ function analyse(policies: readonly FullPolicy[], queues: readonly Queue[], vers
     const winners = candidates.filter(({ priority }) => priority >= (certain?.priority ?? -Infinity));
     const role = type !== 'classic' ? 'gaining' : reasonToStay(queue) === undefined ? 'convertible' : 'staying';
     const isLostInRestart = queue.durable === false && queue.exclusive !== true;
-    return { name, role, isLostInRestart, winners: winners.map((policy) => policy.name), hasRival: candidates.length > 1 };
+    return {
+      name,
+      role,
+      isLostInRestart,
+      winners: winners.map((policy) => policy.name),
+      hasRival: candidates.length > 1,
+    };
   });
   return policies.filter(mirrors).map((policy) => {
     const users = judged.filter(({ winners }) => winners.includes(policy.name));

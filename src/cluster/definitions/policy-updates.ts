@@ -163,12 +163,13 @@ async function warnOfReach(
   version: string,
   note: Note,
 ): Promise<boolean> {
-  const keys = ({ definition }: StoredPolicy) => Object.keys(definition).toSorted().join();
+  const keys = ({ definition, priority }: StoredPolicy) => [priority, ...Object.keys(definition).toSorted()].join();
   const vhosts = new Set([...changed].filter(([old, next]) => keys(old) !== keys(next)).map(([{ vhost }]) => vhost));
   let found = false;
   for (const vhost of vhosts) {
     const before = all.filter((policy) => policy.vhost === vhost);
-    const after = before.map((policy) => ({ ...policy, definition: (changed.get(policy) ?? policy).definition }));
+    const after = before.map((policy) => changed.get(policy) ?? policy);
+    const isRanked = after.some(({ priority }, index) => priority !== before[index]?.priority);
     const groups = new Map<string, string[]>();
     for (const { name = '', type = '' } of await listQueues(api, vhost, ['type'])) {
       const [old, next] = [before, after].map((policies) => policyOf(policies, name, type, version));
@@ -176,7 +177,7 @@ async function warnOfReach(
       if (isKnown && old === next) continue;
       found ||= isKnown;
       const effect = isKnown
-        ? `would have ${next} instead of ${old}, because a policy applies only to queue types that support all its keys`
+        ? `would have ${next} instead of ${old}, because ${isRanked ? 'the highest priority wins, and ' : ''}a policy applies only to queue types that support all its keys`
         : 'could get another policy: only the broker can match these keys or patterns';
       const names = groups.get(effect) ?? [];
       names.push(name);

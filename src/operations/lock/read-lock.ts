@@ -3,7 +3,13 @@ import { getGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { memberNames } from '../../cluster/discovery.js';
-import { isDeadHere, type LockRecord, lockParameter, lockRecordOf, parametersOf } from '../../cluster/runs/lock-record.js';
+import {
+  isDeadHere,
+  type LockRecord,
+  lockParameter,
+  lockRecordOf,
+  parametersOf,
+} from '../../cluster/runs/lock-record.js';
 import { isUpgrade, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError, Unavailable } from '../../errors.js';

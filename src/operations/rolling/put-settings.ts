@@ -1,13 +1,14 @@
 import { commandToType } from '../../advice.js';
 import { errorWithHint } from '../../checks/finding.js';
 import { clusterAlarms } from '../../checks/resources.js';
+import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 import { Paused } from '../engine/engine.js';
 import { runJob, stopFailedBroker } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, nodeContext, performStep, type Step } from '../engine/node-turn.js';
 import { ifUnreachable } from '../nodes/unreachable.js';
-import { runOnRecord } from '../steps/restart-record.js';
+import { readRecord, runOnRecord } from '../steps/restart-record.js';
 import { parseSections } from '../trial/broker-setup.js';
 import { strictHider } from '../trial/config-files.js';
 import { awaitCatchup, awaitRejoin } from './health-gates.js';
@@ -60,8 +61,32 @@ export const orPutBack = (step: Step): Step => ({
     }),
 });
 
-async function returnToService(context: NodeContext, failure: CliError): Promise<SettingsFailed> {
+/** Wraps a step that waits for the whole cluster. Only a lasting alarm of the node itself brings its previous file back. */
+export const orPutBackAtAlarm = (step: Step): Step => ({
+  ...step,
+  perform: async (context) => {
+    const { engine, state } = context;
+    const limitMs = (engine.plan.options.timeouts['watch-alarms'] ?? defaultTimeouts['watch-alarms']) * 1000;
+    let since: number | undefined;
+    let lasting: Paused | undefined;
+    const wait: NodeContext['wait'] = (ask, options) =>
+      context.wait(async () => {
+        const alarm = await checkNoAlarm(context).catch(ifUnreachable(true as const));
+        since = alarm === true ? undefined : (since ?? engine.clock.now());
+        if (alarm === true || engine.clock.now() - (since ?? 0) < limitMs) return ask();
+        lasting = new Paused(state, alarm);
+        throw lasting;
+      }, options);
+    await step.perform({ ...context, wait }).catch(async (error: unknown) => {
+      throw lasting === undefined || engine.signal.aborted ? error : await returnToService(context, lasting);
+    });
+  },
+});
+
+async function returnToService(context: NodeContext, failure: CliError): Promise<CliError> {
   const { engine, member, plan } = context;
+  // A run that was taken over checks finished nodes again. They keep their file.
+  if (!(await readRecord(engine, member)).isSaved) return failure;
   const hide = await settingsHider(context);
   const message = `${member.name} fails with the new ${plan.settings?.path}: ${hide(failure.message)}`;
   // The advice of these errors is about a node that stays down.
@@ -104,5 +129,6 @@ export async function settingsHider({ engine, member, plan }: NodeContext): Prom
 }
 
 export const putScript = script('operations/rolling/scripts/put-settings.sh');
+export const keepScript = script('operations/rolling/scripts/keep-settings.sh');
 export const putBackScript = script('operations/rolling/scripts/put-back.sh');
 export const readFilesScript = script('operations/rolling/scripts/read-put-files.sh');

@@ -62,7 +62,7 @@ echo "$addresses" | awk '{ sub("/.*", "", $4); print $4 }'
 `;
 
 /** A container has the boot id of its machine. Only Linux has one, and only Linux runs the nodes. */
-const localBootId = (): string | undefined =>
+export const localBootId = (): string | undefined =>
   existsSync(bootIdFile) ? readFileSync(bootIdFile, 'utf8').trim() : undefined;
 
 const bootIdFile = '/proc/sys/kernel/random/boot_id';

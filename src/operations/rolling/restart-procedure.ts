@@ -1,16 +1,18 @@
+import { commandToType } from '../../advice.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { changesMachines, type RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
-import { type Engine, runClusterState } from '../engine/engine.js';
+import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { nodeConditions, type Step, type Turn, turnRunner } from '../engine/node-turn.js';
 import type { NodeStatusInput, Procedure } from '../engine/procedure.js';
 import type { NodeStatus } from '../progress/status-text.js';
 import { forEachLimited } from '../steps/before-nodes.js';
-import { prepareMachine, readRecord } from '../steps/restart-record.js';
-import { awaitRejoin } from './health-gates.js';
+import { prepareMachine, readRecord, runOnRecord } from '../steps/restart-record.js';
+import { awaitCatchup, awaitRejoin, soak } from './health-gates.js';
 import { hookStopped, reboot } from './patch-and-reboot.js';
 import { endStoppedTurn, halfWayFirst, rolling, rollingStatus, rollingTurn } from './procedure.js';
-import { orPutBack, putSettings, SettingsFailed, watchAlarms } from './put-settings.js';
+import { keepScript, orPutBack, orPutBackAtAlarm, putSettings, SettingsFailed, watchAlarms } from './put-settings.js';
+import { localBootId } from './reboot-check.js';
 import { awaitRestartFacts, inspectRestart, type RestartFacts } from './restart-facts.js';
 import { planRestart } from './restart-plan.js';
 import { planRestartRollback, restartStateAfterAbort } from './restart-rollback.js';
@@ -25,8 +27,11 @@ export const rollingRestart: Procedure = {
     await rolling.before(engine);
     if (hasWork(engine)) await prepareMachines(engine);
   },
-  takeTurn: (engine, ...rest) =>
-    (hasWork(engine) ? turnRunner(turnWithWork(engine.plan.options)) : rolling.takeTurn)(engine, ...rest),
+  takeTurn: async (engine, member, ...rest) => {
+    const { options } = engine.plan;
+    await (hasWork(engine) ? turnRunner(turnWithWork(options)) : rolling.takeTurn)(engine, member, ...rest);
+    if (options.put !== undefined) await runOnRecord(engine.run, member, 'cannot record its progress', [keepScript]);
+  },
   nodeStatus: restartStatus,
   planRollback: (engine, node) => (hasWork(engine) ? planRestartRollback : rolling.planRollback)(engine, node),
   stateAfterAbort: (engine, node) => (hasWork(engine) ? restartStateAfterAbort : rolling.stateAfterAbort)(engine, node),
@@ -55,11 +60,20 @@ function turnWithWork(options: RunOptions): Turn<RestartFacts> {
     [start, [...work, guarded(start)]],
     [awaitBoot, [guarded(awaitBoot)]],
     [awaitRejoin, [guarded(awaitRejoin), ...(options.put === undefined ? [] : [guarded(watchAlarms)])]],
+    ...(options.put === undefined ? [] : [awaitCatchup, soak]).map((step) => [step, [orPutBackAtAlarm(step)]] as const),
   ]);
   return {
     ...rollingTurn,
     steps: rollingTurn.steps.flatMap((step) => replacements.get(step) ?? step),
     look: awaitRestartFacts,
+    prepare: async (facts, contextIn) => {
+      // The plan has checked this only for the machine on which the run began.
+      if (facts.left.includes('reboot') && facts.bootId === localBootId())
+        throw new Paused('reboot', 'rabbitctl itself runs on the machine that is to reboot', {
+          hint: `Resume from another machine: ${commandToType('rolling-restart', ['resume'], { 'take-over': true })}`,
+        });
+      await rollingTurn.prepare?.(facts, contextIn);
+    },
     stopped: async (stop) => {
       const { error, facts, mark } = stop;
       if (facts === undefined) return 'the node could not be inspected';

@@ -8,7 +8,6 @@ import {
   parametersOf,
 } from '../../cluster/runs/lock-record.js';
 import { commandOf, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, Interrupted, Locked } from '../../errors.js';
 import { visible } from '../../format/visible.js';
 import { hideSecrets } from '../../hide-secrets.js';
@@ -63,17 +62,21 @@ export async function findResumableRun(
   if (!takeOver && claimWithLock(held, recorded) !== 'ours') throw lockedBy(held);
   if (takeOver) await assertOwnerGone(console, held, names);
   const plan = updatePlan(recorded?.plan ?? (await readStoredPlan(console.cluster, held)), recorded, held);
-  return { run: held.run, plan, ...(recorded === undefined && { programs: describePrograms(plan.options) }) };
+  return { run: held.run, plan, ...(recorded === undefined && { programs: describePrograms(plan) }) };
 }
 
-function describePrograms({ hookBefore, hookAfter, hookStopped, put, commands }: RunOptions): readonly string[] {
+function describePrograms({ options, nodes }: Plan): readonly string[] {
+  const { hookBefore, hookAfter, hookStopped, reboot, commands } = options;
+  const written = [...new Set(nodes.flatMap(({ settings }) => settings?.path ?? []))];
   const line = (option: string, argv: readonly string[] | undefined, where: string | undefined) =>
     argv ? [visible(`--${option}, on ${where === 'local' ? 'this machine' : 'the nodes'}: ${quoteWords(argv)}`)] : [];
   return [
     ...line('hook-before', hookBefore?.argv, hookBefore?.where),
     ...line('hook-after', hookAfter?.argv, hookAfter?.where),
     ...line('hook-stopped', hookStopped?.argv, 'node'),
-    ...line('put', put === undefined ? undefined : [put], 'local'),
+    ...line('put', options.put === undefined ? undefined : [options.put], 'local'),
+    ...line('put', written.length === 0 ? undefined : written, 'node'),
+    ...line('reboot', reboot ? ['systemctl', 'reboot'] : undefined, 'node'),
     ...(['stage', 'stop', 'install', 'start', 'version'] as const).flatMap((name) =>
       line(`${name}-command`, commands?.[name], commands?.where === 'node' ? 'node' : 'local'),
     ),

@@ -187,8 +187,8 @@ function lockVerdict(held: LockRecord): Verdict {
 }
 
 /**
- * Warns if the local journal has an unfinished upgrade whose lock is gone but whose package holds remain. Other kinds
- * of run leave nothing on a node that the checks would miss.
+ * Warns if the local journal has an unfinished upgrade whose lock is gone but whose package holds remain. A restart
+ * releases the holds of earlier restarts itself.
  */
 export function leftoverHoldWarnings(stateDirectory: string, plan: Plan): readonly Verdict[] {
   const { cluster, members, options, nodes } = plan;

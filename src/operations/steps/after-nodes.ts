@@ -82,7 +82,11 @@ export async function release(engine: Engine, skipOrThrow = skipUnreachable): Pr
       if (member === undefined) return;
       await cleanUpNode(engine, member, node).catch((error: unknown) => {
         const { message } = skipOrThrow(engine, node, error);
-        engine.emit({ event: 'warning', node: node.name, message: `left as it is: ${message}` });
+        const holds =
+          plan.options.hookStopped === undefined
+            ? ''
+            : `\nRabbitMQ and Erlang may stay held there, until the next run with --hook-stopped. The holds are listed in /var/lib/rabbitctl/restarts/${node.name}/${engine.run}/held`;
+        engine.emit({ event: 'warning', node: node.name, message: `left as it is: ${message}${holds}` });
       });
     }),
   );

@@ -18,7 +18,7 @@ export interface RestartRecord {
   readonly isPrepared: boolean;
   /** The work of this run that the machine still lacks. */
   readonly left: readonly MachineWork[];
-  /** The previous file of settings is saved, so the new one may be in its place. */
+  /** The previous file of settings is saved, and the node has not yet finished its turn with the new one. */
   readonly isSaved: boolean;
   readonly bootId: string;
   /** The run has asked for a reboot in this boot. */

@@ -65,7 +65,11 @@ export async function planMirroredQueues(
       ...migrations.map(({ step }) => step),
       policiesStep(policies, from),
     ],
-    verdicts: [...migrations.flatMap(({ verdicts }) => verdicts), ...policies.flatMap(routingBlocker), ...policies.flatMap(lossWarning)],
+    verdicts: [
+      ...migrations.flatMap(({ verdicts }) => verdicts),
+      ...policies.flatMap(routingBlocker),
+      ...policies.flatMap(lossWarning),
+    ],
     covers,
   };
 }

@@ -52,7 +52,8 @@ async function takeSteps(engine: Engine, runner: PartRuns): Promise<ClosingWords
       const partOptions: RunOptions = { ...own, partOf: { run: engine.run, step: number } };
       const cluster = withVersion(engine.cluster);
       const compare = (plan: Plan) => (step.state === 'migrate' ? longerOutage(step, plan) : []);
-      const start = () => runner.startPart(engine, { cluster, options: partOptions, state: step.state, timeout, compare });
+      const start = () =>
+        runner.startPart(engine, { cluster, options: partOptions, state: step.state, timeout, compare });
       const resumed =
         held?.partOf?.step === number && (await runner.resumePart(engine, held, cluster).catch(asPause(step)));
       const result = resumed && resumed.outcome !== 'aborted' ? resumed : await start().catch(asPause(step));

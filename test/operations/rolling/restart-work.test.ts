@@ -252,6 +252,25 @@ describe('a file that fails on a node', () => {
     expect(summaryOf(scene)).toEqual([untouched, untouched, { ...untouched, settings }]);
   });
 
+  it('is put back if an alarm begins while the replicas catch up', async () => {
+    const scene = open();
+    const { alarms } = scene.world;
+    const meanwhile = {
+      'await-catchup': once(() => alarms.add('memory rabbit@mq3')),
+      'put-back': () => alarms.clear(),
+    };
+    expect(await scene.use('run', { meanwhile })).toMatchObject({ code: 75 });
+    expect(summaryOf(scene)).toEqual([untouched, untouched, untouched]);
+  });
+
+  it('stays on a finished node that has an alarm when another machine aborts', async () => {
+    const scene = open({ canary: 1 });
+    expect(await scene.use('run')).toMatchObject({ code: 75 });
+    scene.world.alarms.add('memory rabbit@mq3');
+    expect(await scene.use('abort --take-over', {}, scene.other)).toMatchObject({ code: 76 });
+    expect(scene.machine.settings).toBe(newText);
+  });
+
   it('stays on a running node while another node is down', async () => {
     const scene = open();
     const fail = once(() => crash(scene.world, scene.world.node('rabbit@mq1'), false));

@@ -1,6 +1,6 @@
 // The scripts of a restart that patches, reboots or reconfigures a machine.
 import { hookScript, rebootScript } from '../../../src/operations/rolling/patch-and-reboot.js';
-import { putBackScript, putScript, readFilesScript } from '../../../src/operations/rolling/put-settings.js';
+import { keepScript, putBackScript, putScript, readFilesScript } from '../../../src/operations/rolling/put-settings.js';
 import { identityScript } from '../../../src/operations/rolling/reboot-check.js';
 import { changesScript } from '../../../src/operations/rolling/restart-reasons.js';
 import { settingsScript } from '../../../src/operations/rolling/settings-plan.js';
@@ -72,7 +72,7 @@ const read: Program = (_world, node) => {
   const asked = notes.get('reboot');
   const lines = [
     ...['prepared', 'hook-stopped', 'put-settings'].filter((name) => notes.has(name)),
-    ...(notes.has('old') || notes.has('no-old') ? ['saved'] : []),
+    ...(!notes.has('kept') && (notes.has('old') || notes.has('no-old')) ? ['saved'] : []),
     `boot ${bootId(node)}`,
     ...(asked === undefined ? [] : [asked === bootId(node) ? 'asked' : 'reboot']),
     ...(notes.get('stopping') === bootId(node) ? ['stopping'] : []),
@@ -85,6 +85,11 @@ const prepare: Program = (_world, node, [, , hold], input) => {
   if (hold === 'hold' && !node.disk.held) notes.set('held', '');
   node.disk.held ||= hold === 'hold';
   notes.set('new', input).set('prepared', '');
+  return {};
+};
+
+const keep: Program = (_world, node) => {
+  machineOf(node).notes.set('kept', '');
   return {};
 };
 
@@ -139,6 +144,7 @@ export const restartScripts: readonly (readonly [string, Program])[] = [
   [rebootScript, reboot],
   [putScript, put],
   [putBackScript, putBack],
+  [keepScript, keep],
   [settingsScript, settings],
   [readFilesScript, (_world, node) => ({ stdout: printSections({ new: machineOf(node).notes.get('new') ?? '' }) })],
   [

@@ -4,6 +4,7 @@
 [ ! -e "$notes/hook-stopped" ] || exit 0
 nothing_starts "$1" || exit
 shift
-env HOME=/root DEBIAN_FRONTEND=noninteractive "$@" || exit
+# dpkg would ask about each configuration file that was edited, and needrestart would restart this job.
+env HOME=/root DEBIAN_FRONTEND=noninteractive DPKG_FORCE=security-mac,downgrade,confdef,confold NEEDRESTART_SUSPEND=1 "$@" || exit
 sync
 note hook-stopped

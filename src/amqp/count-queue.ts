@@ -1,0 +1,38 @@
+import { setTimeout } from 'node:timers/promises';
+import { commandToType } from '../advice.js';
+import { getQueue, type Queue } from '../api/queues.js';
+import type { Cluster } from '../cluster/cluster.js';
+import { isServing } from '../cluster/shards.js';
+import { Unavailable } from '../errors.js';
+import type { AmqpSession } from './session.js';
+
+/** In ms. The state and the counts over HTTP follow the queue within about 5 s. */
+const [pause, patience] = [250, 15_000];
+
+/**
+ * Counts a queue's ready messages and consumers. A quorum queue whose leader is gone or slow answers with two zeros, so
+ * these count only if they repeat and HTTP does not contradict them. Throws Unavailable if the queue does not serve.
+ */
+export async function countQueue(
+  session: AmqpSession,
+  { api }: Pick<Cluster, 'api'>,
+  vhost: string,
+  { name = '', type }: Queue,
+): ReturnType<AmqpSession['count']> {
+  for (let waited = 0; ; waited += pause) {
+    const count = await session.count(name);
+    if (type !== 'quorum' || count.ready > 0 || count.consumers > 0) return count;
+    if (waited >= 2 * pause) {
+      const { state, messages_ready: sampled = 0 } = await getQueue(api, vhost, name);
+      const serves = state === undefined || isServing(state);
+      if (serves && sampled === 0) return count;
+      if (waited >= patience) {
+        throw new Unavailable(`quorum queue "${name}" does not report its messages`, {
+          hint: `It may have no leader. Check its members: ${commandToType('quorum_status', [name], { vhost })}`,
+          reached: true,
+        });
+      }
+    }
+    await setTimeout(pause);
+  }
+}
