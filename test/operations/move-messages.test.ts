@@ -38,6 +38,19 @@ describe('the plan', () => {
     ]);
   });
 
+  it.each([
+    ['4.2.5', { 'x-message-ttl': 5000 }, 'warning', 'no consumer takes within 5'],
+    ['4.2.5', { 'x-expires': 5000 }, 'warning', 'is deleted with its messages'],
+    ['3.13.7', { 'x-message-ttl': 5000, 'x-dead-letter-exchange': '' }, 'blocker', 'drops those that would return'],
+  ])('on %s, names what a target with %o can delete', async (version, args, level, message) => {
+    const { verdicts } = await planned(
+      (scene) => Object.assign(scene, { version }) && Object.assign(scene.orders, { arguments: args }),
+    );
+    expect(verdicts.filter(({ check }) => check === 'expiry')).toMatchObject([
+      { level, message: expect.stringContaining(message) },
+    ]);
+  });
+
   it('blocks without permissions, without the plugin, and a classic target in a cluster before 3.12', async () => {
     const blockers = async (change: (scene: MoveScene) => unknown) =>
       (await planned(change)).verdicts.filter(({ level }) => level === 'blocker').map(({ check }) => check);

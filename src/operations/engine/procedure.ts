@@ -15,7 +15,12 @@ import type { Engine } from './engine.js';
  */
 export interface Procedure {
   /** Builds the plan and runs the preflight. Changes nothing. Throws UsageError for invalid nodes. */
-  readonly plan: (cluster: Cluster, runNodes: RunNodes, options: RunOptions) => Promise<PlanResult>;
+  readonly plan: (
+    cluster: Cluster,
+    runNodes: RunNodes,
+    options: RunOptions,
+    signal?: AbortSignal,
+  ) => Promise<PlanResult>;
   /** Asks further questions after the run is confirmed. Skipped when non-interactive or with --yes. */
   readonly choose?: (plan: Plan, confirm: (question: string) => Promise<boolean>) => Promise<Plan>;
   /** Orders the nodes of a resumed run and updates `progress`. Defaults to the planned order. */

@@ -11,6 +11,7 @@ import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import type { MoveOptions, RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
+import { duration } from '../../format/time-text.js';
 import { nearest } from '../../nearest.js';
 import type { PlannedMove } from '../records/plan.js';
 import { bytesIn, hasLimit, type QueueFacts } from './queue-facts.js';
@@ -52,6 +53,17 @@ export function checkQueue(queue: QueueFacts): readonly RunFinding[] {
   const problem = unfitness(queue);
   if (problem !== undefined) return [blocker(problem)];
   return queue.counts ? [] : [blocker(`queue ${queue.name} does not answer\nCheck: ${commandToType('health')}`)];
+}
+
+/** Warns if a target can delete messages after they have arrived. */
+export function checkLifetime({ name, messageTtl, expires, deadLetters }: QueueFacts): readonly RunFinding[] {
+  return [
+    Number.isFinite(messageTtl) &&
+      !deadLetters &&
+      `queue ${name} deletes each message that no consumer takes within ${duration(messageTtl / 1000)}`,
+    Number.isFinite(expires) &&
+      `queue ${name} is deleted with its messages when it has had no consumer for ${duration(expires / 1000)}`,
+  ].flatMap((message) => (message ? [{ level: 'warning', message }] : []));
 }
 
 /** Checks that a target has room for the messages. `bytes` is their greatest possible size, if it is known. */

@@ -1,3 +1,4 @@
+import { withoutDeliveryCounts } from '../../amqp/added-headers.js';
 import type { AmqpSession, Delivery, PublishOutcome } from '../../amqp/session.js';
 import { getCurrentUser } from '../../api/users.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
@@ -75,7 +76,10 @@ async function* readBatches(
       skipped++;
       continue;
     }
-    batch.push({ delivery, origin });
+    batch.push({
+      delivery: queue.type === 'quorum' ? { ...delivery, ...withoutDeliveryCounts(delivery) } : delivery,
+      origin,
+    });
     bytes += delivery.body.length;
     if (wanted().missing > 0 && bytes < bytesInFlight) continue;
     yield batch;

@@ -1,4 +1,5 @@
 import { commandToType } from '../../advice.js';
+import { countQueue } from '../../amqp/count-queue.js';
 import { getCurrentUser } from '../../api/users.js';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -6,13 +7,27 @@ import { exactPatterns } from '../../cluster/definitions/quorum/policies.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import type { MoveOptions, RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
-import { blocker, checkQueue, checkRoom, missingQueue, type Planned, riskOfLoss, unfitness } from './checks.js';
+import { readClusterLock } from '../lock/read-lock.js';
+import {
+  blocker,
+  checkLifetime,
+  checkQueue,
+  checkRoom,
+  missingQueue,
+  type Planned,
+  riskOfLoss,
+  unfitness,
+} from './checks.js';
 import { connect, hasSingleConsumer, originOf, readMessages, returnAndClose } from './dead-letters.js';
 import { moveOptionsOf } from './move-run.js';
 import { type QueueFacts, type QueuesByName, readQueueFacts } from './queue-facts.js';
 
 /** Reads the dead letters without removing them, and counts them by origin and reason. Throws the errors of AMQP. */
-export async function planOrigins(cluster: Cluster, options: RunOptions): Promise<Planned> {
+export async function planOrigins(
+  cluster: Cluster,
+  options: RunOptions,
+  signal = new AbortController().signal,
+): Promise<Planned> {
   const wanted = moveOptionsOf(options);
   const queues = await readQueueFacts(cluster, wanted.vhost);
   const source = queues.get(wanted.source);
@@ -24,7 +39,10 @@ export async function planOrigins(cluster: Cluster, options: RunOptions): Promis
   ];
   if (beforeReading.some(({ level }) => level === 'blocker')) return { verdicts: beforeReading };
 
-  const { groups, staying } = await countOrigins(cluster, wanted, source, queues);
+  // Another move would miss the messages that this plan holds. The runner reports the lock.
+  if ((await readClusterLock(cluster, options.kind)).held !== undefined) return { verdicts: beforeReading };
+
+  const { groups, staying } = await countOrigins(cluster, wanted, source, queues, signal);
   const origins = [...queues.values()].flatMap((queue) => {
     const own = groups.filter((group) => group.queue === queue.name);
     return own.length === 0 ? [] : [{ queue, messages: total(own, 'messages'), bytes: total(own, 'bytes') }];
@@ -51,6 +69,11 @@ export async function planOrigins(cluster: Cluster, options: RunOptions): Promis
         'every queue answers',
       ),
       ...toVerdicts(
+        'expiry',
+        origins.flatMap(({ queue }) => [...checkLifetime(queue), ...checkDurable(source, queue)]),
+        '',
+      ),
+      ...toVerdicts(
         'room',
         origins.flatMap(({ queue, ...needed }) => checkRoom(options, queue, needed)),
         'every origin has room',
@@ -70,18 +93,24 @@ const total = (groups: readonly Group[], key: 'messages' | 'bytes'): number =>
   groups.reduce((sum, group) => sum + group[key], 0);
 
 /** Stops at the limit, which counts only the messages that can return. */
-async function countOrigins(cluster: Cluster, { vhost, limit }: MoveOptions, source: QueueFacts, queues: QueuesByName) {
+async function countOrigins(
+  cluster: Cluster,
+  { vhost, limit }: MoveOptions,
+  source: QueueFacts,
+  queues: QueuesByName,
+  signal: AbortSignal,
+) {
   const [groups, staying] = [new Map<string, Group>(), new Map<string, number>()];
   const user = await getCurrentUser(cluster.api);
   const session = await connect(cluster, vhost);
   try {
     let [found, skipped] = [0, 0];
-    const { ready: count } = await session.count(source.name);
+    const { ready: count } = await countQueue(session, cluster, vhost, { name: source.name, type: source.type });
     const wanted = () => ({ missing: (limit ?? Number.POSITIVE_INFINITY) - found, skipped });
     for await (const message of readMessages(session, source, {
       count,
       wanted,
-      signal: new AbortController().signal,
+      signal,
     })) {
       const origin = originOf(message, source.name, user);
       const cause = typeof origin === 'string' ? origin : problemOfOrigin(origin.queue, queues);
@@ -108,6 +137,16 @@ function problemOfOrigin(name: string, queues: QueuesByName): string | undefined
   const queue = queues.get(name);
   return queue === undefined ? `queue ${name} does not exist` : unfitness(queue);
 }
+
+const checkDurable = (source: QueueFacts, { name, definition }: QueueFacts): readonly RunFinding[] =>
+  source.definition.durable && !definition.durable
+    ? [
+        {
+          level: 'warning',
+          message: `queue ${name} is not durable, so a restart of its node loses the returned messages`,
+        },
+      ]
+    : [];
 
 const checkReadable = ({ name, type, definition }: QueueFacts): readonly RunFinding[] =>
   type === 'quorum' && hasSingleConsumer(definition)

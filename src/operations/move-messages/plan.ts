@@ -4,6 +4,7 @@ import { checkVhost } from '../../api/vhosts.js';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import { systemClock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import { quorumCountLagMs } from '../../cluster/message-counts.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { MoveOptions, RunOptions } from '../../cluster/runs/run-options.js';
@@ -15,6 +16,7 @@ import { losesBindings, prefetchFor } from '../steps/shovels.js';
 import {
   alarmText,
   blocker,
+  checkLifetime,
   checkPermissions,
   checkQueue,
   checkRoom,
@@ -27,13 +29,18 @@ import { planOrigins } from './origin-plan.js';
 import { bytesIn, type QueueFacts, readQueueFacts } from './queue-facts.js';
 
 /** Counts the messages and checks the queues. Throws API errors, and DataError if the virtual host does not exist. */
-export async function planMove(cluster: Cluster, { members }: RunNodes, options: RunOptions): Promise<PlanResult> {
+export async function planMove(
+  cluster: Cluster,
+  { members }: RunNodes,
+  options: RunOptions,
+  signal?: AbortSignal,
+): Promise<PlanResult> {
   const { api } = cluster;
   const { vhost, to } = moveOptionsOf(options);
   await checkVhost(api, vhost);
   const [alarm, permissions] = await Promise.all([alarmText(api), checkPermissions(api, vhost)]);
   const alarms = alarm === undefined ? [] : [blocker(`${alarm}\nFor the remedy: ${commandToType('health')}`)];
-  const count = () => (to === undefined ? planOrigins(cluster, options) : planShovels(cluster, options, to));
+  const count = () => (to === undefined ? planOrigins(cluster, options, signal) : planShovels(cluster, options, to));
   const { verdicts, ...work }: Planned = permissions.length > 0 ? { verdicts: [] } : await count();
   return {
     plan: {
@@ -89,6 +96,7 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
         checkPair(source, target, nodes.length > 1 && losesBindings(rabbitmq)),
         'both queues answer',
       ),
+      ...toVerdicts('expiry', [...checkLifetime(target), ...checkCycle(options, target, rabbitmq)], ''),
       ...toVerdicts('room', checkRoom(options, target, { messages, bytes }), `queue ${to} has room`),
       ...toVerdicts('delivery-limit', messages > 0 ? checkDeliveryLimit(options, source, messages) : [], ''),
       ...toVerdicts(
@@ -118,6 +126,13 @@ function checkPair(source: QueueFacts, target: QueueFacts, mayLoseBinding: boole
       target.type === 'classic' &&
       `before RabbitMQ 3.12, a cluster can confirm and drop messages for classic queue ${target.name} while its node is down\nChoose a quorum queue as the target, or upgrade.`,
   ].flatMap((message) => (message ? [blocker(message)] : []));
+}
+
+/** Before 4.0, the broker reads the x-death header of a published message, and drops a message that runs in a cycle. */
+function checkCycle(options: RunOptions, target: QueueFacts, version: string): readonly RunFinding[] {
+  if (isAtLeast(version, '4.0.0') || !target.deadLetters || !Number.isFinite(target.messageTtl)) return [];
+  const message = `queue ${target.name} dead-letters its messages when they expire. RabbitMQ ${version} drops those that would return to a queue in which they have died, unless a consumer rejected them there\nMove dead letters straight to that queue, or use --to-origin.`;
+  return [riskOfLoss(options, message)];
 }
 
 /** A shovel fetches beyond its count, and returns those messages when it ends. A refused batch returns twice more. */

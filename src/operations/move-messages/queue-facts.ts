@@ -4,7 +4,7 @@ import type { Cluster } from '../../cluster/cluster.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { deliveryLimitOf } from '../../cluster/definitions/quorum/delivery-limit.js';
 import { isServing } from '../../cluster/shards.js';
-import { limitOf } from '../migrate-queues/plan/record.js';
+import { deadLetterRoute, limitOf } from '../migrate-queues/plan/record.js';
 import { overflowInMove, policyDefinitionOf } from '../migrate-queues/plan/window-checks.js';
 
 /** What a move needs to know about its source or a target. */
@@ -22,6 +22,10 @@ export interface QueueFacts {
   /** At its limit, it refuses a new message instead of dropping an old one. */
   readonly refuses: boolean;
   readonly deliveryLimit: number | undefined;
+  /** In ms; Infinity without a limit. */
+  readonly messageTtl: number;
+  readonly expires: number;
+  readonly deadLetters: boolean;
 }
 
 export type QueuesByName = ReadonlyMap<string, QueueFacts>;
@@ -57,6 +61,9 @@ export async function readQueueFacts(
         maxBytes: limitOf('max-length-bytes', queue.arguments, policy),
         refuses: overflowInMove(queue, policy, operatorPolicy, rabbitmq) === 'safe',
         deliveryLimit: deliveryLimitOf(queue, policy, rabbitmq),
+        messageTtl: limitOf('message-ttl', queue.arguments, policy),
+        expires: limitOf('expires', queue.arguments, policy),
+        deadLetters: deadLetterRoute(queue.arguments, policy).exchange !== undefined,
       };
     });
   const needsSizes = withSizes || found.some(({ maxBytes }) => Number.isFinite(maxBytes));

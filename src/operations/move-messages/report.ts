@@ -1,7 +1,7 @@
 import { counted } from '../../format/prose.js';
 import type { ClosingWords } from '../engine/procedure.js';
 import { type CountedQueue, countsPending, type MoveRun } from './move-run.js';
-import { roomIn } from './queue-facts.js';
+import { hasLimit, roomIn } from './queue-facts.js';
 import { dropText } from './room.js';
 
 /** Compares the counts of the queues with those before the move. Clients may have changed them, so a difference is no failure. */
@@ -23,7 +23,9 @@ export async function reportArrival(run: MoveRun): Promise<ClosingWords> {
     found = await compare();
   }
   const { queues, surplus, arrived } = found;
-  const exact = !isEstimate || (surplus === 0 && arrived >= moved);
+  // A target that was full for a moment may have refused messages unnoticed.
+  const mayHaveRefused = surplus > 0 && arrived < moved && queues.slice(1).some((one) => one.refuses && hasLimit(one));
+  const exact = !(isEstimate || mayHaveRefused) || (surplus === 0 && arrived >= moved);
   const [target, has] = to === undefined ? ['The origins', 'have'] : [to, 'has'];
   const lines = [
     ...queues.map((queue) => `${queue.name}: ${run.before(queue.name)} before, ${queue.counts.messages} now`),

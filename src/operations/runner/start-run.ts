@@ -38,7 +38,11 @@ export async function startRun(console: RunConsole, options: RunOptions): Promis
     const held = await readBlockingLock(cluster, options);
     if (held !== undefined) throw lockedBy(held);
     const procedure = procedureOf(options.kind);
-    const planned = await withRestartTrial(console, runNodes, await procedure.plan(cluster, runNodes, options));
+    const planned = await withRestartTrial(
+      console,
+      runNodes,
+      await procedure.plan(cluster, runNodes, options, console.signal),
+    );
     const { plan, verdicts: found } = planned;
     const earlier = [
       ...leftoverHoldWarnings(stateDirectory, plan),
@@ -132,7 +136,7 @@ export async function showPlan(
   const [held, { plan, verdicts: found }] = await Promise.all([
     readBlockingLock(console.cluster, options),
     procedureOf(options.kind)
-      .plan(console.cluster, runNodes, options)
+      .plan(console.cluster, runNodes, options, console.signal)
       .then((planned) => withRestartTrial(console, runNodes, planned))
       .then((planned) => (trial ? withTrial : withTrialWarnings)(console, runNodes, planned)),
   ]);
