@@ -135,14 +135,15 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
     const queue = `full-${type}-${Object.keys(definition).length}`;
     await scene.ask('PUT', 'policies/V/full', { pattern: `^${queue}$`, definition });
     await scene.declare(queue, type);
-    const { code, stderr } = await scene.run(`load-messages --queue ${queue}`, linesOf(upTo(300)));
+    // A quorum queue refuses late, so the input is much longer than the limit.
+    const { code, stderr } = await scene.run(`load-messages --queue ${queue}`, linesOf(upTo(lineCount)));
     expect([code, stderr]).toEqual([69, expect.stringMatching(says)]);
     await scene.ask('DELETE', 'policies/V/full');
     await until('the limit to end', async () => {
       const { policy } = (await scene.ask('GET', `queues/V/${queue}`)) as { policy?: string };
       return !policy;
     });
-    await expectAllAfterAdvice(queue, stderr, 300);
+    await expectAllAfterAdvice(queue, stderr);
   });
 
   test('the node stops during both commands', async () => {
