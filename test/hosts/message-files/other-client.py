@@ -58,7 +58,8 @@ def samples(user, for_stream):
     texts = dict(content_type='text/x', content_encoding='é', correlation_id='c', reply_to='', expiration='86400000',
                  message_id='m', type='t', user_id=user, app_id='a')
     every = {name: short(value.encode()) for name, value in texts.items()}
-    every.update(delivery_mode=b'\2', priority=b'\0', timestamp=struct.pack('>Q', 1798000000))
+    # A quorum queue of 4.3 gives the other messages priority 4, and would deliver a lower one after them.
+    every.update(delivery_mode=b'\2', priority=b'\4', timestamp=struct.pack('>Q', 1798000000))
     # A stream turns bytes into a string, which amqplib can publish only if it is UTF-8.
     headers = {**EVERY_TYPE, 'bytes': b'x' + long(b'text')} if for_stream else EVERY_TYPE
     return [
