@@ -15,8 +15,9 @@ const headers = {
   ...{ time: typed('timestamp', 1_700_000_000), bytes: Buffer.from([255, 0]), text: 'Köln', yes: true, nothing: null },
   ...{ list: [typed('int16', 1), 'two'], table: { inner: typed('float', 0.25) } },
 };
+/** A quorum queue of 4.3 gives other messages the priority 4, so this one keeps its place. */
 const properties: Options.Publish = {
-  ...{ contentType: 'application/x-raw', contentEncoding: 'none', priority: 3, correlationId: 'c', replyTo: 'r' },
+  ...{ contentType: 'application/x-raw', contentEncoding: 'none', priority: 4, correlationId: 'c', replyTo: 'r' },
   ...{ timestamp: 1_700_000_001, type: 't', appId: 'app', headers },
 };
 const deadLettersTo = (queue: string) => ({ 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': queue });

@@ -50,7 +50,6 @@ export function moveScene(lab: () => Lab) {
     },
     async run(line: string, expected = 0) {
       const { code, stdout, stderr } = await bench.operator.run(...argv(line));
-      if (process.env.SHOW) console.log(`$ ${line}\n${stdout}${stderr}`);
       expect(code, `${line}\n${stdout}${stderr}`).toBe(expected);
       return stdout + stderr;
     },
@@ -61,7 +60,6 @@ export function moveScene(lab: () => Lab) {
       const ended = Promise.all([once(child, 'exit'), text(child.stdout), text(child.stderr)]).then(
         ([[code], ...output]) => ({ code: code as number | null, output: output.join('') }),
       );
-      if (process.env.SHOW) void ended.then(({ code, output }) => console.log(`$ ${line} => ${code}\n${output}`));
       await until(`messages in ${target}`, async () => child.exitCode !== null || (await count(target)) > before, {
         every: 10,
       });
