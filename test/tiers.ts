@@ -69,6 +69,7 @@ export const sweepFiles = [
   'upgrade-hosts/missing-data.test.ts',
   'upgrade-hosts/not-starting.test.ts',
   'upgrade-hosts/operations-',
+  'upgrade-hosts/reboot.test.ts',
   'upgrade-hosts/refusals.test.ts',
   'upgrade-hosts/restart-options.test.ts',
   'upgrade-hosts/trial',

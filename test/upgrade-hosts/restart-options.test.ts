@@ -145,7 +145,7 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'ra' }, 'rolling-restart with work
     expect(ran.code, toldBy(ran)).toBe(75);
     expect(verdictsOf(ran, 'trial')).toMatchObject([{ level: 'ok' }]);
     expect(ran.events.at(-1)).toMatchObject({
-      ...{ reason: 'put-back', message: expect.stringContaining(reason), nodes: { [host.node]: 'to-do' } },
+      ...{ outcome: 'paused', message: expect.stringContaining(reason), nodes: { [host.node]: 'to-do' } },
       hint: expect.stringContaining('has its previous settings back and is in service'),
     });
     expect(await shellOn(host, `cat ${target}`)).toBe(good.trim());

@@ -91,8 +91,9 @@ async function returnToService(context: NodeContext, failure: CliError): Promise
   const message = `${member.name} fails with the new ${plan.settings?.path}: ${hide(failure.message)}`;
   // The advice of these errors is about a node that stays down.
   const log = failure instanceof CameBackEmpty ? [] : (failure.hint?.split('\n').slice(0, -1) ?? []);
+  const errors = log.filter((line) => !/\[(debug|info|notice)\]/.test(line));
   const result = (lines: string, isBack: boolean) =>
-    new SettingsFailed(message, member.name, [...log.map(hide), lines].filter(Boolean).join('\n'), isBack);
+    new SettingsFailed(message, member.name, [...errors.map(hide), lines].filter(Boolean).join('\n'), isBack);
   try {
     for (const step of [putBack, start, awaitBoot, awaitRejoin, awaitCatchup, hookAfter]) {
       await performStep(step, nodeContext(engine, member, plan, step.state));
