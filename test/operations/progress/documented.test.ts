@@ -25,6 +25,7 @@ const doc = [
   'new-machines.md',
   'sharded-queues.md',
   'migrate-queues.md',
+  'move-messages.md',
 ]
   .map((file) => readFileSync(join(root, 'docs', file), 'utf8'))
   .join('\n');
