@@ -37,12 +37,14 @@ withLab('trixie', 'the counts in a plan', (lab) => {
     await disableStatistics(first, false);
   });
 
-  test('the counts of a node that is down are unknown, and the advised command starts it', async ({ skip }) => {
+  test('the counts of a node that is down are unknown, and the advised commands start it', async ({ skip }) => {
     skip(/^4\.[2-9]/.test(lab().version), 'with Khepri, one of two nodes does not serve');
     await second.ctl('stop_app');
     const message = await expectCounts('number of messages unknown');
-    const advised = /plan again: rabbitctl (.*)/.exec(message)?.[1]?.split(' ') ?? [];
-    expect(advised).toContain('start_app');
+    // Only the diagnosis can tell a stopped application from a paused one, which must not be started.
+    const examined = await operator.run(...(/To see how: rabbitctl (.*)/.exec(message)?.[1]?.split(' ') ?? []));
+    const advised = /rabbitctl (.*start_app)/.exec(examined.stdout)?.[1]?.split(' ') ?? [];
+    expect(advised, examined.stdout).toContain('start_app');
     expect(await operator.run(...advised)).toMatchObject({ code: 0 });
   });
 });
