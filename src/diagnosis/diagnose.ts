@@ -44,8 +44,14 @@ function diagnoseRunning(scene: Scene, own: Side): Incident | undefined {
   if (own.names.length > peers.names.length && isMajority(own.names.length, own.members)) return undefined;
   const unreached = peers.names.filter((name) => node.runtime?.connected?.includes(name) === false);
   if (!isSplit || unreached.length > 0) return cookieMismatch(scene) ?? incidents.cutOff(node, peers.names);
-  if (!isMajority(peers.names.length, peers.members)) return incidents.evenPartition(node, own.names, peers.names);
-  return incidents.partitioned(node, own.names, peers.names);
+  if (isMajority(peers.names.length, peers.members)) return incidents.partitioned(node, own.names, peers.names);
+  const apart = scene.all.filter((one) => runs(one) && own.members.includes(one.name) && !own.names.includes(one.name));
+  return apart.every(({ name }) => peers.names.includes(name))
+    ? incidents.evenPartition(node, own.names, peers.names)
+    : incidents.manySides(
+        node,
+        apart.map(({ name }) => name),
+      );
 }
 
 /** The node lists only itself, and the others still list it. It has lost its data, or it has removed them. */

@@ -97,6 +97,17 @@ export const evenPartition = ({ name }: NodeFacts, own: Names, peers: Names): In
   ].join('\n'),
 });
 
+export const manySides = ({ name }: NodeFacts, apart: Names): Incident => ({
+  ...{ node: name, cause: 'partitioned' },
+  message: `is partitioned from ${and(apart)}, and no side has a majority`,
+  evidence: ['Mnesia keeps a database on each of more than two sides.'],
+  advice: [
+    `You must choose the side that stays. Each other side loses ${sideLoses}.`,
+    `Compare the sides: ${commandToType('diff-definitions', [name, apart[0] ?? ''])}`,
+    'Stop the nodes of all other sides before you start one.',
+  ].join('\n'),
+});
+
 /** The nodes that a booting node waits for, and those of them that are known to run or to be stopped. */
 type Awaited = Readonly<Record<'all' | 'running' | 'stopped', Names>>;
 

@@ -166,6 +166,14 @@ it('has no side to restart if one node sees both others', () => {
   expect(summary(facts)).toEqual(['unclear: a person', 'sound', 'unclear: a person']);
 });
 
+it('prints no restart if there are three sides', () => {
+  const facts = [mq1, mq2, mq3].map((name) => viewOf(name, [name], [mq1, mq2, mq3]));
+  expect(diagnose(mq2, facts)).toMatchObject({
+    message: `is partitioned from ${mq1} and ${mq3}, and no side has a majority`,
+    advice: expect.not.stringContaining('stop-node'),
+  });
+});
+
 it('stops every node of a smaller side before it starts one', () => {
   const [larger, smaller] = [
     [mq1, mq2, mq3],

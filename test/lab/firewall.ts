@@ -6,23 +6,17 @@ export async function closePort(host: string, port: number): Promise<void> {
   await iptables(host, '-I', 'INPUT', '-p', 'tcp', '--dport', String(port), '-j', 'DROP');
 }
 
-/** Rejects all TCP packets between these hosts. Their nodes notice the loss after net_ticktime at the latest. */
-export async function rejectBetween(...pair: readonly [Peer, Peer]): Promise<void> {
-  const [one, other] = pair;
-  for (const [host, peer] of [pair, [other, one]] as const)
-    await iptables(
-      host.name,
-      '-I',
-      'INPUT',
-      '-p',
-      'tcp',
-      '-s',
-      peer.address,
-      '-j',
-      'REJECT',
-      '--reject-with',
-      'tcp-reset',
-    );
+/**
+ * Rejects all TCP packets between a host and its peers. Their nodes notice the loss after net_ticktime at the latest.
+ * One rule cuts the host off from all peers at once: RabbitMQ separates two peers if only one of them still reaches it.
+ */
+export async function rejectBetween(host: Peer, ...peers: readonly Peer[]): Promise<void> {
+  const reject = ({ name }: Peer, senders: readonly Peer[]) => {
+    const from = senders.map(({ address }) => address).join();
+    return iptables(name, '-I', 'INPUT', '-p', 'tcp', '-s', from, '-j', 'REJECT', '--reject-with', 'tcp-reset');
+  };
+  await reject(host, peers);
+  for (const peer of peers) await reject(peer, [host]);
 }
 
 interface Peer {

@@ -80,8 +80,7 @@ export function incidentScene(lab: () => Lab) {
     ...{ hosts, api, nodesAt, mend, run },
     start: (...argv: readonly string[]) => new Watched(operator.start(...argv)),
     sh: async (host: LabHost, line: string) => outputOf(line, await host.run(['sh', '-ec', line])),
-    cutOff: (host: LabHost) =>
-      Promise.all(hosts().flatMap((other) => (other === host ? [] : [rejectBetween(host, other)]))),
+    cutOff: (host: LabHost) => rejectBetween(host, ...hosts().filter((other) => other !== host)),
     /** Waits until `via` reports the node as running or as down. */
     awaitSeen: (via: LabHost, { node }: LabHost, running: boolean) =>
       until(
