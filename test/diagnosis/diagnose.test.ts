@@ -26,6 +26,8 @@ const withoutSsh = ({ machine: _, runtime: __, ...node }: NodeFacts): NodeFacts 
 const expected: Readonly<Record<string, readonly string[]>> = {
   '3.13.7-cut-off': ['cut-off: a person', 'sound', 'sound'],
   '3.13.7-partitioned': ['partitioned: restart', 'sound', 'sound'],
+  '3.13.7-even-partition': ['partitioned: a person', 'partitioned: a person', 'stopped: start'],
+  '3.13.7-paused-without-peers': ['paused: a person', 'stopped: start-cluster', 'stopped: start-cluster'],
   '3.13.7-paused': ['paused: a person', 'sound', 'sound'],
   '3.13.7-waiting': ['waiting: start-cluster', 'stopped: start-cluster', 'stopped: start-cluster'],
   '3.13.7-forgotten': ['forgotten: rejoin', 'sound', 'sound'],
