@@ -6,8 +6,8 @@ import { fieldsText } from '../src/cluster/definitions/differences.js';
 import { DataError } from '../src/errors.js';
 import { errorText } from '../src/format/error-text.js';
 import { hideInArgument, hideInJson, hideInReport, hideInUri, hideSecrets } from '../src/hide-secrets.js';
-import { planJson } from '../src/operations/progress/plan-text.js';
 import { errorLine } from '../src/output/print-output.js';
+import { planJson } from '../src/runs/progress/plan-text.js';
 import { run } from './cli/world.js';
 
 const leak = /SEC|RET|83,69,67/;

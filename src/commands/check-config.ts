@@ -19,6 +19,6 @@ export default class CheckConfig extends BaseCommand<typeof CheckConfig> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/trial/run-trial.js')).checkConfig(this.context);
+    return (await import('../runs/trial/run-trial.js')).checkConfig(this.context);
   }
 }

@@ -4,7 +4,7 @@ import { clusterArguments, createClusterFlags } from '../cli/flags/operations.js
 import { httpTo, openPorts, ownerSshTo } from '../cli/support/access.js';
 import { FileError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { validateNodeInput } from '../operations/options/node-arguments.js';
+import { validateNodeInput } from '../runs/options/node-arguments.js';
 
 export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override readonly section = 'whole_cluster';

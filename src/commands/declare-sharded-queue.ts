@@ -6,8 +6,8 @@ import { checkNewName, count, jsonOption } from '../cli/flags/topology.js';
 import { httpTo } from '../cli/support/access.js';
 import { shardName } from '../cluster/shards.js';
 import type { Result } from '../format/result.js';
-import { checkOptions } from '../operations/options/operation-flags.js';
 import { parseShardingInput } from '../operations/sharded-queue/input.js';
+import { checkOptions } from '../runs/options/operation-flags.js';
 
 export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShardedQueue> {
   static override readonly section = 'whole_cluster';

@@ -4,8 +4,8 @@ import { shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operation
 import { ifExists } from '../cli/flags/scripts.js';
 import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
-import { checkOptions } from '../operations/options/operation-flags.js';
 import { parseShardingInput } from '../operations/sharded-queue/input.js';
+import { checkOptions } from '../runs/options/operation-flags.js';
 
 export default class DeleteShardedQueue extends BaseCommand<typeof DeleteShardedQueue> {
   static override readonly section = 'whole_cluster';

@@ -2,7 +2,7 @@ import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { drainNodeFlags, nodeArguments } from '../cli/flags/operations.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
-import { validateNodeInput } from '../operations/options/node-arguments.js';
+import { validateNodeInput } from '../runs/options/node-arguments.js';
 
 export default class DrainNode extends BaseCommand<typeof DrainNode> {
   static override readonly section = 'whole_cluster';

@@ -5,7 +5,7 @@ import { rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { parseMoveInput } from '../operations/move-messages/input.js';
-import { checkOptions } from '../operations/options/operation-flags.js';
+import { checkOptions } from '../runs/options/operation-flags.js';
 
 export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
   static override readonly section = 'whole_cluster';

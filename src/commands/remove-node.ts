@@ -2,7 +2,7 @@ import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { nodeArguments, removeNodeFlags } from '../cli/flags/operations.js';
 import { exceptDeadNode, httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
-import { validateNodeInput } from '../operations/options/node-arguments.js';
+import { validateNodeInput } from '../runs/options/node-arguments.js';
 
 export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override readonly section = 'whole_cluster';

@@ -2,8 +2,8 @@ import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { restartFlags, rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
-import { checkOptions } from '../operations/options/operation-flags.js';
-import { restartOptionsOf } from '../operations/options/restart-flags.js';
+import { checkOptions } from '../runs/options/operation-flags.js';
+import { restartOptionsOf } from '../runs/options/restart-flags.js';
 
 const { nodes, ...otherFlags } = rollingFlags;
 

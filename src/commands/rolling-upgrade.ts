@@ -2,7 +2,7 @@ import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { rollingArguments, rollingFlags, upgradeFlags } from '../cli/flags/rolling.js';
 import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
-import { runOptionsOf, validateOperationInput } from '../operations/options/operation-flags.js';
+import { runOptionsOf, validateOperationInput } from '../runs/options/operation-flags.js';
 
 const { to, erlang, via, 'migrate-queues': migrateQueues, ...otherUpgradeFlags } = upgradeFlags;
 

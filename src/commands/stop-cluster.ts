@@ -2,7 +2,7 @@ import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { stopArguments, stopFlags } from '../cli/flags/operations.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
-import { stopOptionsOf, validateStopInput } from '../operations/options/operation-flags.js';
+import { stopOptionsOf, validateStopInput } from '../runs/options/operation-flags.js';
 
 export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override readonly section = 'whole_cluster';

@@ -11,10 +11,10 @@ import { explanation } from '../diagnosis/incident.js';
 import { compareData, largestSide, sideOf } from '../diagnosis/sides.js';
 import { CheckFailed, CliError, Interrupted } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { fullName } from './nodes/open-run-nodes.js';
+import { fullName } from '../runs/nodes/open-run-nodes.js';
+import { nodeOptionsOf, parseNodeArguments } from '../runs/options/node-arguments.js';
+import { stopOptionsOf } from '../runs/options/operation-flags.js';
 import { clusterOfNode, type NodeOperationInput, type OperationInput, operation, withArguments } from './operation.js';
-import { nodeOptionsOf, parseNodeArguments } from './options/node-arguments.js';
-import { stopOptionsOf } from './options/operation-flags.js';
 
 /**
  * Runs `repair-node` or one of its subcommands. The diagnosis comes first, because it decides which nodes speak for the

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import checkConfig from '../../src/commands/check-config.js';
-import { printSections } from '../../src/operations/trial/broker-setup.js';
-import { checkConfig as checkNode } from '../../src/operations/trial/run-trial.js';
+import { printSections } from '../../src/runs/trial/broker-setup.js';
+import { checkConfig as checkNode } from '../../src/runs/trial/run-trial.js';
 import { runCommand } from './fakes.js';
 
 it.each([0, 1])('does not approve a restart if the machine exits with %i and no report', async (code) => {

@@ -2,14 +2,14 @@ import { describe, expect, it, vi } from 'vitest';
 import type { RunOptions } from '../../src/cluster/runs/run-options.js';
 import { Unavailable } from '../../src/errors.js';
 import { addNode } from '../../src/operations/add-node/procedure.js';
-import type { Plan } from '../../src/operations/records/plan.js';
+import type { Plan } from '../../src/runs/records/plan.js';
 import { open, three } from './add-node-scene.js';
 import { crash } from './simulation/machine.js';
 import { endedOf, type Scene } from './simulation/scene.js';
 import type { SimulatedQueue } from './simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/nodes/open-members.js', async () => {
+vi.mock('../../src/runs/nodes/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });

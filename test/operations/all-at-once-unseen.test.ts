@@ -5,7 +5,7 @@ import { endedOf, openScene, patch } from './simulation/scene.js';
 const seen = vi.hoisted(() => ({ isLastBroker: (_name: string): boolean => false }));
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/nodes/open-members.js', async () => {
+vi.mock('../../src/runs/nodes/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   const unverified = { service: 'inactive', unverified: true, processes: 0, registered: false };
   const hidingLast = ({ service, ...member }: Member) => ({

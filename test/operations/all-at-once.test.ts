@@ -1,13 +1,13 @@
 import { rmSync } from 'node:fs';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { recordedRuns } from '../../src/operations/records/journal.js';
+import { recordedRuns } from '../../src/runs/records/journal.js';
 import { runsTier } from '../tiers.js';
 import { crash, powerOff, powerOn } from './simulation/machine.js';
 import { endedOf, openScene, patch, type Scene, series, statesOf } from './simulation/scene.js';
 import { serves, type WorldShape } from './simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/nodes/open-members.js', async () => {
+vi.mock('../../src/runs/nodes/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });

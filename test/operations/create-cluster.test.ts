@@ -19,7 +19,7 @@ vi.mock('node:fs', async (original) => {
     },
   };
 });
-vi.mock('../../src/operations/nodes/open-members.js', async () => {
+vi.mock('../../src/runs/nodes/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });

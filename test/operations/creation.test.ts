@@ -10,7 +10,7 @@ import {
   findMissingDefinitions,
   readDefinitions,
 } from '../../src/operations/create-cluster/users-and-definitions.js';
-import { parseLogPositions } from '../../src/operations/membership/grow-steps.js';
+import { parseLogPositions } from '../../src/runs/membership/grow-steps.js';
 
 describe('definitions that a cluster lacks', () => {
   const queue = {

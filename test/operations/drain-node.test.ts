@@ -6,7 +6,7 @@ import { crash } from './simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions, statesOf } from './simulation/scene.js';
 import { versionOf } from './simulation/world.js';
 
-vi.mock('../../src/operations/nodes/open-members.js', async () => ({
+vi.mock('../../src/runs/nodes/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
 vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({

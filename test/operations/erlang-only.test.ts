@@ -2,14 +2,10 @@ import { expect, test } from 'vitest';
 import { erlang } from '../../src/checks/preflight/erlang.js';
 import { flags } from '../../src/checks/preflight/features.js';
 import { initialProgress } from '../../src/checks/survey/survey.js';
-import { nodeOptionsOf } from '../../src/operations/options/node-arguments.js';
-import {
-  defaultOperationFlags,
-  type OperationFlags,
-  runOptionsOf,
-} from '../../src/operations/options/operation-flags.js';
-import { allAtOnceChecks, rollingUpgradeChecks } from '../../src/operations/preflight/preflight.js';
-import { planText } from '../../src/operations/progress/plan-text.js';
+import { nodeOptionsOf } from '../../src/runs/options/node-arguments.js';
+import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../../src/runs/options/operation-flags.js';
+import { allAtOnceChecks, rollingUpgradeChecks } from '../../src/runs/preflight/preflight.js';
+import { planText } from '../../src/runs/progress/plan-text.js';
 import { type Facts, member, survey, three, verdictLines } from '../checks/preflight/surveys.js';
 
 const optionsOf = (more: Partial<OperationFlags> = {}) =>

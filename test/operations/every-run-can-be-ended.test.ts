@@ -4,7 +4,7 @@ import type { Action } from './simulation/operator.js';
 import { openScene, type Scene, type SceneOptions, statesOf } from './simulation/scene.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/nodes/open-members.js', async () => {
+vi.mock('../../src/runs/nodes/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });

@@ -6,7 +6,7 @@ import { endedOf, openScene, type Scene, type SceneOptions, series } from './sim
 import type { SimulatedNode } from './simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/nodes/open-members.js', async () => ({
+vi.mock('../../src/runs/nodes/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
 vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({

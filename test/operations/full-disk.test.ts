@@ -1,10 +1,10 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { fileError } from '../../src/file-error.js';
-import { Journal } from '../../src/operations/records/journal.js';
+import { Journal } from '../../src/runs/records/journal.js';
 import { openScene, type Scene } from './simulation/scene.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/nodes/open-members.js', async () => ({
+vi.mock('../../src/runs/nodes/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
 vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Configured, planConfiguration } from '../../src/operations/install/configuration.js';
-import { environmentFile, type FileEntry } from '../../src/operations/install/files.js';
-import { loginFindings } from '../../src/operations/install/first-node.js';
-import { type InstallTarget, planHostNames } from '../../src/operations/install/machine.js';
-import { adaptText, referencesIn, withNodeName } from '../../src/operations/install/settings-text.js';
-import { nodeOptionsOf } from '../../src/operations/options/node-arguments.js';
+import { type Configured, planConfiguration } from '../../src/runs/install/configuration.js';
+import { environmentFile, type FileEntry } from '../../src/runs/install/files.js';
+import { loginFindings } from '../../src/runs/install/first-node.js';
+import { type InstallTarget, planHostNames } from '../../src/runs/install/machine.js';
+import { adaptText, referencesIn, withNodeName } from '../../src/runs/install/settings-text.js';
+import { nodeOptionsOf } from '../../src/runs/options/node-arguments.js';
 import { between, listOf, seeded } from '../properties.js';
 
 const machine = (number: number, more: Partial<InstallTarget> = {}): InstallTarget => ({

@@ -2,9 +2,9 @@ import type { RequestOptions } from '../../src/api/management-api.js';
 import type { Queue } from '../../src/api/queues.js';
 import type { Cluster } from '../../src/cluster/cluster.js';
 import { NotFound } from '../../src/errors.js';
-import type { Engine } from '../../src/operations/engine/engine.js';
 import { MigrationRun } from '../../src/operations/migrate-queues/migration-run.js';
 import { type Migration, migrationParameter, parameterValue } from '../../src/operations/migrate-queues/plan/record.js';
+import type { Engine } from '../../src/runs/engine/engine.js';
 
 /**
  * A run on 3.10.8 with clients locked out. A shovel empties its source at once; a queue without a count is down.

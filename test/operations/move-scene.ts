@@ -3,10 +3,10 @@ import type { Queue } from '../../src/api/queues.js';
 import type { Cluster } from '../../src/cluster/cluster.js';
 import type { RunNodes } from '../../src/cluster/runs/member.js';
 import { NotFound } from '../../src/errors.js';
-import type { Engine } from '../../src/operations/engine/engine.js';
 import { parseMoveInput } from '../../src/operations/move-messages/input.js';
 import { moveMessages } from '../../src/operations/move-messages/procedure.js';
-import type { Plan } from '../../src/operations/records/plan.js';
+import type { Engine } from '../../src/runs/engine/engine.js';
+import type { Plan } from '../../src/runs/records/plan.js';
 
 type FakeQueue = { -readonly [Key in keyof Queue]: Queue[Key] } & { messages: number };
 

@@ -4,12 +4,12 @@ import { chownSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, syml
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Member } from '../../src/cluster/runs/member.js';
-import { restoreFiles } from '../../src/operations/backup-files/configuration.js';
-import { appendScript } from '../../src/operations/backup-files/node-data-scripts.js';
-import type { NodeContext } from '../../src/operations/engine/node-turn.js';
-import { copyCookie } from '../../src/operations/membership/join-steps.js';
-import { createDataCopy } from '../../src/operations/steps/data-copy.js';
 import { writeStopRecord } from '../../src/operations/stop-cluster/stop-record.js';
+import { restoreFiles } from '../../src/runs/backup-files/configuration.js';
+import { appendScript } from '../../src/runs/backup-files/node-data-scripts.js';
+import type { NodeContext } from '../../src/runs/engine/node-turn.js';
+import { copyCookie } from '../../src/runs/membership/join-steps.js';
+import { createDataCopy } from '../../src/runs/steps/data-copy.js';
 import { BrokerHome, nobody } from './broker-home.js';
 
 /**

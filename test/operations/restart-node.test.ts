@@ -4,7 +4,7 @@ import { crash } from './simulation/machine.js';
 import { endedOf, openScene, type Scene } from './simulation/scene.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/nodes/open-members.js', async () => ({
+vi.mock('../../src/runs/nodes/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
 vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({

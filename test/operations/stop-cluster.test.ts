@@ -7,7 +7,7 @@ import { endedOf, openScene, type Scene, type SceneOptions } from './simulation/
 import { serves } from './simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/nodes/open-members.js', async () => {
+vi.mock('../../src/runs/nodes/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { rollingStatus } from '../../src/operations/rolling/procedure.js';
+import { rollingStatus } from '../../src/runs/rolling/procedure.js';
 import { commandBroker, commandPackages } from '../../src/ssh/packages/command.js';
 
 it('status does not run the version command of a plan that is not from the local journal', async () => {

@@ -2,16 +2,16 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
 import { nextStep } from '../../src/operations/choose-upgrade-target.js';
-import { definitionSteps, parseReport } from '../../src/operations/trial/agent.js';
+import { definitionSteps, parseReport } from '../../src/runs/trial/agent.js';
 import {
   parseAssignments,
   parseEnvironmentFile,
   parseSections,
   printSections,
-} from '../../src/operations/trial/broker-setup.js';
-import { judgeTrial, type TrialRecord } from '../../src/operations/trial/judge.js';
-import { runTrial } from '../../src/operations/trial/run-trial.js';
-import { trialVerdicts } from '../../src/operations/trial/upgrade-trial.js';
+} from '../../src/runs/trial/broker-setup.js';
+import { judgeTrial, type TrialRecord } from '../../src/runs/trial/judge.js';
+import { runTrial } from '../../src/runs/trial/run-trial.js';
+import { trialVerdicts } from '../../src/runs/trial/upgrade-trial.js';
 import { seeded, textOf } from '../properties.js';
 
 describe('texts of a machine', () => {

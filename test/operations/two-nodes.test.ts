@@ -3,7 +3,7 @@ import { crash } from './simulation/machine.js';
 import { endedOf, openScene, type Scene } from './simulation/scene.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/nodes/open-members.js', async () => ({
+vi.mock('../../src/runs/nodes/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
   openOutsiders: (await import('./simulation/simulated-cluster.js')).openSimulatedOutsiders,
 }));

@@ -9,7 +9,7 @@ import type { OutputFormat } from '../../src/output/writers.js';
 import { broker } from '../cli/broker.js';
 import { nodeTool } from '../cli/own-tool.js';
 import { run, table } from '../cli/world.js';
-import { pausedRun, wholeRun } from '../operations/progress/recorded-run.js';
+import { pausedRun, wholeRun } from '../runs/progress/recorded-run.js';
 import { definitionOf } from '../surface/snapshot.js';
 import { parseValid } from './schemas.js';
 

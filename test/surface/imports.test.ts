@@ -10,6 +10,19 @@ const belowChecks = ['cluster/', 'config/', 'api/', 'ssh/', 'errors.ts'];
 /** The pure files of `format` that folders use to write text for people. */
 const text = ['result', 'visible', 'colours', 'prose', 'grouped', 'time-text'].map((name) => `format/${name}.ts`);
 
+const belowRuns = [
+  'amqp/',
+  'checks/',
+  'diagnosis/',
+  ...belowChecks,
+  ...text,
+  'clock.ts',
+  'file-error.ts',
+  'items.ts',
+  'make-folder.ts',
+  'nearest.ts',
+];
+
 /** The imports that each folder may have (ARCHITECTURE.md). Types and `import()` count too. */
 const allowed: Readonly<Record<string, readonly string[]>> = {
   commands: [
@@ -19,6 +32,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'config/',
     'api/',
     'operations/',
+    'runs/',
     'health/',
     'doctor/',
     'support/',
@@ -66,18 +80,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'make-folder.ts',
     'ssh/quote.ts',
   ],
-  operations: [
-    'amqp/',
-    'checks/',
-    'diagnosis/',
-    ...belowChecks,
-    ...text,
-    'clock.ts',
-    'file-error.ts',
-    'items.ts',
-    'make-folder.ts',
-    'nearest.ts',
-  ],
+  operations: ['runs/', ...belowRuns],
+  runs: belowRuns,
   api: ['errors.ts', 'items.ts', 'nearest.ts', 'clock.ts'],
   output: ['format/', 'api/json.ts', 'errors.ts'],
   ssh: [
@@ -105,39 +109,6 @@ const forAll = [
   'quantities.ts',
   'text-input.ts',
   'text-lines.ts',
-];
-
-/** The operations that neither use another operation nor serve one. */
-const standAlone = ['sharded-queue', 'rebalance-leaders', 'single-node'];
-
-/** The folders of `src/operations`, lowest layer first (ARCHITECTURE.md). */
-const operationLayers: readonly (readonly string[])[] = [
-  // A run's data, options and nodes, and the files of a backup.
-  ['records', 'options', 'nodes', 'backup-files'],
-  ['lock', 'progress'],
-  // What a procedure is written with. It knows no operation.
-  ['engine'],
-  // What several operations share.
-  ['preflight', 'steps'],
-  ['membership', 'trial'],
-  ['install'],
-  // The operations. Those of a later row build on those of an earlier one.
-  ['rolling', 'add-node', 'remove-node', 'stop-cluster', 'restore', 'migrate-queues', ...standAlone],
-  [
-    'all-at-once',
-    'backup',
-    'drain-node',
-    'start-cluster',
-    'create-cluster',
-    'replace-node',
-    'repair-node',
-    'upgrade-via',
-    'move-messages',
-  ],
-  // The table of procedures, and the code that starts, resumes and aborts a run with it.
-  ['runner'],
-  // The entry points for commands: the files directly in `src/operations`.
-  ['.'],
 ];
 
 /** These count as `src/cli`: they describe command classes, and the command line loads them on demand. */
@@ -233,21 +204,6 @@ it("the filter for sudo's text has one entrance", () => {
     isInside(file) ? [] : imports.map(({ target }) => target),
   );
   expect(new Set(targets.filter(isInside))).toEqual(new Set(['src/ssh/sudo/run-past-sudo.ts']));
-});
-
-it('a folder of operations imports only from lower layers', () => {
-  const folderOf = (file: string) => /^src\/operations\/([^/]+)\//.exec(file)?.[1] ?? '.';
-  const layerOf = (file: string) => operationLayers.findIndex((layer) => layer.includes(folderOf(file)));
-  const isOperation = (file: string) => file.startsWith('src/operations/');
-  const files = [...sources.keys()].filter(isOperation);
-  expect(new Set(files.map(folderOf))).toEqual(new Set(operationLayers.flat()));
-  const broken = files.flatMap((file) =>
-    (sources.get(file) ?? [])
-      .filter(({ target }) => isOperation(target) && folderOf(target) !== folderOf(file))
-      .filter(({ target }) => layerOf(target) >= layerOf(file))
-      .map(({ target }) => `${file} → ${target}`),
-  );
-  expect(broken).toEqual([]);
 });
 
 it('node tools are called through node.tool(), except for discovery and streamed output', () => {

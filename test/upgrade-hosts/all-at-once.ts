@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import type { StateName } from '../../src/cluster/runs/state-name.js';
-import type { RunEvent } from '../../src/operations/records/event.js';
+import type { RunEvent } from '../../src/runs/records/event.js';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';

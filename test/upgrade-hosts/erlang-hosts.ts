@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import type { Verdict } from '../../src/checks/preflight/verdict.js';
-import type { Plan } from '../../src/operations/records/plan.js';
+import type { Plan } from '../../src/runs/records/plan.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { shellOn } from './trial-node.js';
 import { toldBy, type UpgradeOperator } from './upgrade-operator.js';

@@ -1,4 +1,4 @@
-import type { RunEvent } from '../../src/operations/records/event.js';
+import type { RunEvent } from '../../src/runs/records/event.js';
 
 /**
  * Prints rabbitctl's share of a run's duration. The rest is spent waiting for nodes to stop, install, start and catch

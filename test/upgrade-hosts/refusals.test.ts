@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import type { RunEvent } from '../../src/operations/records/event.js';
+import type { RunEvent } from '../../src/runs/records/event.js';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import { runningMembers, toolSays } from '../hosts/states.js';
 import type { LabHost } from '../lab/lab-host.js';

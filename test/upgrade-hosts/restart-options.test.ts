@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { RunEvent } from '../../src/operations/records/event.js';
+import type { RunEvent } from '../../src/runs/records/event.js';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { patchedPackages, presentPackages } from '../lab/packages.js';

@@ -1,6 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { expect } from 'vitest';
-import type { RunEvent } from '../../src/operations/records/event.js';
+import type { RunEvent } from '../../src/runs/records/event.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { installedOn, installsOn, startsOn } from './cluster-of-lab.js';
 import type { Ran, UpgradeOperator } from './upgrade-operator.js';

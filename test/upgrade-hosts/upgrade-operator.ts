@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { RunEvent } from '../../src/operations/records/event.js';
+import type { RunEvent } from '../../src/runs/records/event.js';
 import { writeConfig } from '../hosts/config-file.js';
 import { localEnvironment } from '../hosts/operator.js';
 import type { Lab } from '../lab/lab.js';

@@ -1,6 +1,6 @@
 // The way of docs/upgrade-via.md: from 3.12.13 with mirrored queues to 4.3.6.
 import { expect, test } from 'vitest';
-import type { RunEvent } from '../../src/operations/records/event.js';
+import type { RunEvent } from '../../src/runs/records/event.js';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import { Operator } from '../hosts/operator.js';
 import type { Lab } from '../lab/lab.js';

@@ -3,7 +3,7 @@ import { option, rabbitctlOnly } from '../../cli/flags/input.js';
 import { migrationFlags, openMigrationFlags } from '../../cli/flags/operations.js';
 import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
-import { timeoutsOf } from '../../operations/options/operation-flags.js';
+import { timeoutsOf } from '../../runs/options/operation-flags.js';
 
 export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueuesAbort> {
   static override readonly section = 'whole_cluster';

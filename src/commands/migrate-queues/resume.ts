@@ -2,7 +2,7 @@ import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { openMigrationFlags } from '../../cli/flags/operations.js';
 import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
-import { timeoutsOf } from '../../operations/options/operation-flags.js';
+import { timeoutsOf } from '../../runs/options/operation-flags.js';
 
 export default class MigrateQueuesResume extends BaseCommand<typeof MigrateQueuesResume> {
   static override readonly section = 'whole_cluster';

@@ -4,7 +4,7 @@ import { migrationFlags } from '../../cli/flags/operations.js';
 import { checkSelection, selectionFlags } from '../../cli/flags/queues.js';
 import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
-import { timeoutsOf } from '../../operations/options/operation-flags.js';
+import { timeoutsOf } from '../../runs/options/operation-flags.js';
 
 export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRun> {
   static override readonly section = 'whole_cluster';

@@ -10,25 +10,25 @@ import { copiesIn, isReplicated, predictFaultTolerance, replicasMissingOn } from
 import type { NodeProgress, Survey } from '../../checks/survey/survey.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { runClusterState } from '../engine/engine.js';
-import type { Step } from '../engine/node-turn.js';
-import { nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
-import type { Procedure } from '../engine/procedure.js';
-import { withTimeLimit } from '../engine/wait-until.js';
-import { planNewCluster, withInstallation } from '../install/plan.js';
-import { installEnd, installRollback, installStatus } from '../install/rollback.js';
-import { installTurn } from '../install/steps.js';
-import { awaitSeenByAll, withoutNodes } from '../membership/agreement.js';
-import { growSteps } from '../membership/grow-steps.js';
-import { type JoinFacts, joinSteps, readJoinFacts } from '../membership/join-steps.js';
-import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../membership/rollback.js';
-import { withDiagnosis } from '../preflight/diagnosed.js';
-import { preflight } from '../preflight/preflight.js';
-import { replicasQuestion } from '../progress/membership-text.js';
-import type { NodePlan } from '../records/plan.js';
-import { recordMembershipSummary, release } from '../steps/after-nodes.js';
-import { saveInitialDefinitions } from '../steps/before-nodes.js';
-import { verify } from '../steps/verify.js';
+import { runClusterState } from '../../runs/engine/engine.js';
+import type { Step } from '../../runs/engine/node-turn.js';
+import { nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
+import type { Procedure } from '../../runs/engine/procedure.js';
+import { withTimeLimit } from '../../runs/engine/wait-until.js';
+import { planNewCluster, withInstallation } from '../../runs/install/plan.js';
+import { installEnd, installRollback, installStatus } from '../../runs/install/rollback.js';
+import { installTurn } from '../../runs/install/steps.js';
+import { awaitSeenByAll, withoutNodes } from '../../runs/membership/agreement.js';
+import { growSteps } from '../../runs/membership/grow-steps.js';
+import { type JoinFacts, joinSteps, readJoinFacts } from '../../runs/membership/join-steps.js';
+import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../../runs/membership/rollback.js';
+import { withDiagnosis } from '../../runs/preflight/diagnosed.js';
+import { preflight } from '../../runs/preflight/preflight.js';
+import { replicasQuestion } from '../../runs/progress/membership-text.js';
+import type { NodePlan } from '../../runs/records/plan.js';
+import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
+import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
+import { verify } from '../../runs/steps/verify.js';
 
 /** Adds unclustered nodes to the cluster, one at a time. */
 export const addNode: Procedure = {

@@ -3,8 +3,14 @@ import { commandToType } from '../../advice.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import type { RestorePart, RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
-import type { NodeOperationFlags } from '../options/node-arguments.js';
-import { type Action, actions, checkOptions, defaultOperationFlags, runOptionsOf } from '../options/operation-flags.js';
+import type { NodeOperationFlags } from '../../runs/options/node-arguments.js';
+import {
+  type Action,
+  actions,
+  checkOptions,
+  defaultOperationFlags,
+  runOptionsOf,
+} from '../../runs/options/operation-flags.js';
 
 /** The command line of `backup` or `restore`. */
 export interface BackupCommandLine {

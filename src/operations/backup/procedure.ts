@@ -17,19 +17,19 @@ import {
   readManifest,
   unfinishedManifest,
   writeManifest,
-} from '../backup-files/backup-directory.js';
-import { backUpConfiguration } from '../backup-files/configuration.js';
-import { findCustomBase, findCustomDataLocation } from '../backup-files/node-data.js';
-import { verifyDataArchive } from '../backup-files/verify.js';
-import { type Engine, Paused, runClusterState } from '../engine/engine.js';
-import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
-import { type Turn, turnRunner } from '../engine/node-turn.js';
-import type { Procedure } from '../engine/procedure.js';
-import { makePlan, rollingChecks } from '../preflight/preflight.js';
-import { halfWayFirst, rollingStatus, rollingTurn } from '../rolling/procedure.js';
-import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
-import { runFinalSteps } from '../steps/after-nodes.js';
-import { writeDefinitions } from '../steps/before-nodes.js';
+} from '../../runs/backup-files/backup-directory.js';
+import { backUpConfiguration } from '../../runs/backup-files/configuration.js';
+import { findCustomBase, findCustomDataLocation } from '../../runs/backup-files/node-data.js';
+import { verifyDataArchive } from '../../runs/backup-files/verify.js';
+import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
+import { inspectNode, type NodeFacts } from '../../runs/engine/node-facts.js';
+import { type Turn, turnRunner } from '../../runs/engine/node-turn.js';
+import type { Procedure } from '../../runs/engine/procedure.js';
+import { makePlan, rollingChecks } from '../../runs/preflight/preflight.js';
+import { halfWayFirst, rollingStatus, rollingTurn } from '../../runs/rolling/procedure.js';
+import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
+import { runFinalSteps } from '../../runs/steps/after-nodes.js';
+import { writeDefinitions } from '../../runs/steps/before-nodes.js';
 import { findLockOut } from './lock-out.js';
 
 /** A cold backup: each node is stopped in its turn as for a restart, and its data is copied while it is down. */

@@ -9,13 +9,13 @@ import {
   makeBackupDirectory,
   removeFailedBackup,
   writeManifest,
-} from '../backup-files/backup-directory.js';
-import { backUpConfiguration, listFilesToBackUp } from '../backup-files/configuration.js';
-import type { RunConsole } from '../engine/engine.js';
-import { readClusterLock } from '../lock/read-lock.js';
-import { lockedBy } from '../lock/run-lock.js';
-import { openMembers } from '../nodes/open-members.js';
-import { writeDefinitions } from '../steps/before-nodes.js';
+} from '../../runs/backup-files/backup-directory.js';
+import { backUpConfiguration, listFilesToBackUp } from '../../runs/backup-files/configuration.js';
+import type { RunConsole } from '../../runs/engine/engine.js';
+import { readClusterLock } from '../../runs/lock/read-lock.js';
+import { lockedBy } from '../../runs/lock/run-lock.js';
+import { openMembers } from '../../runs/nodes/open-members.js';
+import { writeDefinitions } from '../../runs/steps/before-nodes.js';
 import { findLockOut } from './lock-out.js';
 
 /**

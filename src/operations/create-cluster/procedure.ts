@@ -13,15 +13,15 @@ import type { QueryableMember } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { CheckFailed, CliError, NotFound, Unavailable } from '../../errors.js';
+import { type Engine, runClusterState } from '../../runs/engine/engine.js';
+import type { Procedure } from '../../runs/engine/procedure.js';
+import { withTimeLimit } from '../../runs/engine/wait-until.js';
+import { awaitSeenByAll } from '../../runs/membership/agreement.js';
+import { joiningNodeContext } from '../../runs/membership/rollback.js';
+import { installsFirstNode } from '../../runs/records/plan.js';
+import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
+import { verify } from '../../runs/steps/verify.js';
 import { addNode } from '../add-node/procedure.js';
-import { type Engine, runClusterState } from '../engine/engine.js';
-import type { Procedure } from '../engine/procedure.js';
-import { withTimeLimit } from '../engine/wait-until.js';
-import { awaitSeenByAll } from '../membership/agreement.js';
-import { joiningNodeContext } from '../membership/rollback.js';
-import { installsFirstNode } from '../records/plan.js';
-import { recordMembershipSummary, release } from '../steps/after-nodes.js';
-import { verify } from '../steps/verify.js';
 import {
   applyGuestAction,
   changesPassword,

@@ -20,10 +20,10 @@ import type { QueryableMember } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { readSecretFile } from '../../config/secrets.js';
 import { CheckFailed, NotFound, UsageError } from '../../errors.js';
+import type { Engine } from '../../runs/engine/engine.js';
+import { withoutLock } from '../../runs/steps/before-nodes.js';
+import { runCtl, runCtlOrThrow, toolError, userExists } from '../../runs/steps/node-tool.js';
 import { decodeText } from '../../text-input.js';
-import type { Engine } from '../engine/engine.js';
-import { withoutLock } from '../steps/before-nodes.js';
-import { runCtl, runCtlOrThrow, toolError, userExists } from '../steps/node-tool.js';
 
 const fullPermissions = { configure: '.*', write: '.*', read: '.*' } as const;
 

@@ -15,7 +15,7 @@ import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
 import { drainedNodes, isDrained } from '../../checks/views.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
-import { type Engine, runClusterState } from '../engine/engine.js';
+import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import {
   checkPeersHealthy,
   type NodeContext,
@@ -24,14 +24,14 @@ import {
   type Turn,
   type TurnFailure,
   turnRunner,
-} from '../engine/node-turn.js';
-import type { Procedure } from '../engine/procedure.js';
-import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
-import { makePlan } from '../preflight/preflight.js';
-import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
-import { release } from '../steps/after-nodes.js';
-import { drain, moveLeaders, verifyDrain } from '../steps/drain.js';
-import { awaitMirrors, awaitQuorum } from '../steps/replicas.js';
+} from '../../runs/engine/node-turn.js';
+import type { Procedure } from '../../runs/engine/procedure.js';
+import { waitUntil, withTimeLimit } from '../../runs/engine/wait-until.js';
+import { makePlan } from '../../runs/preflight/preflight.js';
+import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
+import { release } from '../../runs/steps/after-nodes.js';
+import { drain, moveLeaders, verifyDrain } from '../../runs/steps/drain.js';
+import { awaitMirrors, awaitQuorum } from '../../runs/steps/replicas.js';
 
 interface DrainFacts {
   readonly drained: boolean;

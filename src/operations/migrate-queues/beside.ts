@@ -12,7 +12,7 @@ import { exactPatterns, noLimit } from '../../cluster/definitions/quorum/policie
 import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
-import type { ClosingWords } from '../engine/procedure.js';
+import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { grant, returnPermissions, setConnectionLimit } from './access.js';
 import { policyKinds, removeTemporaryPolicies, writePolicy } from './holding.js';
 import type { MigrationRun } from './migration-run.js';

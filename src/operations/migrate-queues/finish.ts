@@ -8,7 +8,7 @@ import { joinNames } from '../../checks/finding.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { isServing } from '../../cluster/shards.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
-import type { ClosingWords } from '../engine/procedure.js';
+import type { ClosingWords } from '../../runs/engine/procedure.js';
 import {
   connectionsIn,
   hasNoUser,

@@ -9,7 +9,7 @@ import { changeVhost } from '../../cluster/vhosts.js';
 import { CheckFailed, CliError, Interrupted, Locked } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
-import type { ClosingWords } from '../engine/procedure.js';
+import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { lockOut, restoreAccess, returnPermissions, setConnectionLimit } from './access.js';
 import {
   checkComplete,

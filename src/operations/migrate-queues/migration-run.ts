@@ -6,8 +6,8 @@ import { asRecord } from '../../api/shapes.js';
 import { quorumCountLagMs } from '../../cluster/message-counts.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { type CliError, TimedOut, Unavailable } from '../../errors.js';
-import { type Engine, runClusterState } from '../engine/engine.js';
-import { type PollOptions, waitUntil } from '../engine/wait-until.js';
+import { type Engine, runClusterState } from '../../runs/engine/engine.js';
+import { type PollOptions, waitUntil } from '../../runs/engine/wait-until.js';
 import { type Migration, migrationParameter, parameterValue } from './plan/record.js';
 
 export type QueuesByName = ReadonlyMap<string, Queue>;

@@ -14,7 +14,7 @@ import {
   prefetchFor,
   progressText,
   putShovel,
-} from '../steps/shovels.js';
+} from '../../runs/steps/shovels.js';
 import { admitOnly } from './federated.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { isTemporary, temporaryPrefix } from './plan/record.js';

@@ -13,7 +13,7 @@ import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import { nearest } from '../../nearest.js';
-import type { PlannedMove } from '../records/plan.js';
+import type { PlannedMove } from '../../runs/records/plan.js';
 import { bytesIn, hasLimit, type QueueFacts } from './queue-facts.js';
 
 export interface Planned {

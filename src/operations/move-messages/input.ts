@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
-import { parseNamedAction } from '../options/named-action.js';
-import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../options/operation-flags.js';
+import { parseNamedAction } from '../../runs/options/named-action.js';
+import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 
 interface MoveFlags extends Pick<OperationFlags, 'state-timeout'> {
   readonly vhost: string;

@@ -6,10 +6,10 @@ import { quorumCountLagMs } from '../../cluster/message-counts.js';
 import { moveParameter } from '../../cluster/runs/lock-record.js';
 import type { MoveOptions, RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, type CliError, DataError, Defect, TimedOut, Unavailable } from '../../errors.js';
-import type { Engine } from '../engine/engine.js';
-import { waitUntil } from '../engine/wait-until.js';
-import type { PlannedMove } from '../records/plan.js';
-import { progressText } from '../steps/shovels.js';
+import type { Engine } from '../../runs/engine/engine.js';
+import { waitUntil } from '../../runs/engine/wait-until.js';
+import type { PlannedMove } from '../../runs/records/plan.js';
+import { progressText } from '../../runs/steps/shovels.js';
 import { type QueueFacts, readQueueFacts } from './queue-facts.js';
 
 /** The progress of a move. It is stored in the cluster before each batch, so that any machine can continue. */

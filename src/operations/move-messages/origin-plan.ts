@@ -7,7 +7,7 @@ import { exactPatterns } from '../../cluster/definitions/quorum/policies.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import type { MoveOptions, RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
-import { readClusterLock } from '../lock/read-lock.js';
+import { readClusterLock } from '../../runs/lock/read-lock.js';
 import {
   blocker,
   checkLifetime,

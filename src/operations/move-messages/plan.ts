@@ -9,10 +9,10 @@ import { quorumCountLagMs } from '../../cluster/message-counts.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { MoveOptions, RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
-import type { PlanResult } from '../engine/procedure.js';
+import type { PlanResult } from '../../runs/engine/procedure.js';
+import { losesBindings, prefetchFor } from '../../runs/steps/shovels.js';
 import { missingPlugin } from '../migrate-queues/plan/cluster-checks.js';
 import { readSettings } from '../migrate-queues/plan/survey.js';
-import { losesBindings, prefetchFor } from '../steps/shovels.js';
 import {
   alarmText,
   blocker,

@@ -1,5 +1,5 @@
 import { counted } from '../../format/prose.js';
-import type { ClosingWords } from '../engine/procedure.js';
+import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { type CountedQueue, countsPending, type MoveRun } from './move-run.js';
 import { hasLimit, roomIn } from './queue-facts.js';
 import { dropText } from './room.js';

@@ -4,7 +4,7 @@
 import { deleteParameter, getParameter } from '../../api/parameters.js';
 import { isFound } from '../../api/refusals.js';
 import { CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
-import { declareEntrance, prefetchFor, putShovel } from '../steps/shovels.js';
+import { declareEntrance, prefetchFor, putShovel } from '../../runs/steps/shovels.js';
 import { alarmText } from './checks.js';
 import { type Batch, type CountedQueue, checkHealth, type MoveRun, movePrefix } from './move-run.js';
 import { hasLateRoom } from './queue-facts.js';

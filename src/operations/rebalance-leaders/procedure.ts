@@ -12,9 +12,9 @@ import { CheckFailed, TimedOut, UsageError } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import type { Result } from '../../format/result.js';
 import { visibleJson, visibleLines } from '../../format/visible.js';
-import { waitUntil } from '../engine/wait-until.js';
-import { readClusterLock } from '../lock/read-lock.js';
-import { lockedBy } from '../lock/run-lock.js';
+import { waitUntil } from '../../runs/engine/wait-until.js';
+import { readClusterLock } from '../../runs/lock/read-lock.js';
+import { lockedBy } from '../../runs/lock/run-lock.js';
 import {
   leadersByNode,
   listQueueLeaders,

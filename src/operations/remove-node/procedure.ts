@@ -8,19 +8,19 @@ import { type LeavingNode, surveyLeavingNode } from '../../checks/survey/joining
 import { type MembershipChange, predictFaultTolerance } from '../../checks/survey/queue-copies.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { runClusterState } from '../engine/engine.js';
-import { nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
-import type { Procedure } from '../engine/procedure.js';
-import { withTimeLimit } from '../engine/wait-until.js';
-import { awaitForgotten, withoutNodes } from '../membership/agreement.js';
-import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
-import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../membership/rollback.js';
-import { withDiagnosis } from '../preflight/diagnosed.js';
-import { preflight } from '../preflight/preflight.js';
-import type { NodePlan } from '../records/plan.js';
-import { recordMembershipSummary, release } from '../steps/after-nodes.js';
-import { saveInitialDefinitions } from '../steps/before-nodes.js';
-import { verify } from '../steps/verify.js';
+import { runClusterState } from '../../runs/engine/engine.js';
+import { nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
+import type { Procedure } from '../../runs/engine/procedure.js';
+import { withTimeLimit } from '../../runs/engine/wait-until.js';
+import { awaitForgotten, withoutNodes } from '../../runs/membership/agreement.js';
+import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.js';
+import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../../runs/membership/rollback.js';
+import { withDiagnosis } from '../../runs/preflight/diagnosed.js';
+import { preflight } from '../../runs/preflight/preflight.js';
+import type { NodePlan } from '../../runs/records/plan.js';
+import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
+import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
+import { verify } from '../../runs/steps/verify.js';
 
 /** Makes a member leave, or makes its peers forget it if it is down. */
 export const removeNode: Procedure = {

@@ -3,9 +3,9 @@ import { queueName } from '../../checks/finding.js';
 import { isReplicated, type QueueCopies } from '../../checks/survey/queue-copies.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
+import type { NodeContext } from '../../runs/engine/node-turn.js';
 import { script } from '../../ssh/script.js';
 import { runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
-import type { NodeContext } from '../engine/node-turn.js';
 
 /** A node's data directory, read while the node runs or not. */
 export interface DataContents {

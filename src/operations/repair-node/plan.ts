@@ -23,11 +23,11 @@ import { runParameters } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import type { RepairOptions, RunOptions } from '../../cluster/runs/run-options.js';
 import { Defect } from '../../errors.js';
+import type { PlanResult } from '../../runs/engine/procedure.js';
+import { withoutNodes } from '../../runs/membership/agreement.js';
+import { preflight } from '../../runs/preflight/preflight.js';
+import type { NodePlan, Plan } from '../../runs/records/plan.js';
 import { isDown } from '../../ssh/broker-service.js';
-import type { PlanResult } from '../engine/procedure.js';
-import { withoutNodes } from '../membership/agreement.js';
-import { preflight } from '../preflight/preflight.js';
-import type { NodePlan, Plan } from '../records/plan.js';
 import { withoutLostQueues } from '../remove-node/procedure.js';
 import { asideFolder, type DataContents, queuesNotAmong, queuesOnlyInData, readDataContents } from './node-data.js';
 

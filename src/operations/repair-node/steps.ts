@@ -7,16 +7,16 @@ import type { NodeState } from '../../cluster/runs/state-name.js';
 import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
 import { explanation } from '../../diagnosis/incident.js';
 import { CheckFailed } from '../../errors.js';
+import { Paused } from '../../runs/engine/engine.js';
+import { runJob } from '../../runs/engine/job.js';
+import type { NodeContext, Step } from '../../runs/engine/node-turn.js';
+import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
+import { awaitForgotten, awaitSeenByAll } from '../../runs/membership/agreement.js';
+import { awaitSync, growSteps } from '../../runs/membership/grow-steps.js';
+import { joinSteps, readJoinFacts } from '../../runs/membership/join-steps.js';
+import { leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.js';
+import { writeDefinitions } from '../../runs/steps/before-nodes.js';
 import { checkBrokerDown, isDown } from '../../ssh/broker-service.js';
-import { Paused } from '../engine/engine.js';
-import { runJob } from '../engine/job.js';
-import type { NodeContext, Step } from '../engine/node-turn.js';
-import { isRetryableAfterStart } from '../engine/wait-until.js';
-import { awaitForgotten, awaitSeenByAll } from '../membership/agreement.js';
-import { awaitSync, growSteps } from '../membership/grow-steps.js';
-import { joinSteps, readJoinFacts } from '../membership/join-steps.js';
-import { leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
-import { writeDefinitions } from '../steps/before-nodes.js';
 import { queuesOnlyInData, readDataContents, setDataAside } from './node-data.js';
 
 /**

@@ -26,21 +26,20 @@ import type { Cluster } from '../../cluster/cluster.js';
 import { planParameter } from '../../cluster/runs/lock-record.js';
 import { type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
-import { joiningNodePlan, joinProgress } from '../add-node/procedure.js';
-import { type Engine, Paused, runClusterState } from '../engine/engine.js';
-import { type NodeContext, nodeConditions, type Step, type Turn, turnRunner } from '../engine/node-turn.js';
-import type { Procedure } from '../engine/procedure.js';
-import { withTimeLimit } from '../engine/wait-until.js';
-import { awaitForgotten, awaitSeenByAll, withoutNodes } from '../membership/agreement.js';
+import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
+import { type NodeContext, nodeConditions, type Step, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
+import type { Procedure } from '../../runs/engine/procedure.js';
+import { withTimeLimit } from '../../runs/engine/wait-until.js';
+import { awaitForgotten, awaitSeenByAll, withoutNodes } from '../../runs/membership/agreement.js';
 import {
   addReplicas,
   awaitSync,
   findMissingReplicas,
   growSteps,
   type ReplicaFilter,
-} from '../membership/grow-steps.js';
-import { type JoinFacts, joinSteps, readJoinFacts } from '../membership/join-steps.js';
-import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
+} from '../../runs/membership/grow-steps.js';
+import { type JoinFacts, joinSteps, readJoinFacts } from '../../runs/membership/join-steps.js';
+import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.js';
 import {
   joinEnd,
   joiningNodeContext,
@@ -50,14 +49,15 @@ import {
   leaveRollback,
   leaveStatus,
   leavingNodeContext,
-} from '../membership/rollback.js';
-import { preflight } from '../preflight/preflight.js';
-import { type RecordedRun, runsOf } from '../records/journal.js';
-import type { NodePlan, Plan } from '../records/plan.js';
+} from '../../runs/membership/rollback.js';
+import { preflight } from '../../runs/preflight/preflight.js';
+import { type RecordedRun, runsOf } from '../../runs/records/journal.js';
+import type { NodePlan, Plan } from '../../runs/records/plan.js';
+import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
+import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
+import { verify } from '../../runs/steps/verify.js';
+import { joiningNodePlan, joinProgress } from '../add-node/procedure.js';
 import { leavingNodePlan, withoutLostQueues } from '../remove-node/procedure.js';
-import { recordMembershipSummary, release } from '../steps/after-nodes.js';
-import { saveInitialDefinitions } from '../steps/before-nodes.js';
-import { verify } from '../steps/verify.js';
 
 /** Selects the queues with a replica on the leaving node, and the streams that had one when the run was planned. */
 function replicasToMove({ plan }: Engine): ReplicaFilter {

@@ -5,10 +5,10 @@ import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError, DataError } from '../../errors.js';
-import type { BackedUpNode, Manifest } from '../backup-files/backup-directory.js';
-import { findCustomBase, findCustomDataLocation, isDataRestored } from '../backup-files/node-data.js';
-import { verifyBackupParts } from '../backup-files/verify.js';
-import { openOutsiders } from '../nodes/open-members.js';
+import type { BackedUpNode, Manifest } from '../../runs/backup-files/backup-directory.js';
+import { findCustomBase, findCustomDataLocation, isDataRestored } from '../../runs/backup-files/node-data.js';
+import { verifyBackupParts } from '../../runs/backup-files/verify.js';
+import { openOutsiders } from '../../runs/nodes/open-members.js';
 
 /** A node of the backup, and whether its data is already restored. */
 export interface DataNode {

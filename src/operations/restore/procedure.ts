@@ -3,15 +3,15 @@ import { objectText } from '../../cluster/definitions/differences.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError, DataError, FileError, UsageError } from '../../errors.js';
-import { type BackedUpNode, type Manifest, readManifest } from '../backup-files/backup-directory.js';
-import { type Engine, Paused, runClusterState } from '../engine/engine.js';
-import { nodeContext, turnRunner } from '../engine/node-turn.js';
-import type { Procedure } from '../engine/procedure.js';
-import { withTimeLimit } from '../engine/wait-until.js';
-import { applyOverrides } from '../preflight/preflight.js';
-import type { NodePlan } from '../records/plan.js';
-import { release } from '../steps/after-nodes.js';
-import { saveInitialDefinitions } from '../steps/before-nodes.js';
+import { type BackedUpNode, type Manifest, readManifest } from '../../runs/backup-files/backup-directory.js';
+import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
+import { nodeContext, turnRunner } from '../../runs/engine/node-turn.js';
+import type { Procedure } from '../../runs/engine/procedure.js';
+import { withTimeLimit } from '../../runs/engine/wait-until.js';
+import { applyOverrides } from '../../runs/preflight/preflight.js';
+import type { NodePlan } from '../../runs/records/plan.js';
+import { release } from '../../runs/steps/after-nodes.js';
+import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
 import { readChangedFiles, readRestoreFacts, restoreTurn } from './steps.js';
 import {
   backupVerdicts,

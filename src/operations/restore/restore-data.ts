@@ -5,14 +5,14 @@ import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { hideInReport } from '../../hide-secrets.js';
-import { type Manifest, readManifest } from '../backup-files/backup-directory.js';
-import { listPreviousData, replaceNodeData } from '../backup-files/node-data.js';
-import type { RunConsole } from '../engine/engine.js';
-import { MachineLock } from '../lock/machine-lock.js';
-import { planJson, planText } from '../progress/plan-text.js';
-import { exitCodeOf, type RunEvent, type RunEventBody } from '../records/event.js';
-import { isDataRestore, Journal, newRunId, runsOf } from '../records/journal.js';
-import type { Plan } from '../records/plan.js';
+import { type Manifest, readManifest } from '../../runs/backup-files/backup-directory.js';
+import { listPreviousData, replaceNodeData } from '../../runs/backup-files/node-data.js';
+import type { RunConsole } from '../../runs/engine/engine.js';
+import { MachineLock } from '../../runs/lock/machine-lock.js';
+import { planJson, planText } from '../../runs/progress/plan-text.js';
+import { exitCodeOf, type RunEvent, type RunEventBody } from '../../runs/records/event.js';
+import { isDataRestore, Journal, newRunId, runsOf } from '../../runs/records/journal.js';
+import type { Plan } from '../../runs/records/plan.js';
 import { type DataNode, surveyData } from './data-survey.js';
 
 /**

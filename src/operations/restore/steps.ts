@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { importWithoutGrants } from '../../cluster/definitions/import.js';
 import type { RestorePart } from '../../cluster/runs/run-options.js';
 import { readingFile, writingFile } from '../../file-error.js';
-import { type BackedUpNode, readManifest } from '../backup-files/backup-directory.js';
-import { archiveFiles, listConfigurationFiles, restoreFiles } from '../backup-files/configuration.js';
-import { rethrowAsDamagedCopy, verifyConfigurationArchive } from '../backup-files/verify.js';
-import { Paused } from '../engine/engine.js';
-import { type NodeContext, nodeConditions, type Step, type Turn } from '../engine/node-turn.js';
+import { type BackedUpNode, readManifest } from '../../runs/backup-files/backup-directory.js';
+import { archiveFiles, listConfigurationFiles, restoreFiles } from '../../runs/backup-files/configuration.js';
+import { rethrowAsDamagedCopy, verifyConfigurationArchive } from '../../runs/backup-files/verify.js';
+import { Paused } from '../../runs/engine/engine.js';
+import { type NodeContext, nodeConditions, type Step, type Turn } from '../../runs/engine/node-turn.js';
 import { findChangedFiles, isImported, previewRestoreImport, readBackupDefinitions } from './survey.js';
 
 export interface RestoreFacts {

@@ -31,9 +31,9 @@ import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { hasMigration, withoutMigration } from '../../cluster/runs/migration-objects.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
-import type { BackedUpNode, Manifest } from '../backup-files/backup-directory.js';
-import { listConfigurationFiles } from '../backup-files/configuration.js';
-import { verifyBackupParts } from '../backup-files/verify.js';
+import type { BackedUpNode, Manifest } from '../../runs/backup-files/backup-directory.js';
+import { listConfigurationFiles } from '../../runs/backup-files/configuration.js';
+import { verifyBackupParts } from '../../runs/backup-files/verify.js';
 
 /** Checks that the backup is intact and matches the target nodes. */
 export async function backupVerdicts(

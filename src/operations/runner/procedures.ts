@@ -1,22 +1,22 @@
 import type { RunKind } from '../../cluster/runs/run-kind.js';
+import type { ClusterProcedure, Procedure } from '../../runs/engine/procedure.js';
+import { rolling } from '../../runs/rolling/procedure.js';
 import { addNode } from '../add-node/procedure.js';
-import { allAtOnce } from '../all-at-once/procedure.js';
 import { backup } from '../backup/procedure.js';
 import { createCluster } from '../create-cluster/procedure.js';
 import { drainNode } from '../drain-node/procedure.js';
-import type { ClusterProcedure, Procedure } from '../engine/procedure.js';
 import { migrateQueues } from '../migrate-queues/procedure.js';
 import { moveMessages } from '../move-messages/procedure.js';
 import { removeNode } from '../remove-node/procedure.js';
 import { repairNode } from '../repair-node/procedure.js';
 import { replaceNode } from '../replace-node/procedure.js';
 import { restore } from '../restore/procedure.js';
-import { rolling } from '../rolling/procedure.js';
-import { rollingRestart } from '../rolling/restart-procedure.js';
+import { rollingRestart } from '../rolling-restart/procedure.js';
 import { declareShardedQueue } from '../sharded-queue/declare.js';
 import { deleteShardedQueue } from '../sharded-queue/delete.js';
 import { startCluster } from '../start-cluster/procedure.js';
 import { stopCluster } from '../stop-cluster/procedure.js';
+import { allAtOnce } from '../upgrade-all-at-once/procedure.js';
 import { upgradeVia } from '../upgrade-via/procedure.js';
 
 const procedures: Readonly<Record<RunKind, Procedure | ClusterProcedure>> = {

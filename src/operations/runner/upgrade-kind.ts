@@ -1,7 +1,7 @@
 import { isUpgrade, type RunKind } from '../../cluster/runs/run-kind.js';
-import type { RunConsole } from '../engine/engine.js';
-import { readClusterLock } from '../lock/read-lock.js';
-import { runsOf } from '../records/journal.js';
+import type { RunConsole } from '../../runs/engine/engine.js';
+import { readClusterLock } from '../../runs/lock/read-lock.js';
+import { runsOf } from '../../runs/records/journal.js';
 
 /** Returns the kind of upgrade that `status`, `resume` and `abort` refer to. Throws the errors of `readClusterLock`. */
 export async function currentUpgradeKind({ cluster, stateDirectory }: RunConsole): Promise<RunKind> {

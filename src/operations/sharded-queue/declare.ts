@@ -12,11 +12,11 @@ import type { QueryableMember } from '../../cluster/runs/member.js';
 import type { ShardingOptions } from '../../cluster/runs/run-options.js';
 import { hashExchangeType, parseShardName, shardName } from '../../cluster/shards.js';
 import { Defect } from '../../errors.js';
-import { type Engine, runClusterState } from '../engine/engine.js';
-import type { Abort, ClusterProcedure } from '../engine/procedure.js';
-import { withTimeLimit } from '../engine/wait-until.js';
-import { ifUnreachable } from '../nodes/unreachable.js';
-import type { ShardLayout } from '../records/plan.js';
+import { type Engine, runClusterState } from '../../runs/engine/engine.js';
+import type { Abort, ClusterProcedure } from '../../runs/engine/procedure.js';
+import { withTimeLimit } from '../../runs/engine/wait-until.js';
+import { ifUnreachable } from '../../runs/nodes/unreachable.js';
+import type { ShardLayout } from '../../runs/records/plan.js';
 import {
   awaitEmptyShards,
   createBindings,

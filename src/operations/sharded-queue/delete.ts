@@ -9,10 +9,10 @@ import { countMessages } from '../../cluster/message-counts.js';
 import type { ShardingOptions } from '../../cluster/runs/run-options.js';
 import { hashExchangeType } from '../../cluster/shards.js';
 import { CheckFailed, Defect, TimedOut } from '../../errors.js';
-import { type Engine, runClusterState } from '../engine/engine.js';
-import type { ClusterProcedure } from '../engine/procedure.js';
-import { withTimeLimit } from '../engine/wait-until.js';
-import type { ShardLayout } from '../records/plan.js';
+import { type Engine, runClusterState } from '../../runs/engine/engine.js';
+import type { ClusterProcedure } from '../../runs/engine/procedure.js';
+import { withTimeLimit } from '../../runs/engine/wait-until.js';
+import type { ShardLayout } from '../../runs/records/plan.js';
 import {
   awaitEmptyShards,
   contentOf,

@@ -3,8 +3,8 @@ import { type JsonCommandArgument, parseObjectArgument, printJson } from '../../
 import type { ShardingKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
-import { parseNamedAction } from '../options/named-action.js';
-import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../options/operation-flags.js';
+import { parseNamedAction } from '../../runs/options/named-action.js';
+import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 
 /** Each of the two commands has a subset. */
 interface ShardingFlags extends Pick<OperationFlags, 'state-timeout'> {

@@ -22,10 +22,10 @@ import { isServing, parseShardName } from '../../cluster/shards.js';
 import { CheckFailed, Defect } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
-import type { Engine } from '../engine/engine.js';
-import type { ClusterProcedure } from '../engine/procedure.js';
-import { waitUntil } from '../engine/wait-until.js';
-import type { Plan, ShardLayout } from '../records/plan.js';
+import type { Engine } from '../../runs/engine/engine.js';
+import type { ClusterProcedure } from '../../runs/engine/procedure.js';
+import { waitUntil } from '../../runs/engine/wait-until.js';
+import type { Plan, ShardLayout } from '../../runs/records/plan.js';
 
 // Reads and changes the objects of a sharded queue. Each change looks at the cluster first, so it can be repeated.
 

@@ -14,14 +14,14 @@ import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
 import { concernsCluster, explanation, type Incident } from '../../diagnosis/incident.js';
 import { CheckFailed, Interrupted, NotPermitted, TimedOut, Unavailable } from '../../errors.js';
 import type { Result } from '../../format/result.js';
+import { readClusterLock } from '../../runs/lock/read-lock.js';
+import { lockedBy } from '../../runs/lock/run-lock.js';
+import { openOutsiders } from '../../runs/nodes/open-members.js';
+import { fullName } from '../../runs/nodes/open-run-nodes.js';
+import { reachThroughAnyMember } from '../../runs/nodes/reach-cluster.js';
+import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import { openRunsOf, stateDirectory } from '../../runs/records/journal.js';
 import { type BrokerProbe, isDown, isKnownDown, uncleanStop, unverifiedMessage } from '../../ssh/broker-service.js';
-import { readClusterLock } from '../lock/read-lock.js';
-import { lockedBy } from '../lock/run-lock.js';
-import { openOutsiders } from '../nodes/open-members.js';
-import { fullName } from '../nodes/open-run-nodes.js';
-import { reachThroughAnyMember } from '../nodes/reach-cluster.js';
-import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../options/operation-flags.js';
-import { openRunsOf, stateDirectory } from '../records/journal.js';
 
 /** The input of the `start-node` and `stop-node` commands. */
 export interface BrokerCommandInput {

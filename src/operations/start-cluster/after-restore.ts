@@ -5,11 +5,11 @@ import { type RestoredStart, type StartOrder, type StoppedNode, startOrder } fro
 import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
 import { type Member, memberNamed } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
+import type { Engine } from '../../runs/engine/engine.js';
+import type { NodeContext } from '../../runs/engine/node-turn.js';
+import { isRetryableAfterStart, waitUntil } from '../../runs/engine/wait-until.js';
 import { runAsKeeper } from '../../ssh/broker-scripts.js';
 import { isDown } from '../../ssh/broker-service.js';
-import type { Engine } from '../engine/engine.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import { isRetryableAfterStart, waitUntil } from '../engine/wait-until.js';
 
 /**
  * The start order after `restore --data`; undefined if the usual order applies.

@@ -15,10 +15,10 @@ import {
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { duration } from '../../format/time-text.js';
+import type { Plan } from '../../runs/records/plan.js';
+import type { MigrationStep, PoliciesStep, WayStep } from '../../runs/records/way.js';
 import { parseMigration, readMigrations } from '../migrate-queues/plan/record.js';
 import { planRun } from '../migrate-queues/run-plan.js';
-import type { Plan } from '../records/plan.js';
-import type { MigrationStep, PoliciesStep, WayStep } from '../records/way.js';
 import { migrationOptions, withVersion } from './part-runs.js';
 
 export interface MirroringPlan {

@@ -4,12 +4,12 @@ import type { Cluster, NodeVersion } from '../../cluster/cluster.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
-import type { Engine } from '../engine/engine.js';
-import type { Abort } from '../engine/procedure.js';
-import { defaultOperationFlags, runOptionsOf } from '../options/operation-flags.js';
-import type { RunResult } from '../records/event.js';
-import type { Plan } from '../records/plan.js';
-import type { Hop } from '../records/way.js';
+import type { Engine } from '../../runs/engine/engine.js';
+import type { Abort } from '../../runs/engine/procedure.js';
+import { defaultOperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import type { RunResult } from '../../runs/records/event.js';
+import type { Plan } from '../../runs/records/plan.js';
+import type { Hop } from '../../runs/records/way.js';
 
 /** What the runner does for the hops and migrations of a way. `whole` is the engine of the way. */
 export interface PartRuns {

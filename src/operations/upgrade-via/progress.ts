@@ -5,11 +5,11 @@ import type { NodeProgress } from '../../checks/survey/survey.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { findMirroringPolicies, type MirroringPolicy } from '../../cluster/definitions/mirroring-policies.js';
-import type { RunProgress } from '../engine/procedure.js';
-import { readClusterLock } from '../lock/read-lock.js';
+import type { RunProgress } from '../../runs/engine/procedure.js';
+import { readClusterLock } from '../../runs/lock/read-lock.js';
+import type { Plan } from '../../runs/records/plan.js';
+import { type PoliciesStep, stepTitle, type WayStep } from '../../runs/records/way.js';
 import { readMigration } from '../migrate-queues/plan/record.js';
-import type { Plan } from '../records/plan.js';
-import { type PoliciesStep, stepTitle, type WayStep } from '../records/way.js';
 import { readRunningVersions } from './route.js';
 
 /** Returns the progress of each step, for `status`. */

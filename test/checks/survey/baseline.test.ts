@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type Baseline, takeBaseline } from '../../../src/checks/survey/baseline.js';
 import type { Cluster } from '../../../src/cluster/cluster.js';
-import { compareBaseline } from '../../../src/operations/steps/verify.js';
+import { compareBaseline } from '../../../src/runs/steps/verify.js';
 import { api, member, verdictLines } from '../preflight/surveys.js';
 
 const durable = { durable: true, auto_delete: false, exclusive: false, type: 'classic', state: 'running' };

@@ -6,7 +6,7 @@ import {
   type QueueCopies,
 } from '../../../src/checks/survey/queue-copies.js';
 import type { Survey } from '../../../src/checks/survey/survey.js';
-import { afterwardsText } from '../../../src/operations/progress/membership-text.js';
+import { afterwardsText } from '../../../src/runs/progress/membership-text.js';
 import { restart } from '../preflight/surveys.js';
 
 const three = ['a', 'b', 'c'];

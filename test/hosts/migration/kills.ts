@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { QueueStatus } from '../../../src/operations/progress/status-text.js';
+import type { QueueStatus } from '../../../src/runs/progress/status-text.js';
 import { until } from '../../lab/until.js';
 import { runsTier } from '../../tiers.js';
 import type { Scene } from './scene.js';

@@ -3,9 +3,9 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { dataFile } from '../../../src/operations/backup-files/backup-directory.js';
-import type { NodeContext } from '../../../src/operations/engine/node-turn.js';
-import { backup } from '../../../src/operations/rolling/backup-step.js';
+import { dataFile } from '../../../src/runs/backup-files/backup-directory.js';
+import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
+import { backup } from '../../../src/runs/rolling/backup-step.js';
 import type { ExecOptions } from '../../../src/ssh/host.js';
 
 const node = 'rabbit@mq1';

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { Journal, unfinishedRun } from '../../../src/operations/records/journal.js';
-import type { Plan } from '../../../src/operations/records/plan.js';
 import { newMemberVerdicts } from '../../../src/operations/restore/data-survey.js';
 import { restoreProgressText } from '../../../src/operations/restore/restore-data.js';
+import { Journal, unfinishedRun } from '../../../src/runs/records/journal.js';
+import type { Plan } from '../../../src/runs/records/plan.js';
 
 it('reports which nodes are restored, and that none may be started', () => {
   const text = restoreProgressText(

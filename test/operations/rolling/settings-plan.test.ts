@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { defaultOperationFlags } from '../../../src/operations/options/operation-flags.js';
-import { restartOptionsOf } from '../../../src/operations/options/restart-flags.js';
-import { compareSettings, type SettingsOnNode } from '../../../src/operations/rolling/settings-plan.js';
+import { compareSettings, type SettingsOnNode } from '../../../src/operations/rolling-restart/settings-plan.js';
+import { defaultOperationFlags } from '../../../src/runs/options/operation-flags.js';
+import { restartOptionsOf } from '../../../src/runs/options/restart-flags.js';
 
 const nodeWith = (files: Readonly<Record<string, string>>, more: Partial<SettingsOnNode> = {}): SettingsOnNode => ({
   ...{ main: '/e/rabbitmq', more: '/e/conf.d/*.conf', advanced: '/e/advanced.config', links: [] },

@@ -1,14 +1,14 @@
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { CheckFailed, ConfigError, Interrupted, NotPermitted } from '../../../src/errors.js';
-import { Paused } from '../../../src/operations/engine/engine.js';
-import * as nodeFacts from '../../../src/operations/engine/node-facts.js';
+import { Paused } from '../../../src/runs/engine/engine.js';
+import * as nodeFacts from '../../../src/runs/engine/node-facts.js';
 import { checkAborted } from '../simulation/final-checks.js';
 import { crash, powerOff } from '../simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions, series } from '../simulation/scene.js';
 import type { SimulatedNode } from '../simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/operations/nodes/open-members.js', async () => ({
+vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
   openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
 vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({

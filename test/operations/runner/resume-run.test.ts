@@ -1,13 +1,13 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
 import { CheckFailed, Locked } from '../../../src/errors.js';
-import { recordedRuns } from '../../../src/operations/records/journal.js';
 import { leftoverHoldWarnings } from '../../../src/operations/runner/start-run.js';
+import { recordedRuns } from '../../../src/runs/records/journal.js';
 import { useTool } from '../simulation/operator.js';
 import { openScene, type Scene, type SceneOptions } from '../simulation/scene.js';
 
 vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/operations/nodes/open-members.js', async () => ({
+vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
   openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
 vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({

@@ -3,7 +3,7 @@ import { checkAborted, checkDone } from './final-checks.js';
 import { openScene, patch, type Scene, type SceneOptions, series } from './scene.js';
 
 vi.mock('node:fs/promises', () => import('./files-at-once.js'));
-vi.mock('../../../src/operations/nodes/open-members.js', async () => ({
+vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
   openMembers: (await import('./simulated-cluster.js')).openSimulatedMembers,
 }));
 vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({

@@ -1,7 +1,7 @@
 import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
-import { recordedRuns } from '../../../src/operations/records/journal.js';
-import type { NodePlan } from '../../../src/operations/records/plan.js';
+import { recordedRuns } from '../../../src/runs/records/journal.js';
+import type { NodePlan } from '../../../src/runs/records/plan.js';
 import type { Ending } from './operator.js';
 import { type SimulatedNode, serves, type World } from './world.js';
 

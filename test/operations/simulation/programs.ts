@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { outageLockScript } from '../../../src/operations/lock/outage-lock.js';
+import { outageLockScript } from '../../../src/runs/lock/outage-lock.js';
 import { asKeeperScript, probeScript } from '../../../src/ssh/broker-scripts.js';
 import { stopScript } from '../../../src/ssh/broker-service.js';
 import type { Output } from '../../../src/ssh/host.js';

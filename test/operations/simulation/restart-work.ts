@@ -1,11 +1,16 @@
 // The scripts of a restart that patches, reboots or reconfigures a machine.
-import { hookScript, rebootScript } from '../../../src/operations/rolling/patch-and-reboot.js';
-import { keepScript, putBackScript, putScript, readFilesScript } from '../../../src/operations/rolling/put-settings.js';
-import { identityScript } from '../../../src/operations/rolling/reboot-check.js';
-import { changesScript } from '../../../src/operations/rolling/restart-reasons.js';
-import { settingsScript } from '../../../src/operations/rolling/settings-plan.js';
-import { endScript, prepareScript, readScript } from '../../../src/operations/steps/restart-record.js';
-import { printSections } from '../../../src/operations/trial/broker-setup.js';
+import { hookScript, rebootScript } from '../../../src/operations/rolling-restart/patch-and-reboot.js';
+import {
+  keepScript,
+  putBackScript,
+  putScript,
+  readFilesScript,
+} from '../../../src/operations/rolling-restart/put-settings.js';
+import { identityScript } from '../../../src/operations/rolling-restart/reboot-check.js';
+import { changesScript } from '../../../src/operations/rolling-restart/restart-reasons.js';
+import { settingsScript } from '../../../src/operations/rolling-restart/settings-plan.js';
+import { endScript, prepareScript, readScript } from '../../../src/runs/steps/restart-record.js';
+import { printSections } from '../../../src/runs/trial/broker-setup.js';
 import { later, powerOff, powerOn } from './machine.js';
 import type { Program } from './programs.js';
 import type { SimulatedNode, World } from './world.js';

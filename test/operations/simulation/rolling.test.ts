@@ -7,11 +7,11 @@ import { campaign } from './campaign.js';
 vi.mock('node:fs/promises', () => import('./files-at-once.js'));
 // Verifying an archive takes real time, during which simulated time would run on. test/operations/backup tests the real
 // check.
-vi.mock('../../../src/operations/backup-files/verify.js', async (original) => ({
-  ...(await original<typeof import('../../../src/operations/backup-files/verify.js')>()),
+vi.mock('../../../src/runs/backup-files/verify.js', async (original) => ({
+  ...(await original<typeof import('../../../src/runs/backup-files/verify.js')>()),
   readData: async () => true,
 }));
-vi.mock('../../../src/operations/nodes/open-members.js', async () => ({
+vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
   openMembers: (await import('./simulated-cluster.js')).openSimulatedMembers,
 }));
 vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({

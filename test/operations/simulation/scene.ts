@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isUpgrade } from '../../../src/cluster/runs/run-kind.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
-import type { RunEvent } from '../../../src/operations/records/event.js';
+import type { RunEvent } from '../../../src/runs/records/event.js';
 import type { Fate } from './life.js';
 import { type Action, type Desk, type Ending, leaveDeadLocks, useTool } from './operator.js';
 import { makeQueues } from './queues.js';

@@ -1,4 +1,4 @@
-import type { RunEvent } from '../../../src/operations/records/event.js';
+import type { RunEvent } from '../../../src/runs/records/event.js';
 import { rabbitVersion } from '../../../src/ssh/packages/package-manager.js';
 import { electLeader } from './leaders.js';
 import { newNode } from './new-node.js';

@@ -4,13 +4,9 @@ import type { Cluster } from '../../../src/cluster/cluster.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { CheckFailed } from '../../../src/errors.js';
-import {
-  defaultOperationFlags,
-  type OperationFlags,
-  runOptionsOf,
-} from '../../../src/operations/options/operation-flags.js';
 import { forecastHops } from '../../../src/operations/upgrade-via/forecast.js';
 import { versionsBetween } from '../../../src/operations/upgrade-via/route.js';
+import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../../../src/runs/options/operation-flags.js';
 import type { InstalledPackages, Package } from '../../../src/ssh/packages/package-manager.js';
 
 const installed = {

@@ -1,6 +1,6 @@
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
-import { runClusterState } from '../../../src/operations/engine/engine.js';
-import type { ClusterProcedure } from '../../../src/operations/engine/procedure.js';
+import { runClusterState } from '../../../src/runs/engine/engine.js';
+import type { ClusterProcedure } from '../../../src/runs/engine/procedure.js';
 import type { Scene, SceneOptions } from '../simulation/scene.js';
 import { versionOf, type World } from '../simulation/world.js';
 

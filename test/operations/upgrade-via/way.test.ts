@@ -1,14 +1,14 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { lockParameter, planParameter } from '../../../src/cluster/runs/lock-record.js';
 import { Locked } from '../../../src/errors.js';
-import { runReport, runReportText } from '../../../src/operations/progress/history-text.js';
-import { recordedRuns } from '../../../src/operations/records/journal.js';
+import { runReport, runReportText } from '../../../src/runs/progress/history-text.js';
+import { recordedRuns } from '../../../src/runs/records/journal.js';
 import { runsTier } from '../../tiers.js';
 import { endedOf, openScene, type Scene, type SceneOptions } from '../simulation/scene.js';
 import { addMirroredQueue, prepareWay, versionsIn, wayFrom } from './way-scene.js';
 
 vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/operations/nodes/open-members.js', async () => ({
+vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
   openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
 vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({

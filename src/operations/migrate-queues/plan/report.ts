@@ -10,7 +10,7 @@ import type { Result } from '../../../format/result.js';
 import { duration } from '../../../format/time-text.js';
 import { visibleJson, visibleLines } from '../../../format/visible.js';
 import { hideInReport, hideSecrets } from '../../../hide-secrets.js';
-import { verdictsText } from '../../progress/plan-text.js';
+import { verdictsText } from '../../../runs/progress/plan-text.js';
 import { type MigrationPlan, planMigration } from './migration-plan.js';
 import type { Speed } from './speed.js';
 import { changeSubject } from './vhost-checks.js';

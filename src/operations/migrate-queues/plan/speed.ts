@@ -9,7 +9,7 @@ import { bind, declareExchange, declareQueue } from '../../../api/topology.js';
 import { deleteVhost, putVhost } from '../../../api/vhosts.js';
 import { systemClock as clock } from '../../../clock.js';
 import { CheckFailed } from '../../../errors.js';
-import { waitUntil } from '../../engine/wait-until.js';
+import { waitUntil } from '../../../runs/engine/wait-until.js';
 
 /** The cost of one move by a shovel into a quorum queue. The three parts add up. */
 export interface Speed {

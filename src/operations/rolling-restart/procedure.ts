@@ -1,0 +1,100 @@
+import { commandToType } from '../../advice.js';
+import { memberNamed } from '../../cluster/runs/member.js';
+import { changesMachines, type RunOptions } from '../../cluster/runs/run-options.js';
+import { CliError } from '../../errors.js';
+import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
+import { nodeConditions, type Step, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
+import type { NodeStatusInput, Procedure } from '../../runs/engine/procedure.js';
+import type { NodeStatus } from '../../runs/progress/status-text.js';
+import { awaitCatchup, awaitRejoin, soak } from '../../runs/rolling/health-gates.js';
+import { endStoppedTurn, halfWayFirst, rolling, rollingStatus, rollingTurn } from '../../runs/rolling/procedure.js';
+import { awaitBoot, start } from '../../runs/rolling/stop-and-start.js';
+import { forEachLimited } from '../../runs/steps/before-nodes.js';
+import { prepareMachine, readRecord, runOnRecord } from '../../runs/steps/restart-record.js';
+import { hookStopped, reboot } from './patch-and-reboot.js';
+import { planRestart } from './plan.js';
+import { keepScript, orPutBack, orPutBackAtAlarm, putSettings, SettingsFailed, watchAlarms } from './put-settings.js';
+import { localBootId } from './reboot-check.js';
+import { awaitRestartFacts, inspectRestart, type RestartFacts } from './restart-facts.js';
+import { planRestartRollback, restartStateAfterAbort } from './rollback.js';
+
+/** `rolling-restart`. Without work on the machines, it is the procedure `rolling`. */
+export const rollingRestart: Procedure = {
+  ...rolling,
+  plan: planRestart,
+  inOrder: (engine, progress) => halfWayFirst(engine, progress, hasWork(engine) ? inspectRestart : undefined),
+  before: async (engine) => {
+    await rolling.before(engine);
+    if (hasWork(engine)) await prepareMachines(engine);
+  },
+  takeTurn: async (engine, member, ...rest) => {
+    const { options } = engine.plan;
+    await (hasWork(engine) ? turnRunner(turnWithWork(options)) : rolling.takeTurn)(engine, member, ...rest);
+    if (options.put !== undefined) await runOnRecord(engine.run, member, 'cannot record its progress', [keepScript]);
+  },
+  nodeStatus: restartStatus,
+  planRollback: (engine, node) => (hasWork(engine) ? planRestartRollback : rolling.planRollback)(engine, node),
+  stateAfterAbort: (engine, node) => (hasWork(engine) ? restartStateAfterAbort : rolling.stateAfterAbort)(engine, node),
+};
+
+const hasWork = ({ plan }: Pick<Engine, 'plan'>): boolean => changesMachines(plan.options);
+
+/** A machine that cannot hold its packages or take the file stops the run before the first node stops. */
+const prepareMachines = (engine: Engine): Promise<void> =>
+  runClusterState(engine, 'prepare-machines', (timeout) =>
+    forEachLimited(engine.plan.nodes, engine.plan.options.parallelStage, async (node) => {
+      const member = memberNamed(engine, node.name);
+      if (member !== undefined && node.standing !== 'done') await prepareMachine(engine, member, node, timeout);
+    }),
+  );
+
+/** The turn of a restart, with the work on the machine before `start`. The reboot comes last, because it starts the broker. */
+function turnWithWork(options: RunOptions): Turn<RestartFacts> {
+  const work = [
+    ...(options.hookStopped === undefined ? [] : [hookStopped]),
+    ...(options.put === undefined ? [] : [putSettings]),
+    ...(options.reboot ? [reboot] : []),
+  ];
+  const guarded = options.put === undefined ? (step: Step) => step : orPutBack;
+  const replacements = new Map<Step, readonly Step<RestartFacts>[]>([
+    [start, [...work, guarded(start)]],
+    [awaitBoot, [guarded(awaitBoot)]],
+    [awaitRejoin, [guarded(awaitRejoin), ...(options.put === undefined ? [] : [guarded(watchAlarms)])]],
+    ...(options.put === undefined ? [] : [awaitCatchup, soak]).map((step) => [step, [orPutBackAtAlarm(step)]] as const),
+  ]);
+  return {
+    ...rollingTurn,
+    steps: rollingTurn.steps.flatMap((step) => replacements.get(step) ?? step),
+    look: awaitRestartFacts,
+    prepare: async (facts, contextIn) => {
+      // The plan has checked this only for the machine on which the run began.
+      if (facts.left.includes('reboot') && facts.bootId === localBootId())
+        throw new Paused('reboot', 'rabbitctl itself runs on the machine that is to reboot', {
+          hint: `Resume from another machine: ${commandToType('rolling-restart', ['resume'], { 'take-over': true })}`,
+        });
+      await rollingTurn.prepare?.(facts, contextIn);
+    },
+    stopped: async (stop) => {
+      const { error, facts, mark } = stop;
+      if (facts === undefined) return 'the node could not be inspected';
+      if (!(error instanceof SettingsFailed)) return endStoppedTurn(stop, inspectRestart);
+      if (!error.isBack) return nodeConditions['put-back'];
+      mark('to-do');
+      return 'the node has its previous settings back and is in service';
+    },
+  };
+}
+
+async function restartStatus(input: NodeStatusInput): Promise<NodeStatus> {
+  // --if-needed has skipped a node that is done in the plan.
+  const done = input.done || input.node.standing === 'done';
+  const status = await rollingStatus({ ...input, done });
+  if (done || !hasWork(input) || status.standing === 'to-do' || status.problem !== undefined) return status;
+  try {
+    if ((await readRecord(input, input.member)).left.length === 0) return status;
+    return { ...status, standing: status.running !== undefined && !status.drained ? 'to-do' : 'half-way' };
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return { ...status, standing: 'half-way', problem: error.message };
+  }
+}

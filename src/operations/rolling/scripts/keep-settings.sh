@@ -1,3 +1,0 @@
-# Records that the node has finished its turn with the new file, which is then never put back.
-. operations/steps/scripts/restart-record.sh
-note kept

@@ -1,8 +1,0 @@
-# Prints one fact per line.
-. operations/steps/scripts/restart-record.sh
-for work in prepared hook-stopped put-settings; do [ ! -e "$notes/$work" ] || echo "$work"; done
-[ -e "$notes/kept" ] || { [ ! -e "$notes/old" ] && [ ! -e "$notes/no-old" ]; } || echo saved
-boot=$(cat /proc/sys/kernel/random/boot_id) || exit
-echo "boot $boot"
-if [ ! -e "$notes/reboot" ]; then :; elif [ "$(cat "$notes/reboot")" = "$boot" ]; then echo asked; else echo reboot; fi
-[ "$(systemctl is-system-running)" != stopping ] || echo stopping

@@ -1,0 +1,85 @@
+import { commandToType } from '../../advice.js';
+import { askNodeToolOrThrow } from '../../checks/node-queries.js';
+import { filledQueues, queuesWithLengths } from '../../checks/preflight/all-at-once.js';
+import { raisedAlarms } from '../../checks/resources.js';
+import type { CountedQueue } from '../../cluster/message-counts.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { CheckFailed, TimedOut } from '../../errors.js';
+import { type Engine, runClusterState } from '../../runs/engine/engine.js';
+import { waitUntil } from '../../runs/engine/wait-until.js';
+import { machineContext } from './outage.js';
+
+/**
+ * Blocks all publishers, and waits until the consumers have emptied the queues. A disk alarm on one node blocks the
+ * publishers of the whole cluster and lets consumers work. It is raised on the node that stops last, and ends with that
+ * node's process.
+ */
+export async function drainQueues(engine: Engine): Promise<void> {
+  const last = engine.plan.nodes.at(-1);
+  if (last === undefined) return;
+  const { member } = machineContext(engine, last, 'gate');
+  await runClusterState(engine, 'block-publish', async (timeout) => {
+    await engine.stopwatch.waiting(() => setDiskFreeLimit(member, unreachableLimit));
+    const isRaised = async () => (await raisedAlarms(member)).length > 0 || `${member.name} reports no alarm yet`;
+    await wait(engine, 'block-publish', timeout, isRaised);
+    const message = `publishers are blocked by a disk alarm that this run raised on ${member.name}`;
+    engine.emit({ event: 'note', message });
+  });
+  await runClusterState(engine, 'await-empty', (timeout) => awaitEmpty(engine, member, timeout));
+}
+
+/** Ends the alarm of `drainQueues`, unless a restart has ended it. Throws the errors of the node tool. */
+export async function admitPublishers(engine: Engine): Promise<void> {
+  const last = engine.plan.nodes.at(-1);
+  if (engine.plan.options.drainQueues !== true || last?.diskFreeLimit === undefined) return;
+  const { member } = machineContext(engine, last, 'gate');
+  if ((await member.service.probe()).service !== 'active') return;
+  await setDiskFreeLimit(member, last.diskFreeLimit);
+  engine.emit({
+    event: 'note',
+    message: 'disk_free_limit has its original value, so this run does not block publishers',
+  });
+}
+
+/** In bytes: more than any disk has free. */
+const unreachableLimit = 9e15;
+
+async function setDiskFreeLimit(member: Member, bytes: number): Promise<void> {
+  await askNodeToolOrThrow(member, 'rabbitmqctl', 'set_disk_free_limit', String(bytes));
+}
+
+async function awaitEmpty(engine: Engine, { node }: Member, timeout: number): Promise<void> {
+  const { clock, cluster, plan, signal } = engine;
+  const mayRemain = plan.options.overrides.includes('queued-messages');
+  let filled: readonly CountedQueue[] = [];
+  const isEmpty = async () => {
+    filled = await filledQueues(cluster.api, { node, sleep: (ms) => clock.sleep(ms, signal) });
+    const awaited = filled.filter(({ consumers }) => !mayRemain || consumers !== 0);
+    return awaited.length === 0 || `messages remain in ${queuesWithLengths(awaited)}`;
+  };
+  try {
+    // One round can miss a message that is on its way to a queue, such as a dead letter.
+    await wait(engine, 'await-empty', timeout, isEmpty, 2);
+  } catch (error) {
+    if (!(error instanceof TimedOut) || filled.length === 0) throw error;
+    if (!mayRemain) {
+      const resume = commandToType('rolling-upgrade', ['resume'], { 'allow-queued-messages': true });
+      throw new CheckFailed(error.message, {
+        cause: error,
+        hint: `No node was stopped. Check the consumers: a consumer that publishes on the same connection is blocked too.\nTo upgrade with these messages in their queues: ${resume}`,
+      });
+    }
+  }
+  if (filled.length > 0) engine.emit({ event: 'warning', message: `messages remain in ${queuesWithLengths(filled)}` });
+}
+
+function wait(
+  { clock, signal, stopwatch, emit }: Engine,
+  state: 'block-publish' | 'await-empty',
+  timeout: number,
+  ask: () => Promise<true | string>,
+  times = 1,
+): Promise<void> {
+  const report = (reason: string) => emit({ event: 'waiting', state, reason });
+  return stopwatch.waiting(() => waitUntil(ask, { clock, signal, timeout, report, times }));
+}

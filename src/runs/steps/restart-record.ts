@@ -1,0 +1,94 @@
+// What a restart has done on a machine. The record is on that machine's disk, because a reboot erases the job units.
+import type { Member } from '../../cluster/runs/member.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { CheckFailed, Unavailable } from '../../errors.js';
+import type { ExecOptions } from '../../ssh/host.js';
+import { retryFunction } from '../../ssh/packages/apt-scripts.js';
+import { script } from '../../ssh/script.js';
+import { runAsRoot } from '../../ssh/sudo.js';
+import type { Engine } from '../engine/engine.js';
+import { jobName } from '../engine/job.js';
+import type { NodePlan } from '../records/plan.js';
+import { readSettingsFile } from './settings-file.js';
+
+/** The states that change a machine while its broker is down, in order. */
+export type MachineWork = 'hook-stopped' | 'put-settings' | 'reboot';
+
+export interface RestartRecord {
+  readonly isPrepared: boolean;
+  /** The work of this run that the machine still lacks. */
+  readonly left: readonly MachineWork[];
+  /** The previous file of settings is saved, and the node has not yet finished its turn with the new one. */
+  readonly isSaved: boolean;
+  readonly bootId: string;
+  /** The run has asked for a reboot in this boot. */
+  readonly awaitsReboot: boolean;
+}
+
+type ThisRun = Pick<Engine, 'run' | 'plan'>;
+
+/** Throws Unavailable while the machine shuts down, and the errors of `runOnRecord`. */
+export async function readRecord({ run, plan }: ThisRun, member: Member): Promise<RestartRecord> {
+  const lines = (await runOnRecord(run, member, 'cannot report its progress', [readScript])).split('\n');
+  if (lines.includes('stopping')) {
+    throw new Unavailable(`the machine of ${member.name} is shutting down`, { node: member.name });
+  }
+  return {
+    isPrepared: lines.includes('prepared'),
+    left: workOf(plan.options).filter((work) => !lines.includes(work)),
+    isSaved: lines.includes('saved'),
+    bootId: lines.find((line) => line.startsWith('boot '))?.slice('boot '.length) ?? '',
+    awaitsReboot: lines.includes('asked'),
+  };
+}
+
+const workOf = ({ hookStopped, put, reboot }: RunOptions): readonly MachineWork[] => [
+  ...(hookStopped === undefined ? [] : (['hook-stopped'] as const)),
+  ...(put === undefined ? [] : (['put-settings'] as const)),
+  ...(reboot ? (['reboot'] as const) : []),
+];
+
+/**
+ * Holds the packages for a hook, and copies the file of settings to a place that only root can read. From then on the
+ * run needs no local file. Throws the errors of `readSettingsFile` and `runOnRecord`.
+ */
+export async function prepareMachine(engine: Engine, member: Member, node: NodePlan, seconds: number): Promise<void> {
+  const { isPrepared, left } = await readRecord(engine, member);
+  if (isPrepared || left.length === 0) return;
+  const { put, hookStopped } = engine.plan.options;
+  const input = put === undefined ? '' : readSettingsFile(put, engine.plan.putStamp).content;
+  const argv = [prepareScript, hookStopped === undefined ? '' : 'hold', node.settings?.path ?? ''] as const;
+  await runOnRecord(engine.run, member, 'cannot be prepared', argv, { input, deadline: seconds * 1000 });
+}
+
+/** Releases the holds that the run added, and clears the hook's job. */
+export async function endRecord(engine: Engine, member: Member): Promise<void> {
+  await runOnRecord(engine.run, member, 'cannot release its packages', [endScript], { deadline: 400_000 });
+  await member.launcher.clear(jobName(engine, 'hook', member.name));
+}
+
+/** A script that begins with restart-record.sh, and its own arguments. */
+type RecordScript = readonly [script: string, ...words: string[]];
+
+export const recordArgv = (run: string, node: string, [text, ...words]: RecordScript): readonly string[] => [
+  ...['sh', '-c', text, 'rabbitctl', node, run],
+  ...words,
+];
+
+/** Returns the script's output. Throws CheckFailed with `problem` if it fails, and the errors of `runAsRoot`. */
+export async function runOnRecord(
+  run: string,
+  { name, node }: Member,
+  problem: string,
+  argv: RecordScript,
+  options: ExecOptions = { deadline: 60_000 },
+): Promise<string> {
+  const { code, stdout, stderr } = await runAsRoot(node.host, recordArgv(run, name, argv), options);
+  if (code === 0) return stdout;
+  const hint = stderr.trim() || `The script ended with code ${code}.`;
+  throw new CheckFailed(`the machine of ${name} ${problem}`, { node: name, hint });
+}
+
+export const readScript = script('runs/steps/scripts/read-record.sh');
+export const prepareScript = retryFunction + script('runs/steps/scripts/prepare-machine.sh');
+export const endScript = retryFunction + script('runs/steps/scripts/end-record.sh');

@@ -1,0 +1,16 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { systemClock } from '../../../src/clock.js';
+import { TimedOut } from '../../../src/errors.js';
+import { withTimeLimit } from '../../../src/runs/engine/wait-until.js';
+
+test('passes on the result or error of work that finishes in time', async () => {
+  expect(await withTimeLimit(systemClock, 5, Promise.resolve('done'))).toBe('done');
+  const failure = new Error('no');
+  await expect(withTimeLimit(systemClock, 5, Promise.reject(failure))).rejects.toBe(failure);
+});
+
+test('rejects work that exceeds the limit', async () => {
+  const forever = sleep(60_000, 'late', { ref: false });
+  await expect(withTimeLimit(systemClock, 0.01, forever)).rejects.toEqual(new TimedOut('timed out after 0.01 s'));
+});

@@ -1,0 +1,12 @@
+import { shorten } from '../../../src/format/prose.js';
+import { visible } from '../../../src/format/visible.js';
+import type { DisplayStyle } from '../../../src/runs/progress/renderer.js';
+
+export const commands = {
+  resume: 'rabbitctl -C prod rolling-upgrade resume',
+  abort: 'rabbitctl -C prod rolling-upgrade abort',
+  status: 'rabbitctl -C prod rolling-upgrade status',
+};
+
+export const plainLook: DisplayStyle = { colour: false, visible, shorten, commands };
+export const colourLook: DisplayStyle = { ...plainLook, colour: true };
