@@ -1,5 +1,6 @@
 import { Interrupted, TimedOut, Unavailable } from '../errors.js';
 import { onAbort } from '../on-abort.js';
+import type { MemoryGuard } from './memory-guard.js';
 import type { AmqpSession, Delivery } from './session.js';
 import { Wakeup } from './wakeup.js';
 
@@ -12,42 +13,52 @@ export interface Chunk {
 const batchSize = 2000;
 /** Small chunks let the reader work while the broker sends the rest of the batch. */
 const chunkSize = 250;
-/** A chunk ends early at this size, and the connection is not read until the chunk is taken. */
+/** A chunk ends early at this size, and a prefetch count aims at it. */
 const chunkBytes = 16 * 2 ** 20;
+/** The prefetch count while the size of the messages is unknown. */
+const probeSize = 16;
+/** The connection is not read beyond this backlog. That is a last resort: the broker closes it after 30 s. */
+const backlogBytes = 256 * 2 ** 20;
 /** In ms without a message: when to ask whether the queue is empty, and when to give up on one that is not. */
 const idleAfter = 500;
 const stalledAfter = 60_000;
 
 /**
  * Reads a classic or quorum queue, and never takes more messages than wanted: returning one can cost it a delivery.
- * Each batch has its own consumer, whose prefetch count is the size of the batch.
+ * Each batch has its own consumer, whose prefetch count is the size of the batch. With a guard, a batch of large
+ * messages has several consumers in turn, so that neither side needs much memory.
  */
 export class QueueReader {
   readonly #session: AmqpSession;
   readonly #queue: string;
   readonly #inbox: Inbox;
-  /** The last delivery tag of each batch that is neither removed nor returned. */
+  readonly #guard: MemoryGuard | undefined;
+  /** The last delivery tag of each consumer whose messages are neither removed nor returned. */
   #held: number[] = [];
+  /** The guard's estimate for those messages. */
+  #heldCost = 0;
+  /** The mean size of the latest messages. */
+  #messageBytes: number | undefined;
 
-  constructor(session: AmqpSession, queue: string, signal: AbortSignal) {
+  constructor(session: AmqpSession, queue: string, signal: AbortSignal, guard?: MemoryGuard) {
     this.#session = session;
     this.#queue = queue;
     this.#inbox = new Inbox(session, queue, signal);
+    this.#guard = guard;
+    this.#messageBytes = guard?.messageBytes;
   }
 
   /**
    * Yields `count` messages, or fewer if the queue runs empty. `polls` uses basic.get, which is slower but makes no
-   * consumer. Throws Interrupted, TimedOut and the errors of the session.
+   * consumer. Throws Interrupted, TimedOut, LowMemory and the errors of the session.
    */
   async *read(count: number, { polls }: { readonly polls: boolean }): AsyncGenerator<Chunk, void> {
     const inbox = this.#inbox;
     while (inbox.received < count) {
-      const [start, end] = [inbox.received, Math.min(count, inbox.received + batchSize)];
-      try {
-        yield* polls ? this.#poll(end) : this.#consume(end);
-      } finally {
-        if (inbox.received > start) this.#held.push(inbox.lastTag);
-      }
+      const end = Math.min(count, inbox.received + batchSize);
+      const left = end - inbox.received;
+      await this.#guard?.admit(this.#heldCost, left * this.#guard.costOf(this.#messageBytes ?? 0));
+      yield* this.#readBatch(end, polls);
       yield { deliveries: inbox.take(), endsBatch: true };
       if (inbox.received < end) return;
     }
@@ -57,14 +68,33 @@ export class QueueReader {
   remove(): void {
     for (const tag of this.#held) this.#session.ack(tag, true);
     this.#held = [];
+    this.#heldCost = 0;
   }
 
   /** Returns all that was read and not removed. Call it after `read` has ended. */
   async giveBack(): Promise<void> {
+    this.#heldCost = 0;
     for (const tag of this.#held.splice(0)) {
       this.#session.requeue(tag, true);
       // A channel that closes drops what it has not yet passed to a quorum queue.
       await this.#session.count(this.#queue);
+    }
+  }
+
+  async *#readBatch(batchEnd: number, polls: boolean): AsyncGenerator<Chunk, void> {
+    const [inbox, guard] = [this.#inbox, this.#guard];
+    while (inbox.received < batchEnd) {
+      const { received: start, receivedBytes: bytesBefore } = inbox;
+      const end = guard === undefined ? batchEnd : Math.min(batchEnd, start + prefetchFor(this.#messageBytes));
+      if (inbox.size > 0) yield { deliveries: inbox.take(), endsBatch: false };
+      try {
+        yield* polls ? this.#poll(end) : this.#consume(end);
+      } finally {
+        if (inbox.received > start) this.#held.push(inbox.lastTag);
+      }
+      if (inbox.received < end) return;
+      this.#messageBytes = (inbox.receivedBytes - bytesBefore) / (end - start);
+      this.#heldCost += (end - start) * (guard?.costOf(this.#messageBytes) ?? 0);
     }
   }
 
@@ -123,32 +153,53 @@ export async function* readStream(
   await session.consume(stream, at('next', 1), (delivery) => {
     if (delivery !== undefined) end = Math.min(end, offsetOf(delivery));
   });
-  const inbox = new Inbox(session, stream, signal);
-  const start = from === undefined ? 'first' : { '!': 'int64', value: from };
-  await session.consume(stream, at(start, batchSize), inbox.receive);
+  let inbox = new Inbox(session, stream, signal);
+  let prefetch = probeSize;
+  const consumeFrom = (offset: number | undefined) =>
+    session.consume(
+      stream,
+      at(offset === undefined ? 'first' : { '!': 'int64', value: offset }, prefetch),
+      inbox.receive,
+    );
+  let cancel = await consumeFrom(from);
   try {
     for (let left = limit; left > 0; ) {
       const before = inbox.received;
       // The channel reads the stream itself, so it sends what it has before it answers a request.
-      if (!(await inbox.fill(before - inbox.size + Math.min(left, batchSize / 2)))) await session.count(stream);
+      if (!(await inbox.fill(before - inbox.size + Math.min(left, Math.ceil(prefetch / 2)))))
+        await session.count(stream);
       const arrived = inbox.take();
       const deliveries = arrived.filter((delivery) => offsetOf(delivery) < end).slice(0, left);
       yield { deliveries, endsBatch: true };
       if (arrived.length === 0 || deliveries.length < arrived.length) return;
       left -= deliveries.length;
-      // This removes nothing. It lets the stream send more.
-      session.ack((arrived.at(-1) as Delivery).tag, true);
+      const last = arrived.at(-1) as Delivery;
+      const fitting = prefetchFor(arrived.reduce((sum, { size }) => sum + size, 0) / arrived.length);
+      if (fitting < 4 * prefetch && prefetch < 4 * fitting) {
+        // This removes nothing. It lets the stream send more.
+        session.ack(last.tag, true);
+      } else if (left > 0) {
+        // The prefetch count of a running consumer cannot change.
+        inbox.discard();
+        await cancel();
+        [inbox, prefetch] = [new Inbox(session, stream, signal), fitting];
+        cancel = await consumeFrom(offsetOf(last) + 1);
+      }
     }
   } finally {
     inbox.discard();
   }
 }
 
+const prefetchFor = (messageBytes: number | undefined): number =>
+  messageBytes === undefined ? probeSize : Math.min(batchSize, Math.ceil(chunkBytes / messageBytes));
+
 const offsetOf = ({ properties }: Delivery): number => Number(properties.headers?.['x-stream-offset']);
 
 /** Collects a consumer's deliveries in bounded memory. */
 class Inbox {
   received = 0;
+  receivedBytes = 0;
   lastTag = 0;
   readonly #session: AmqpSession;
   readonly #queue: string;
@@ -179,12 +230,13 @@ class Inbox {
     if (delivery === undefined) this.#state = 'cancelled';
     else {
       this.received++;
+      this.receivedBytes += delivery.size;
       this.lastTag = delivery.tag;
       if (this.#state === 'discarding') return;
       this.#deliveries.push(delivery);
       this.#bytes += delivery.size;
     }
-    if (this.isFull) this.#session.hold(true);
+    if (this.#bytes >= backlogBytes) this.#session.hold(true);
     if (this.isFull || this.received >= this.#wanted || this.#state === 'cancelled') this.#wakeup.fire();
   };
 
