@@ -55,6 +55,7 @@ export const sweepFiles = [
   'hosts/plugin-clients.test.ts',
   'hosts/reverse-proxy.test.ts',
   'hosts/second-broker.test.ts',
+  'hosts/stored-runs.test.ts',
   'hosts/sudo-pam.test.ts',
   'hosts/version-faults.test.ts',
   'lab/local-brokers.test.ts',

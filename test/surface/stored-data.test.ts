@@ -2,18 +2,22 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import type { Cluster } from '../../src/cluster/cluster.js';
-import type { QueryableMember } from '../../src/cluster/runs/member.js';
+import type { Member, QueryableMember } from '../../src/cluster/runs/member.js';
 import { readMigrations } from '../../src/operations/migrate-queues/plan/record.js';
+import { moveMessages } from '../../src/operations/move-messages/procedure.js';
 import { readManifest } from '../../src/runs/backup-files/backup-directory.js';
 import { verifyBackupParts } from '../../src/runs/backup-files/verify.js';
 import { claimFile, readMachine } from '../../src/runs/install/machine.js';
 import { planText } from '../../src/runs/progress/plan-text.js';
 import { unfinishedRun } from '../../src/runs/records/journal.js';
 import { getsPackages } from '../../src/runs/records/plan.js';
+import { readRecord, readScript } from '../../src/runs/steps/restart-record.js';
 import { localHost } from '../../src/ssh/local.js';
 import { hasTarget } from '../../src/ssh/packages/package-manager.js';
 import { run } from '../cli/world.js';
 import { fakeApi } from '../commands/fakes.js';
+import { MoveScene } from '../operations/move-scene.js';
+import { storedPath } from '../operations/stored-run.js';
 
 // rabbitctl 0.1.0 wrote these files with a lab node. Users have such files, so never regenerate them.
 
@@ -106,4 +110,42 @@ it('judges an upgrade whose plan names no Erlang by the package of RabbitMQ alon
   const { nodes } = killedRun('upgrade').plan;
   const upgraded = { version: '4.0.5-6+deb13u2+patch1', packages: [] };
   expect(nodes.map((node) => [getsPackages(node), hasTarget(upgraded, node)])).toEqual([[true, true]]);
+});
+
+/** A run of 0.2.0. test/hosts/stored-runs.test.ts ends these on a real node. */
+function pausedRun(name: string, kind: 'restart' | 'move-messages') {
+  const found = unfinishedRun(storedPath(name), kind, { cluster: 'lab', members: ['rabbit@mq1'] });
+  if (found === undefined) throw new Error(`the run in ${name} was not found`);
+  return found;
+}
+
+it('finds the finished work in the record of a restart', async () => {
+  const script = readScript.replace('/var/lib/rabbitctl/restarts/$1/$2', '$RECORD');
+  const env = { RECORD: storedPath('restart/record') };
+  const inspect = (argv: readonly string[]) => localHost().run(['sh', '-c', script, ...argv.slice(-3)], { env });
+  const member = { name: 'rabbit@mq1', node: { host: { name: 'mq1', run: inspect } } } as unknown as Member;
+  const record = await readRecord(pausedRun('restart', 'restart'), member);
+  expect(record).toMatchObject({ isPrepared: true, left: [], isSaved: true, awaitsReboot: false });
+});
+
+function pausedMove(name: string) {
+  const { run: id, plan } = pausedRun(name, 'move-messages');
+  const { definitions } = JSON.parse(readFileSync(storedPath(`${name}/cluster.json`), 'utf8'));
+  const scene = new MoveScene();
+  for (const parameter of definitions.global_parameters)
+    scene.stored.set(`global-parameters/${parameter.name}`, parameter);
+  return { scene, id, plan: JSON.parse(JSON.stringify(plan).replace('"vhost":"moves"', '"vhost":"shop"')) };
+}
+
+it('ends a move whose shovel completed its batch during the pause', async () => {
+  const { scene, id, plan } = pausedMove('move-to');
+  scene.transfer(2 * 512);
+  expect(await moveMessages.run({ ...scene.engine(plan), run: id })).toMatchObject({ moved: { messages: 2400 } });
+  expect([scene.dead.messages, scene.orders.messages, scene.temporary]).toEqual([100, 2400, []]);
+});
+
+it('reads the progress of a move to the origins', async () => {
+  const { scene, id, plan } = pausedMove('move-to-origin');
+  const { details } = await moveMessages.progress(scene.cluster, plan, id);
+  expect(details?.join()).toMatch(/1000 of 2400 messages moved from dead to their origins, and up to 1000 more/);
 });
