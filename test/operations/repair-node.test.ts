@@ -1,4 +1,5 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -63,4 +64,22 @@ it.for(['move', 'copy'])('a repeated %s never replaces the data that was set asi
   expect([setAside('old'), existsSync(data)]).toEqual([0, how === 'copy']);
   expect([setAside('new'), existsSync(data)]).toEqual([0, true]);
   expect(readFileSync(join(aside, 'rabbit@mq1/file'), 'utf8')).toBe('old');
+});
+
+it('waits for the copy of a killed run, and leaves it complete', async ({ onTestFinished }) => {
+  const base = mkdtempSync(join(tmpdir(), 'rabbitctl-aside-'));
+  onTestFinished(() => rmSync(base, { recursive: true }));
+  const [data, aside] = [join(base, 'rabbit@mq1'), join(base, 'aside')];
+  mkdirSync(data);
+  writeFileSync(join(data, 'file'), 'old');
+  const text = script('operations/repair-node/scripts/set-aside.sh');
+  const copy = (cp: string) =>
+    spawn('sh', ['-c', `cp() { ${cp}; }; sync() { :; }\n${text}`, 'sh', 'copy', data, aside]);
+  const first = copy('command cp "$@"; echo copied; sleep 1');
+  await once(first.stdout, 'data');
+  // If the second attempt copied too, it would still have an empty folder when the first one ends.
+  const second = copy('mkdir "$5"; sleep 2');
+  const ends = await Promise.all([once(first, 'close'), once(second, 'close')]);
+  expect(readFileSync(join(aside, 'rabbit@mq1/file'), 'utf8')).toBe('old');
+  expect(ends.map(([code]) => code)).toEqual([0, 0]);
 });

@@ -35,7 +35,8 @@ export const repairNode: Procedure = {
     const member = memberNamed(engine, name);
     const found = member && (await findData(member, engine.run));
     const data = found?.isSetAside ? `its old data stays in ${found.aside}` : 'its data has not been set aside';
-    return { words: `${name} is neither started nor stopped; ${data}`, go: async () => {} };
+    const warning = remedyOf(engine) === 'rejoin' ? `\n${rejoinWarning}` : '';
+    return { words: `${name} is neither started nor stopped; ${data}${warning}`, go: async () => {} };
   },
   stateAfterAbort: async (engine, node) => {
     const { runs } = await readJoinFacts(joiningNodeContext(engine, node));
@@ -43,8 +44,18 @@ export const repairNode: Procedure = {
   },
 };
 
+const rejoinWarning =
+  'If this run has removed the node or moved its data, resume it instead: a new repair would not add the node and its replicas again.';
+
 const remedyOf = ({ plan }: Engine) => plan.options.repair?.remedy ?? 'start';
 const onlyStarts = (engine: Engine): boolean => remedyOf(engine) === 'start';
+
+const conditions = {
+  ...nodeConditions,
+  // A resumed run passes the gate again, also after it has stopped the node.
+  gate: 'this attempt has not changed the node',
+  shrink: 'the node is stopped; some replicas may have been removed from it',
+};
 
 function repairTurn(engine: Engine): Turn<RepairFacts> {
   return {
@@ -52,7 +63,6 @@ function repairTurn(engine: Engine): Turn<RepairFacts> {
     look: ({ member }) => findData(member, engine.run),
     isBegun: ({ isSetAside }) => isSetAside,
     touchesIn: onlyStarts(engine) ? 'start' : 'stop',
-    stopped: async ({ context: { state } }) =>
-      state === 'shrink' ? 'the node is stopped; some replicas may have been removed from it' : nodeConditions[state],
+    stopped: async ({ context: { state } }) => conditions[state],
   };
 }

@@ -8,8 +8,8 @@ import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
 import { explanation } from '../../diagnosis/incident.js';
 import { CheckFailed } from '../../errors.js';
 import { Paused } from '../../runs/engine/engine.js';
-import { runJob } from '../../runs/engine/job.js';
-import type { NodeContext, Step } from '../../runs/engine/node-turn.js';
+import { jobName, runJob } from '../../runs/engine/job.js';
+import { type NodeContext, nodeContext, type Step } from '../../runs/engine/node-turn.js';
 import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
 import { awaitForgotten, awaitSeenByAll } from '../../runs/membership/agreement.js';
 import { awaitSync, growSteps } from '../../runs/membership/grow-steps.js';
@@ -55,6 +55,7 @@ const gate = beforeAside('gate', async (context) => {
   await engine.lock.check();
   // An earlier attempt has made the peers forget it, or has stopped it.
   if (cause === 'empty' && !(await readJoinFacts(context)).isMember) return;
+  await awaitEarlierStop(context);
   const now = await diagnoseNode(engine.cluster, member.name);
   if (remedy === 'restart' && now?.cause === 'stopped') return;
   if (now === undefined || now.cause !== cause || now.remedy !== remedy) {
@@ -65,6 +66,14 @@ const gate = beforeAside('gate', async (context) => {
   }
   if (remedy === 'restart' && !isDown(await member.service.probe())) await saveOwnDefinitions(context);
 });
+
+/** The stop job outlives an interrupted run, and a broker that is stopping has no diagnosis. */
+function awaitEarlierStop({ engine, member, plan, wait }: NodeContext): Promise<void> {
+  const job = jobName(engine, 'stop', member.name);
+  const { timeout } = nodeContext(engine, member, plan, 'stop');
+  const poll = async () => (await member.launcher.state(job)).state !== 'running' || 'stop is in progress';
+  return wait(poll, { every: 1000, timeout });
+}
 
 async function saveOwnDefinitions({ engine, member, timeout, note }: NodeContext): Promise<void> {
   const file = engine.file('definitions-of-lost-side.json');

@@ -1,7 +1,7 @@
 import { Interrupted, TimedOut, Unavailable } from '../../../src/errors.js';
 import type { ExecOptions, Host, Output } from '../../../src/ssh/host.js';
 import type { Life } from './life.js';
-import { run } from './programs.js';
+import { type Program, run } from './programs.js';
 import type { SimulatedNode, World } from './world.js';
 
 /** A started program: its effects have begun, and it exits with `output` after `ms`. */
@@ -24,7 +24,7 @@ export function simulatedHost(world: World, node: SimulatedNode, life: Life): Ho
     run: async (argv, options = {}) => {
       const { ms, output } = await life.ask(() => {
         reach();
-        return run(world, node, argv, String(options.input ?? ''));
+        return begin(world, node, argv, String(options.input ?? ''));
       });
       const since = node.life;
       await lasts(life, name, ms, options);
@@ -38,6 +38,15 @@ export function simulatedHost(world: World, node: SimulatedNode, life: Life): Ho
     },
     close: async () => {},
   };
+}
+
+/** The scripts that a scene answers itself, each recognised by a text. Their programs get the whole argv. */
+export const ownScripts = new WeakMap<World, readonly (readonly [string, Program])[]>();
+
+function begin(world: World, node: SimulatedNode, argv: readonly string[], input: string): Begun {
+  const own = ownScripts.get(world)?.find(([text]) => argv.some((word) => word.includes(text)));
+  const begun = (own?.[1] ?? run)(world, node, argv, input);
+  return 'ms' in begun ? begun : { ms: 0, output: () => begun };
 }
 
 async function lasts(

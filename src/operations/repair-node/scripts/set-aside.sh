@@ -2,8 +2,10 @@
 # The data appears there under its own name in the last step, so an interrupted attempt can be repeated.
 how=$1 data=$2 aside=$3
 kept=$aside/$(basename -- "$data")
-[ ! -e "$kept" ] || exit 0
 mkdir -p -m 700 -- "$aside" || exit
+# The copy of a killed run goes on, and would pass off this attempt's half of a copy as its own.
+exec 9<"$aside" && flock 9 || exit
+[ ! -e "$kept" ] || exit 0
 if [ "$how" = move ]; then
   [ ! -e "$data-feature_flags" ] || mv -- "$data-feature_flags" "$aside/" || exit
   mv -T -- "$data" "$kept" && sync
