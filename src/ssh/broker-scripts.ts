@@ -6,10 +6,7 @@ import { runAsOwner } from './sudo.js';
 /** Root's start records of brokers that are not services. Only root can read them: an environment may hold secrets. */
 export const recordDirectory = '/var/lib/rabbitctl/brokers';
 
-/** The shell function `find_broker` and its helpers. Set `node` before this text. */
-export const findBroker = script('ssh/scripts/find-broker.sh');
-
-/** Like `findBroker`, with the functions `locate_broker` and `locate_own_broker`, which also find the broker's files. */
+/** The shell functions `find_broker`, `locate_broker` and `locate_own_broker`. Set `node` before this text. */
 export const locateBroker = script('ssh/scripts/locate-broker.sh');
 
 export const probeScript = script('ssh/scripts/probe-broker.sh');
