@@ -7,9 +7,10 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
-import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.js';
+import { runAndAct } from '../upgrade-hosts/run-with-fault.js';
 import { type Ran, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
 import { asAdministrator } from './as-administrator.js';
+import { killRestore } from './kills.js';
 import { ensureCluster, toolSays } from './states.js';
 import { lastHosts } from './two-hosts.js';
 
@@ -194,15 +195,12 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
       '-c',
       'cp -p /etc/rabbitmq/rabbitmq.conf /root; echo "# changed" >> /etc/rabbitmq/rabbitmq.conf',
     ]);
-    const argv = ['-n', one.node, 'restore', backup(), '--definitions', '--configuration', '--yes'];
-    await runAndAct(operator, argv, { event: 'state', state: 'put-files' }, async (child) => child.kill('SIGKILL'));
-    expectDone(await run('restore', 'resume'));
-    const differences = await run('diff-definitions', backup());
-    expect(differences, differences.stdout).toMatchObject({ code: 0 });
+    await killRestore(operator, one.node, backup());
     const same =
       'cmp /etc/rabbitmq/rabbitmq.conf /root/rabbitmq.conf && stat -c %U:%a /etc/rabbitmq/rabbitmq.conf /root/rabbitmq.conf | uniq | wc -l';
     expect((await two.run(['sh', '-c', same])).stdout.trim()).toBe('1');
     expect(await parameters()).not.toContain('rabbitctl_');
+    const argv = ['-n', one.node, 'restore', backup(), '--definitions', '--configuration', '--yes'];
     expect(last(await operator.run(...argv))).toBe('0 nothing-to-do');
   });
 

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
+import { killShardedDeclaration, killShardedDeletion } from './kills.js';
 import { Operator } from './operator.js';
 import { pluginBench, publishKey, takeAll } from './plugin-bench.js';
 import { ensureCluster } from './states.js';
@@ -92,18 +93,9 @@ api = { url = "http://127.0.0.1:${(proxy.address() as AddressInfo).port}", usern
 
     describe.runIf(runsTier('all'))('faults', () => {
       test('both runs are killed in every state and resumed', async () => {
-        await killAt(/^PUT \/api\/queues/, `${declare} killed --shards 3 --yes`);
-        expect((await operator.run(...argv(`${declare} status`))).stdout).toContain('killed.shard-2 does not exist');
-        for (const at of [/^PUT \/api\/exchanges/, /^POST \/api\/bindings/, /"state":"release"/])
-          await killAt(at, `${declare} resume`);
-        await run(`${declare} resume`);
-        expect(await counts('killed')).toEqual([1, 3, 3]);
+        await killShardedDeclaration({ run, killAt, counts });
         await expectSpread('killed');
-        await killAt(/^DELETE \/api\/exchanges/, `${remove} killed --yes`);
-        for (const at of [/"state":"await-empty-shards"/, /^DELETE \/api\/queues/, /"state":"release"/])
-          await killAt(at, `${remove} resume`);
-        await run(`${remove} resume`);
-        expect(await counts('killed')).toEqual([0, 0, 0]);
+        await killShardedDeletion({ run, killAt, counts });
       });
 
       test('an aborted declaration deletes unused parts and keeps bound ones', async () => {

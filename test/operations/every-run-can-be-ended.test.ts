@@ -1,7 +1,13 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import type { RunKind } from '../../src/cluster/runs/run-kind.js';
+import { killColdBackup, killRestore, killShardedDeclaration, killShardedDeletion } from '../hosts/kills.js';
+import { killEverywhere } from '../hosts/migration/kills.js';
+import { killMoveAtEveryRequest } from './move-kills.js';
+import { openIncident, type SimulatedCause } from './simulation/incidents.js';
 import type { Fate } from './simulation/life.js';
 import type { Action } from './simulation/operator.js';
 import { openScene, type Scene, type SceneOptions, statesOf } from './simulation/scene.js';
+import { killWayAtAnyStep } from './upgrade-via/kills.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
 vi.mock('../../src/runs/nodes/open-members.js', async () => {
@@ -15,7 +21,7 @@ vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
 
 const [mq1, mq2, mq3, mq4] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4'] as const;
 
-interface Kind {
+interface SoundCluster {
   readonly scene: SceneOptions;
   /** Nodes that have not joined the cluster yet. */
   readonly nonMembers?: readonly string[];
@@ -23,10 +29,17 @@ interface Kind {
   readonly first?: (scene: Scene) => Promise<unknown>;
 }
 
-/** Every kind of run that takes a lock and can be simulated. */
-const kinds: Readonly<Record<string, Kind>> = {
+type Simulated = SoundCluster | { readonly incident: SimulatedCause };
+
+/** An operation that needs more than these clusters have. The test file that has its scene calls this function. */
+interface TestedElsewhere {
+  readonly killTest: (...scene: never[]) => Promise<unknown>;
+}
+
+/** A new kind of run does not compile until it is simulated here or has a kill test. */
+const kinds: Readonly<Record<RunKind, Simulated | [Simulated, ...Simulated[]] | TestedElsewhere>> = {
   upgrade: { scene: {} },
-  'all-at-once': { scene: { options: { kind: 'upgrade-all-at-once' } } },
+  'upgrade-all-at-once': { scene: { options: { kind: 'upgrade-all-at-once' } } },
   restart: { scene: { options: { kind: 'restart' } } },
   'restart-node': { scene: { options: { kind: 'restart-node', nodes: [mq2], overrides: [] } } },
   'drain-node': { scene: { options: { kind: 'drain-node', nodes: [mq2], overrides: [] } } },
@@ -45,13 +58,33 @@ const kinds: Readonly<Record<string, Kind>> = {
     scene: { options: { kind: 'start-cluster', overrides: [] } },
     first: (scene) => scene.useWith('run', { kind: 'stop-cluster' }),
   },
+  // One incident for each remedy.
+  'repair-node': [{ incident: 'stopped' }, { incident: 'partitioned' }, { incident: 'empty' }],
+  'upgrade-via': { killTest: killWayAtAnyStep },
+  'move-messages': { killTest: killMoveAtEveryRequest },
+  'migrate-queues': { killTest: killEverywhere },
+  backup: { killTest: killColdBackup },
+  restore: { killTest: killRestore },
+  'declare-sharded-queue': { killTest: killShardedDeclaration },
+  'delete-sharded-queue': { killTest: killShardedDeletion },
 };
 
+const simulated = Object.entries(kinds).flatMap(([kind, entry]) =>
+  'killTest' in entry
+    ? []
+    : [entry].flat().map((one) => ['incident' in one ? `${kind}, ${one.incident}` : kind, one] as const),
+);
+
 let current: Scene | undefined;
-async function open({ scene: options, nonMembers = [], first }: Kind): Promise<Scene> {
+async function open(kind: Simulated): Promise<Scene> {
   current?.end();
-  current = openScene(options);
-  const { world } = current;
+  current = 'incident' in kind ? openIncident(kind.incident) : await openSoundCluster(kind);
+  return current;
+}
+
+async function openSoundCluster({ scene: options, nonMembers = [], first }: SoundCluster): Promise<Scene> {
+  const scene = openScene(options);
+  const { world } = scene;
   world.queues.length = 0;
   world.queues.push({
     name: 'orders',
@@ -61,8 +94,8 @@ async function open({ scene: options, nonMembers = [], first }: Kind): Promise<S
   });
   world.flags.push({ name: 'maintenance_mode_status', state: 'enabled', stability: 'stable' });
   for (const name of nonMembers) world.nonMembers.add(name);
-  await first?.(current);
-  return current;
+  await first?.(scene);
+  return scene;
 }
 afterEach(() => {
   current?.end();
@@ -73,7 +106,7 @@ afterEach(() => {
 const offered = (printed: string): readonly Action[] =>
   [...printed.matchAll(/^To .*?: {2,}(.+)$/gm)].map(([, command]) => command as Action);
 
-describe.each(Object.entries(kinds))('%s', (_, kind) => {
+describe.each(simulated)('%s', (_, kind) => {
   it.each(['killed', 'interrupted'])('%s in any state: what status offers works', { timeout: 300_000 }, async (how) => {
     const whole = await open(kind);
     const before = statesOf(whole).length;
@@ -98,8 +131,8 @@ describe.each(Object.entries(kinds))('%s', (_, kind) => {
         expect({ command, code, error }, where).toEqual({ command, code: at === 0 ? 0 : 76, error: undefined });
         expect(scene.world.parameters.size, where).toBe(0);
         expect(offered((await scene.use('status', {}, desk)).printed), where).toEqual([]);
+        expect(scene.world.violations, where).toEqual([]);
       }
     }
-    expect(current?.world.violations).toEqual([]);
   });
 });

@@ -3,6 +3,7 @@ import type { Message } from '../../src/amqp/message.js';
 import { Unavailable } from '../../src/errors.js';
 import { originOf } from '../../src/operations/move-messages/dead-letters.js';
 import { moveMessages } from '../../src/operations/move-messages/procedure.js';
+import { killMoveAtEveryRequest } from './move-kills.js';
 import { MoveScene } from './move-scene.js';
 
 async function planned(change: (scene: MoveScene) => unknown = () => {}, limit?: number) {
@@ -66,22 +67,7 @@ describe('the plan', () => {
 });
 
 describe('a run', () => {
-  it('moves exactly its limit, whichever request it is killed at', async () => {
-    for (let fatal = 1, wasKilled = true; wasKilled; fatal++) {
-      const { scene, run } = await planned(undefined, 2100);
-      let requests = 0;
-      scene.beforeRequest = () => {
-        if (++requests >= fatal) throw new Error('killed');
-      };
-      wasKilled = await run().then(
-        () => false,
-        (error) => expect(error.message).toBe('killed') ?? true,
-      );
-      scene.beforeRequest = () => {};
-      expect((await run())?.moved, `request ${fatal}`).toEqual({ messages: 2100, exact: true });
-      expect([scene.orders.messages, scene.temporary]).toEqual([2100, []]);
-    }
-  });
+  it('moves exactly its limit, whichever request it is killed at', killMoveAtEveryRequest);
 
   it('does not count a batch that a full target refused', async () => {
     const { scene, run } = await planned(({ orders }) => (orders.arguments = { 'x-max-length': 3000 }));

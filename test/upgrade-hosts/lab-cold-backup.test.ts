@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { asAdministrator } from '../hosts/as-administrator.js';
+import { killColdBackup } from '../hosts/kills.js';
 import { outputOf, runningMembers } from '../hosts/states.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
@@ -78,9 +79,7 @@ function coldBackup(lab: () => Lab, withSecrets: boolean): void {
 
   test('resumes after a kill while starting the first node, and copies every node', async () => {
     const secrets = withSecrets ? ['--with-secrets'] : [];
-    const argv = ['backup', join(place, 'cold'), '--cold', ...secrets, '--allow-unavailable-queues', '--yes'];
-    await runAndAct(operator, argv, { event: 'state', state: 'start' }, async (child) => child.kill('SIGKILL'));
-    expectDone(await operator.run('backup', 'resume'));
+    await killColdBackup(operator, join(place, 'cold'), secrets);
     await expectWhole(lab());
     const manifest = JSON.parse(readFileSync(join(place, 'cold', 'manifest.json'), 'utf8'));
     const leftOut = withSecrets ? [] : [key];

@@ -5,6 +5,7 @@ import { runReport, runReportText } from '../../../src/runs/progress/history-tex
 import { recordedRuns } from '../../../src/runs/records/journal.js';
 import { runsTier } from '../../tiers.js';
 import { endedOf, openScene, type Scene, type SceneOptions } from '../simulation/scene.js';
+import { killWayAtAnyStep } from './kills.js';
 import { addMirroredQueue, prepareWay, versionsIn, wayFrom } from './way-scene.js';
 
 vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
@@ -265,20 +266,7 @@ describe('after kill -9', () => {
     expectArrived(scene);
   });
 
-  it('at any step, either machine finishes the way', { timeout: 1_800_000 }, async () => {
-    const stride = runsTier('all') ? 13 : 613;
-    for (let step = 1, elsewhere = false; ; step += stride, elsewhere = !elsewhere) {
-      const scene = openMirrored();
-      const { parameters } = scene.world;
-      if ((await scene.use('run', { killedAt: step })).code === 0) break;
-      const desk = elsewhere ? scene.other : scene.one;
-      // A way that has no plan in the cluster has not begun, and one without a lock is over.
-      const isOpen = parameters.has('rabbitctl_via_lock');
-      const hasPlan = parameters.has('rabbitctl_via_plan');
-      if (isOpen && !hasPlan) await scene.use('abort --take-over', {}, scene.other);
-      const { code, error } = await scene.use(isOpen && hasPlan ? 'resume --take-over' : 'run', {}, desk);
-      expect({ step, code, error }, endedOf(scene)).toEqual({ step, code: 0 });
-      expect([versionsIn(scene), parameters.has(lockParameter)], `step ${step}`).toEqual([['4.3.0'], false]);
-    }
-  });
+  it('at any step, either machine finishes the way', { timeout: 1_800_000 }, () =>
+    killWayAtAnyStep(openMirrored, runsTier('all') ? 13 : 613),
+  );
 });
