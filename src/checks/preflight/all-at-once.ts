@@ -21,9 +21,11 @@ export function onMachineOf(name: string, members: readonly MemberSurvey[]): rea
     .toSorted((one, other) => Number(other.disk?.canBeKept === true) - Number(one.disk?.canBeKept === true));
 }
 
-/** One copy holds the data of all members on a machine. */
+/** One copy holds the data of all members on a machine. Of moved data, it holds only the first member's. */
 export const diskOfMachines: Check = async (survey, options) => {
   const members = survey.members.map((member) => {
+    if (member.disk?.moved !== undefined && onMachineOf(member.name, survey.members)[0] !== member)
+      return { ...member, disk: { ...member.disk, moved: undefined } };
     if (member.disk?.data === undefined || !member.disk.canBeKept) return member;
     const others = onMachineOf(member.name, survey.members).filter((other) => other !== member);
     const taken = others.reduce((sum, other) => sum + (other.disk?.canBeKept ? (other.disk.data ?? 0) : 0), 0);

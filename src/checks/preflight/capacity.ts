@@ -132,7 +132,7 @@ function roomForCopy(
   return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
 }
 
-/** Rollback copies cover only the packages' default layout. Cold backups also follow RABBITMQ_MNESIA_BASE. */
+/** Rollback copies follow a moved data directory. Cold backups follow only RABBITMQ_MNESIA_BASE. */
 function dataElsewhere(
   member: MemberSurvey,
   to: string | undefined,
@@ -146,8 +146,9 @@ function dataElsewhere(
     const message = `${where}: --cold-backup would not include it. Back it up another way and omit that option`;
     return [{ level: 'blocker', node: name, message }];
   }
+  if (disk.moved?.directory === `${customDataBase(member)}/${name}`) return [];
   if (packages === 'command' || !isOtherSeries(overview?.rabbitmq_version ?? installed?.rabbitmq, to)) return [];
-  const message = `${where}: the upgrade cannot keep a copy, so a failed start cannot be rolled back. Make your own backup first`;
+  const message = `the upgrade cannot keep a copy beside its data, so a failed start cannot be rolled back. A copy needs all data of the machine in one directory that the user rabbitmq can rename, not a mount point. Make your own backup first`;
   return [{ level: 'blocker', node: name, message, override: 'no-way-back' }];
 }
 

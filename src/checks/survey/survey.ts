@@ -57,11 +57,17 @@ export interface Disk {
   readonly freeForPackages: number;
   /** Whether the data directory that the node reports exists here. If not, this is another node's machine. */
   readonly isHere: boolean | undefined;
-  /**
-   * Whether the data can be kept for a rollback: it must be in the packages' default location, not behind a symlink or
-   * on its own disk.
-   */
+  /** Whether a copy of /var/lib/rabbitmq/mnesia holds the data: it is there, not behind a symlink or on its own disk. */
   readonly canBeKept: boolean;
+  /** Set if the data is elsewhere, and a copy can be kept beside it. */
+  readonly moved?: MovedData | undefined;
+}
+
+/** The paths of a node's data outside the packages' layout, with symlinks resolved. */
+export interface MovedData {
+  readonly directory: string;
+  /** The list of enabled feature flags, which RabbitMQ keeps outside the data directory. */
+  readonly flagsFile: string;
 }
 
 /** In reporting order, root causes first: a failure of the machine also fails the package queries. */

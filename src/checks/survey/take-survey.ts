@@ -11,6 +11,7 @@ import { CheckFailed, CliError, NotPermitted } from '../../errors.js';
 import { withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { incomingErlang } from '../../ssh/packages/erlang-packages.js';
 import type { InstalledPackages } from '../../ssh/packages/package-manager.js';
+import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 import { withPartitions } from '../views.js';
 import { chooseErlang } from './erlang-choice.js';
@@ -145,11 +146,19 @@ type MachineFacts = Required<Pick<MemberSurvey, 'files' | 'disk'>>;
  */
 export async function machineFacts({ node, name }: Member, nodeInfo: ClusterNode = {}): Promise<MachineFacts> {
   const directory = nodeInfo.db_dir ?? '';
-  const argv = ['sh', '-c', withBrokerPaths(name) + script, 'rabbitctl', directory, ...(nodeInfo.config_files ?? [])];
+  const argv = [
+    'sh',
+    '-c',
+    withBrokerPaths(name) + factsScript,
+    'rabbitctl',
+    directory,
+    ...(nodeInfo.config_files ?? []),
+  ];
   const { stdout, stderr, code } = await runAsOwner(node.host, argv, { deadline: 60_000 });
   if (code !== 0) throw new CheckFailed(`the settings of ${name} cannot be read`, { node: name, hint: stderr.trim() });
-  const [, conf = '', terms = '', plugins = '', data = '', free = '', freeForPackages = '', place, usual = ''] =
+  const [, conf = '', terms = '', plugins = '', data = '', free = '', freeForPackages = '', place, layout = ''] =
     stdout.split(mark);
+  const [kind, realDirectory = '', flagsFile = ''] = layout.trim().split('\n');
   return {
     files: {
       ...{ 'rabbitmq.conf': conf, 'advanced.config': terms },
@@ -160,7 +169,8 @@ export async function machineFacts({ node, name }: Member, nodeInfo: ClusterNode
       ...{ free: bytes(free), freeForPackages: bytes(freeForPackages) },
       ...(nodeInfo.disk_free_limit !== undefined && { freeLimit: nodeInfo.disk_free_limit }),
       isHere: nodeInfo.db_dir === undefined || place === undefined ? undefined : place.trim() === 'here',
-      canBeKept: usual.trim() === 'usual',
+      canBeKept: kind === 'usual',
+      ...(kind === 'moved' && { moved: { directory: realDirectory, flagsFile } }),
     },
   };
 }
@@ -172,9 +182,9 @@ const bytes = (text: string): number => Number(text.trim()) * 1024;
 const mark = '\u0001rabbitctl\u0001\n';
 
 // $1 is the data directory. The rest are the config files in load order, if the broker reports them.
-const script = `
+const factsScript = `
 mark() { printf '\\001rabbitctl\\001\\n'; }
-data=\${1:-$data_base}; shift
+data=\${1:-$data_base} data_dir=\${1:-$data_dir}; shift
 [ $# -gt 0 ] || set -- "$conf_dir/rabbitmq.conf" "$conf_dir"/conf.d/*.conf "$conf_dir/advanced.config"
 mark; for file; do case $file in *.conf) cat -- "$file" 2>/dev/null && echo;; esac; done
 mark; for file; do case $file in *.conf) ;; *) cat -- "$file" 2>/dev/null && echo;; esac; done
@@ -184,7 +194,6 @@ mark; [ ! -d "$data" ] || timeout 30 du -sk -- "$data" 2>/dev/null | cut -f1
 mark; df -Pk -- "$near" 2>/dev/null | awk 'NR==2 { print $4 }'
 mark; df -Pk /usr /var/cache/apt/archives /var/cache/dnf 2>/dev/null | awk 'NR>1 { print $4 }' | sort -n | head -1
 mark; if [ -d "$data" ]; then echo here; else echo elsewhere; fi
-home=$(readlink -f /var/lib/rabbitmq) all=$home/mnesia
-mark; case $(readlink -f -- "$data") in "$all" | "$all"/*) [ "$(stat -c %d "$home")" != "$(stat -c %d "$all")" ] || echo usual;; esac
+mark; ${script('checks/survey/scripts/data-layout.sh')}
 exit 0
 `;

@@ -84,7 +84,7 @@ async function surveyNode(engine: Engine, node: NodePlan): Promise<SurveyedNode>
   if (!getsPackages(node)) return { ...facts, isChanged: false, isFinal: false };
   const isChanged = hasOtherPackages || (wantsDataCopy(context) && (await hasDataCopy(context)));
   if (!onTarget) return { ...facts, isChanged, isFinal: false };
-  const lacksCopy = node.dataElsewhere === true && changesSeries(node, engine.plan.options);
+  const lacksCopy = node.dataElsewhere === true && !wantsDataCopy(context) && changesSeries(node, engine.plan.options);
   const wasStarted = facts.runs || jobs.start.state === 'succeeded' || (lacksCopy && jobs.start.state !== 'absent');
   // The install job shows that no reboot has erased a start job.
   const isKnownUnstarted = jobs.install.state !== 'absent' && jobs.start.state === 'absent';

@@ -1,7 +1,7 @@
 import type { Baseline } from '../../checks/survey/baseline.js';
 import type { FaultTolerance } from '../../checks/survey/queue-copies.js';
 import type { RestoredStart } from '../../checks/survey/start-order.js';
-import type { NodeProgress } from '../../checks/survey/survey.js';
+import type { MovedData, NodeProgress } from '../../checks/survey/survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import {
@@ -31,8 +31,9 @@ export interface NodePlan {
   /** The packages that a rollback restores, or that --install installs. */
   readonly packages: readonly Package[];
   readonly held: boolean;
-  /** The data is in a location where no rollback copy can be kept. */
+  /** The data is outside the packages' layout. Without `movedData`, no rollback copy can be kept. */
   readonly dataElsewhere?: boolean;
+  readonly movedData?: MovedData;
   /** The directory that holds the node's data directory, if it is not the packages' default. */
   readonly dataBase?: string;
   /** With --all-at-once: the member on the same machine that installs the shared packages and copies the data. */

@@ -80,7 +80,11 @@ exec tar --transform 's,^[.]/,var/lib/rabbitmq/mnesia/,S' -czf - "$@"
 
 /** Returns the arguments for tar. Excludes rabbitctl's own files. A backup stores the settings separately. */
 function tarArguments({ kind, withSecrets = false }: RunOptions): readonly string[] {
-  const excludeCopies = ['--exclude=var/lib/rabbitmq/rabbitctl-*', '--exclude=var/lib/rabbitmq/.local/state/rabbitctl'];
+  const excludeCopies = [
+    '--exclude=var/lib/rabbitmq/rabbitctl-*',
+    '--exclude=var/lib/rabbitmq/mnesia/rabbitctl-copy-*',
+    '--exclude=var/lib/rabbitmq/.local/state/rabbitctl',
+  ];
   if (kind !== 'backup') return ['-C', '/', ...excludeCopies, '-czf', '-', 'var/lib/rabbitmq', 'etc/rabbitmq'];
   const cookie = withSecrets ? [] : ['--exclude=.erlang.cookie'];
   return ['-C', '/', ...excludeCopies, ...cookie, '-czf', '-', 'var/lib/rabbitmq'];

@@ -10,7 +10,14 @@ import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { type NodeContext, nodeContext } from '../engine/node-turn.js';
 import type { NodeAfterAbort, Rollback } from '../engine/procedure.js';
 import { getsPackages, type NodePlan, startsNewVersion } from '../records/plan.js';
-import { changesSeries, hasDataCopy, isDataKept, restoreData, restoreDataLines } from '../steps/data-copy.js';
+import {
+  changesSeries,
+  hasDataCopy,
+  isDataKept,
+  isDataUnchangedSince,
+  restoreData,
+  restoreDataLines,
+} from '../steps/data-copy.js';
 import { revive } from '../steps/drain.js';
 import { awaitRejoin } from './health-gates.js';
 import { awaitBoot, checkBrokerDown, start, unmaskPackageUnit } from './stop-and-start.js';
@@ -149,7 +156,11 @@ export async function isOldDataIntact(member: Member, node: NodePlan, engine: Th
   const comesUp = isNew && install.state === 'absent' && service === 'inactive';
   if (await isDataKept(member, node, engine.run)) return !comesUp;
   if (!isNew || options.packages === 'command') return true;
-  return !changesSeries(node, options) && install.state !== 'absent';
+  if (install.state === 'absent') return false;
+  if (!changesSeries(node, options)) return true;
+  // The run has made no start. Only the data shows whether someone else has.
+  const isUnstarted = start.state === 'absent' && (service === 'inactive' || service === 'failed');
+  return isUnstarted && isDataUnchangedSince(member, installed.installedAt);
 }
 
 /**
@@ -164,7 +175,7 @@ export async function rollbackCommands(
   if (!(await isOldDataIntact(member, node, engine))) return undefined;
   const startLine = await manualStart(member, engine.plan.options);
   if (startLine === undefined) return undefined;
-  const dataLines = (await isDataKept(member, node, engine.run)) ? restoreDataLines(engine.run, member.name) : [];
+  const dataLines = (await isDataKept(member, node, engine.run)) ? restoreDataLines(engine.run, node) : [];
   return [...member.packages.wayBack(node.packages, node.erlang), ...dataLines, startLine];
 }
 

@@ -16,7 +16,7 @@ import { isRetryableAfterStart } from '../engine/wait-until.js';
 import { ifUnreachable } from '../nodes/unreachable.js';
 import { stateProvingBoot } from '../records/journal.js';
 import { startsNewVersion } from '../records/plan.js';
-import { dropDataCopy, wantsDataCopy } from '../steps/data-copy.js';
+import { dropDataCopy, findDataCopy, wantsDataCopy } from '../steps/data-copy.js';
 
 /** Checks the other members again, then stops the broker through its service. */
 export const stop: Step = {
@@ -163,8 +163,9 @@ async function handleFailedStart(context: NodeContext, error: CheckFailed): Prom
   if ((await member.service.probe()).service === 'active') return undefined;
   await stopFailedBroker({ member, engine });
   const reason = reasonInLog(log);
+  const copy = wantsDataCopy(context) ? await findDataCopy(context) : undefined;
   const data = isUpgrade(engine.plan.options.kind)
-    ? ' The new version may have changed its data; an upgrade to a new series keeps a copy of the old data.'
+    ? ` The new version may have changed its data${copy === undefined ? '' : `; a copy of the old data is in ${copy}`}.`
     : '';
   return new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
     node: member.name,

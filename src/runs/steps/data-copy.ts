@@ -1,8 +1,10 @@
+import { posix } from 'node:path';
 import { seriesOf } from '../../checks/tables/upgrade-path.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
+import { withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { runAsRoot, wrapAsRabbitmq } from '../../ssh/sudo.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import type { NodePlan } from '../records/plan.js';
@@ -13,7 +15,9 @@ import type { NodePlan } from '../records/plan.js';
  * copy stays on the stopped node's disk until the node is up.
  */
 export const wantsDataCopy = ({ plan, engine }: NodeContext): boolean =>
-  changesSeries(plan, engine.plan.options) && plan.dataElsewhere !== true && plan.machineOf === undefined;
+  changesSeries(plan, engine.plan.options) &&
+  (plan.dataElsewhere !== true || movedOf(plan) !== undefined) &&
+  plan.machineOf === undefined;
 
 /** True if the run upgrades the node's packages to another release series. Needs only the plan. */
 export function changesSeries(plan: NodePlan, { kind, packages }: RunOptions): boolean {
@@ -26,12 +30,9 @@ export function changesSeries(plan: NodePlan, { kind, packages }: RunOptions): b
  * stamp (`isDataKept`). Throws CheckFailed.
  */
 export async function prepareDataCopy(context: NodeContext): Promise<void> {
-  const { member, engine, timeout } = context;
+  const { member, timeout } = context;
   const { installedAt } = await member.packages.installed();
-  const argv = ['sh', '-c', prepareScript, 'rabbitctl', copyPath(context), String(installedAt)];
-  const { code, stderr } = await engine.stopwatch.waiting(() =>
-    runAsRoot(member.node.host, argv, { deadline: timeout * 1000 }),
-  );
+  const { code, stderr } = await runCopyScript(context, prepareScript, timeout, String(installedAt));
   if (code === 0) return;
   const message = `the data of ${member.name} cannot be marked for a rollback`;
   throw new CheckFailed(message, { node: member.name, hint: stderr.trim() });
@@ -44,7 +45,7 @@ export async function prepareDataCopy(context: NodeContext): Promise<void> {
 export async function createDataCopy(context: NodeContext): Promise<void> {
   const { plan, engine } = context;
   const limit = engine.plan.options.overrides.includes('small-disk') ? 0 : (plan.diskFreeLimit ?? 0);
-  const { code, stderr } = await runCopyScript(context, keepScript, context.timeout, [String(Math.ceil(limit / 1024))]);
+  const { code, stderr } = await runCopyScript(context, keepScript, context.timeout, String(Math.ceil(limit / 1024)));
   if (code === 0) return;
   throw new CheckFailed(`the data of ${context.member.name} cannot be copied for a rollback`, {
     node: context.member.name,
@@ -60,15 +61,17 @@ export const hasDataCopy = ({ member, plan, engine }: NodeContext): Promise<bool
  * Like `hasDataCopy`, without a node context. A copy counts only if another package may have changed the data since. A
  * machine that rebooted in between resumes the old version, whose data is then newer than the copy.
  */
-export async function isDataKept(
-  { node, packages }: Member,
-  { installed, candidate }: NodePlan,
-  run: string,
-): Promise<boolean> {
+export async function isDataKept({ node, packages }: Member, plan: NodePlan, run: string): Promise<boolean> {
   const now = await packages.installed();
-  const isOld = now.version === installed && installed !== candidate;
-  const argv = ['sh', '-c', keptScript, 'rabbitctl', copyPathForRun(run), isOld ? String(now.installedAt) : ''];
+  const isOld = now.version === plan.installed && plan.installed !== plan.candidate;
+  const argv = ['sh', '-c', keptScript, 'rabbitctl', copyPathForRun(run, plan), isOld ? String(now.installedAt) : ''];
   return (await runAsRoot(node.host, argv, { deadline: 60_000 })).code === 0;
+}
+
+/** True if the node's data is on the machine, and none of it was written after `time` (seconds since 1970, rounded down). */
+export async function isDataUnchangedSince({ node, name }: Member, time: number): Promise<boolean> {
+  const argv = ['sh', '-c', withBrokerPaths(name) + unchangedScript, 'rabbitctl', String(time + 1)];
+  return (await runAsRoot(node.host, argv, { deadline: 600_000 })).code === 0;
 }
 
 /** Restores the copy and keeps the new version's data under another name. The broker must be down. Throws CheckFailed. */
@@ -90,7 +93,7 @@ export async function restoreData(context: NodeContext): Promise<void> {
 
 /** Deletes the copy: once the new version is up, there is no rollback. */
 export async function dropDataCopy(context: NodeContext): Promise<void> {
-  await runCopyScript(context, 'rm -rf -- "$1" "$1.unfinished"', 600);
+  await runCopyScript(context, dropScript, 600);
 }
 
 /** Returns the path of the copy, usable or not; undefined if there is none. */
@@ -99,45 +102,72 @@ export async function findDataCopy(context: NodeContext): Promise<string | undef
 }
 
 /** Returns the commands for restoring the copy manually. */
-export const restoreDataLines = (run: string, node: string): readonly (readonly string[])[] => [
-  ['mv', '/var/lib/rabbitmq/mnesia', `${copyPathForRun(run)}.before`],
-  ['rm', '-rf', `/var/lib/rabbitmq/Mnesia.${node}`],
-  ['mv', copyPathForRun(run), '/var/lib/rabbitmq/mnesia'],
-];
+export function restoreDataLines(run: string, plan: NodePlan): readonly (readonly string[])[] {
+  const [data, copy] = [dataPath(plan), copyPathForRun(run, plan)];
+  const moved = movedOf(plan);
+  return [
+    ...(moved === undefined ? [] : [['mv', `${copy}.flags`, moved.flagsFile]]),
+    ['mv', data, `${copy}.before`],
+    ['rm', '-rf', `/var/lib/rabbitmq/Mnesia.${plan.name}`],
+    ['mv', copy, data],
+  ];
+}
 
-const copyPathForRun = (run: string): string => `/var/lib/rabbitmq/rabbitctl-${run}`;
-const copyPath = ({ engine }: NodeContext): string => copyPathForRun(engine.run);
+const movedOf = ({ movedData, dataElsewhere, dataBase, name }: NodePlan) =>
+  dataElsewhere && dataBase
+    ? { directory: `${dataBase}/${name}`, flagsFile: `${dataBase}/${name}-feature_flags` }
+    : movedData;
 
-const runCopyScript = (context: NodeContext, script: string, seconds = 60, args: readonly string[] = []) =>
-  context.engine.stopwatch.waiting(() =>
-    runAsRoot(context.member.node.host, ['sh', '-c', script, 'rabbitctl', copyPath(context), ...args], {
-      deadline: seconds * 1000,
-    }),
-  );
+const dataPath = (plan: NodePlan): string => movedOf(plan)?.directory ?? '/var/lib/rabbitmq/mnesia';
+
+/** The copy is beside the data, so that a rollback only renames it. */
+const copyPathForRun = (run: string, plan: NodePlan): string =>
+  movedOf(plan) === undefined
+    ? `/var/lib/rabbitmq/rabbitctl-${run}`
+    : posix.join(dataPath(plan), '..', `rabbitctl-copy-${run}`);
+
+const copyPath = ({ engine, plan }: NodeContext): string => copyPathForRun(engine.run, plan);
+
+/** Runs a script as rabbitmq. $1 is the copy, $2 the value, $3 the data, and $4 its file of feature flags, if that is outside. */
+function runCopyScript(context: NodeContext, script: string, seconds = 60, value = '') {
+  const { engine, member, plan } = context;
+  const words = [copyPath(context), value, dataPath(plan), movedOf(plan)?.flagsFile ?? ''];
+  const argv = ['sh', '-c', wrapAsRabbitmq(script), 'rabbitctl', ...words];
+  return engine.stopwatch.waiting(() => runAsRoot(member.node.host, argv, { deadline: seconds * 1000 }));
+}
 
 const keptScript = '[ -d "$1" ] && [ "$(stat -c %Y -- "$1")" != "$2" ]';
 
-const prepareScript = 'rm -rf -- "$1" && cd /var/lib/rabbitmq && touch -c -h -d "@$2" mnesia';
+const unchangedScript = `
+[ -n "$(ls -A -- "$data_dir")" ] && written=$(find -L "$data_dir" -newermt "@$1" -print -quit) && [ -z "$written" ]
+`;
 
-const keepScript = wrapAsRabbitmq(`
-copy=$1
+const prepareScript = 'rm -rf -- "$1" && touch -c -h -d "@$2" -- "$3"';
+
+const dropScript = 'rm -rf -- "$1" "$1.unfinished" "$1.flags"';
+
+const keepScript = `
+copy=$1 data=$3 flags=$4
 [ ! -d "$copy" ] || exit 0
-cd /var/lib/rabbitmq || exit
-needs=$(du -sk mnesia | cut -f1) free=$(df -Pk . | awk 'NR==2 { print $4 }')
+cd -- "$data" || exit
+needs=$(du -sk . | cut -f1) free=$(df -Pk . | awk 'NR==2 { print $4 }')
 [ $((needs + $2)) -lt "$free" ] ||
   { echo "$needs kB are needed, $free kB are free, and with less than $2 kB RabbitMQ blocks all publishers" >&2; exit 1; }
 files() { (cd "$1" && find . ! -type d -printf '%s %p\\n' | sort | sha256sum); }
-rm -rf "$copy.unfinished" && cp -a --reflink=auto mnesia "$copy.unfinished" && sync || exit
-[ "$(files mnesia)" = "$(files "$copy.unfinished")" ] || { echo 'the copy does not have the same files as the data' >&2; exit 1; }
+[ -z "$flags" ] || cp -p -- "$flags" "$copy.flags" || exit
+rm -rf "$copy.unfinished" && cp -a --reflink=auto "$data" "$copy.unfinished" && sync || exit
+[ "$(files "$data")" = "$(files "$copy.unfinished")" ] || { echo 'the copy does not have the same files as the data' >&2; exit 1; }
 mv "$copy.unfinished" "$copy"
-`);
+`;
 
+// The copy is renamed last, so an interrupted restore can be repeated.
 const restoreScript = `
-copy=$1
-cd /var/lib/rabbitmq && [ -d "$copy" ] || exit
-if [ -e mnesia ]; then
+copy=$1 data=$3 flags=$4
+[ -d "$copy" ] || exit
+[ -z "$flags" ] || [ ! -e "$copy.flags" ] || mv -T -- "$copy.flags" "$flags" || exit
+if [ -e "$data" ]; then
   count=1; while [ -e "$copy.before-$count" ] || [ -L "$copy.before-$count" ]; do count=$((count + 1)); done
-  mv -T mnesia "$copy.before-$count" && echo "$copy.before-$count" || exit
+  mv -T "$data" "$copy.before-$count" && echo "$copy.before-$count" || exit
 fi
-rm -rf Mnesia.* && mv -T "$copy" mnesia
+rm -rf /var/lib/rabbitmq/Mnesia.* && mv -T "$copy" "$data"
 `;

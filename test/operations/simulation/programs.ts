@@ -169,8 +169,9 @@ const scripts: readonly (readonly [string, Program])[] = [
   ],
   ['Deprecated features: ', () => ({ stdout: '2026-01-01\n' })],
   ['journalctl -u "$service"', () => ({ stdout: 'BOOT FAILED\n' })],
+  ['"$data_dir" -newermt', (_world, node) => ({ code: node.data === node.disk.version ? 1 : 0 })],
   [
-    'touch -c -h -d "@$2" mnesia',
+    'touch -c -h -d "@$2"',
     (_world, node, [copy = '', time]) => {
       node.dataCopies.delete(copy);
       node.dataTime = Number(time);
@@ -193,7 +194,7 @@ const scripts: readonly (readonly [string, Program])[] = [
       return done;
     },
   ],
-  ['mv -T "$copy" mnesia', (world, node, [copy = '']) => putBack(world, node, copy)],
+  ['mv -T "$copy" "$data"', (world, node, [copy = '']) => putBack(world, node, copy)],
   [
     'rm -rf -- "$1"',
     (_world, node, [copy = '']) => {
