@@ -38,6 +38,6 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/operation.js')).nodeOperation('add-node', this.context);
+    return (await import('../runs/runner/dispatch.js')).nodeOperation('add-node', this.context);
   }
 }

@@ -33,6 +33,6 @@ export default class Backup extends BaseCommand<typeof Backup> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/backup-operation.js')).runBackup(this.context);
+    return (await import('../operations/backup/entry.js')).runBackup(this.context);
   }
 }

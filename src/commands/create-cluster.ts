@@ -44,6 +44,6 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/operation.js')).nodeOperation('create-cluster', this.context);
+    return (await import('../runs/runner/dispatch.js')).nodeOperation('create-cluster', this.context);
   }
 }

@@ -6,7 +6,7 @@ import { checkNewName, count, jsonOption } from '../cli/flags/topology.js';
 import { httpTo } from '../cli/support/access.js';
 import { shardName } from '../cluster/shards.js';
 import type { Result } from '../format/result.js';
-import { parseShardingInput } from '../operations/sharded-queue/input.js';
+import { parseShardingInput } from '../operations/sharded-queue/options.js';
 import { checkOptions } from '../runs/options/operation-flags.js';
 
 export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShardedQueue> {
@@ -49,7 +49,7 @@ export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShard
 
   async run(): Promise<Result> {
     const { action, run, options } = parseShardingInput('declare-sharded-queue', this.args.name, this.flags);
-    const { operation, withArguments } = await import('../operations/operation.js');
+    const { operation, withArguments } = await import('../runs/runner/dispatch.js');
     return operation('declare-sharded-queue', withArguments(this.context, { action, run }), options);
   }
 }

@@ -4,7 +4,7 @@ import { shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operation
 import { ifExists } from '../cli/flags/scripts.js';
 import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
-import { parseShardingInput } from '../operations/sharded-queue/input.js';
+import { parseShardingInput } from '../operations/sharded-queue/options.js';
 import { checkOptions } from '../runs/options/operation-flags.js';
 
 export default class DeleteShardedQueue extends BaseCommand<typeof DeleteShardedQueue> {
@@ -35,7 +35,7 @@ export default class DeleteShardedQueue extends BaseCommand<typeof DeleteSharded
 
   async run(): Promise<Result> {
     const { action, run, options } = parseShardingInput('delete-sharded-queue', this.args.name, this.flags);
-    const { operation, withArguments } = await import('../operations/operation.js');
+    const { operation, withArguments } = await import('../runs/runner/dispatch.js');
     return operation('delete-sharded-queue', withArguments(this.context, { action, run }), options);
   }
 }

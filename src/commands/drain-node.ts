@@ -31,6 +31,6 @@ export default class DrainNode extends BaseCommand<typeof DrainNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/operation.js')).nodeOperation('drain-node', this.context);
+    return (await import('../runs/runner/dispatch.js')).nodeOperation('drain-node', this.context);
   }
 }

@@ -4,7 +4,7 @@ import { amqpUrl } from '../cli/flags/queues.js';
 import { rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
-import { parseMoveInput } from '../operations/move-messages/input.js';
+import { parseMoveInput } from '../operations/move-messages/options.js';
 import { checkOptions } from '../runs/options/operation-flags.js';
 
 export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
@@ -50,7 +50,7 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
 
   async run(): Promise<Result> {
     const { action, run, options } = parseMoveInput(this.args.name, this.flags);
-    const { operation, withArguments } = await import('../operations/operation.js');
+    const { operation, withArguments } = await import('../runs/runner/dispatch.js');
     this.cluster.amqpUrl = this.flags['amqp-url'];
     return operation('move-messages', withArguments(this.context, { action, run }), options);
   }

@@ -32,6 +32,6 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/operation.js')).nodeOperation('remove-node', this.context);
+    return (await import('../runs/runner/dispatch.js')).nodeOperation('remove-node', this.context);
   }
 }

@@ -32,6 +32,6 @@ export default class RepairNode extends BaseCommand<typeof RepairNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/repair-operation.js')).repairOperation(this.context);
+    return (await import('../operations/repair-node/entry.js')).repairOperation(this.context);
   }
 }

@@ -37,6 +37,6 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/operation.js')).nodeOperation('replace-node', this.context);
+    return (await import('../runs/runner/dispatch.js')).nodeOperation('replace-node', this.context);
   }
 }

@@ -32,6 +32,6 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/operation.js')).nodeOperation('restart-node', this.context);
+    return (await import('../runs/runner/dispatch.js')).nodeOperation('restart-node', this.context);
   }
 }

@@ -37,6 +37,6 @@ export default class Restore extends BaseCommand<typeof Restore> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/backup-operation.js')).runRestore(this.context);
+    return (await import('../operations/backup/entry.js')).runRestore(this.context);
   }
 }

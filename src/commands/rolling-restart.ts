@@ -3,7 +3,7 @@ import { restartFlags, rollingArguments, rollingFlags } from '../cli/flags/rolli
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { checkOptions } from '../runs/options/operation-flags.js';
-import { restartOptionsOf } from '../runs/options/restart-flags.js';
+import { restartOptionsOf } from '../operations/rolling-restart/options.js';
 
 const { nodes, ...otherFlags } = rollingFlags;
 
@@ -40,7 +40,7 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/operation.js')).operation('restart', this.context, () =>
+    return (await import('../runs/runner/dispatch.js')).operation('restart', this.context, () =>
       restartOptionsOf(this.flags),
     );
   }

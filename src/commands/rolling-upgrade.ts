@@ -53,9 +53,9 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   // Loads the implementation lazily.
   async run(): Promise<Result> {
     const to = this.#listsVersions()
-      ? await (await import('../operations/choose-upgrade-target.js')).chooseTarget(this.context)
+      ? await (await import('../operations/rolling-upgrade/choose-target.js')).chooseTarget(this.context)
       : this.flags.to;
-    return (await import('../operations/operation.js')).operation('upgrade', this.context, () =>
+    return (await import('../runs/runner/dispatch.js')).operation('upgrade', this.context, () =>
       runOptionsOf('upgrade', { ...this.flags, to }),
     );
   }

@@ -27,7 +27,7 @@ export default class StartCluster extends BaseCommand<typeof StartCluster> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/operation.js')).operation('start-cluster', this.context, () =>
+    return (await import('../runs/runner/dispatch.js')).operation('start-cluster', this.context, () =>
       stopOptionsOf('start-cluster', this.flags),
     );
   }

@@ -25,6 +25,6 @@ export default class StartNode extends BaseCommand<typeof StartNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/single-node/start-stop.js')).startNode(this.context);
+    return (await import('../operations/start-stop-node/start-stop.js')).startNode(this.context);
   }
 }

@@ -32,7 +32,7 @@ export default class StopCluster extends BaseCommand<typeof StopCluster> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/operation.js')).operation('stop-cluster', this.context, () =>
+    return (await import('../runs/runner/dispatch.js')).operation('stop-cluster', this.context, () =>
       stopOptionsOf('stop-cluster', this.flags),
     );
   }

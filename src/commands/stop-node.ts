@@ -26,6 +26,6 @@ export default class StopNode extends BaseCommand<typeof StopNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/single-node/start-stop.js')).stopNode(this.context);
+    return (await import('../operations/start-stop-node/start-stop.js')).stopNode(this.context);
   }
 }

@@ -3,7 +3,7 @@ import type { Queue } from '../../src/api/queues.js';
 import type { Cluster } from '../../src/cluster/cluster.js';
 import type { RunNodes } from '../../src/cluster/runs/member.js';
 import { NotFound } from '../../src/errors.js';
-import { parseMoveInput } from '../../src/operations/move-messages/input.js';
+import { parseMoveInput } from '../../src/operations/move-messages/options.js';
 import { moveMessages } from '../../src/operations/move-messages/procedure.js';
 import type { Engine } from '../../src/runs/engine/engine.js';
 import type { Plan } from '../../src/runs/records/plan.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Cluster } from '../../src/cluster/cluster.js';
-import { type NodeOperationInput, nodeOperation } from '../../src/operations/operation.js';
+import { type NodeOperationInput, nodeOperation } from '../../src/runs/runner/dispatch.js';
 
 it.each(['drain-node', 'create-cluster'] as const)('%s reads only the permitted parts of its context', (kind) => {
   const context = {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
-import { nextStep } from '../../src/operations/choose-upgrade-target.js';
+import { nextStep } from '../../src/operations/rolling-upgrade/choose-target.js';
 import { definitionSteps, parseReport } from '../../src/runs/trial/agent.js';
 import {
   parseAssignments,

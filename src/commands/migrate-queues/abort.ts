@@ -37,7 +37,7 @@ export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueues
   }
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migration-operation.js');
+    const { migrationCommand } = await import('../../operations/migrate-queues/entry.js');
     return migrationCommand('abort', this.context);
   }
 }

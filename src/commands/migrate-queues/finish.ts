@@ -28,7 +28,7 @@ export default class MigrateQueuesFinish extends BaseCommand<typeof MigrateQueue
   }
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migration-operation.js');
+    const { migrationCommand } = await import('../../operations/migrate-queues/entry.js');
     return migrationCommand('finish', this.context);
   }
 }

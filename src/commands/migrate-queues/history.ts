@@ -12,7 +12,7 @@ export default class MigrateQueuesHistory extends BaseCommand<typeof MigrateQueu
   static override examples = ['rabbitctl -C prod migrate-queues history'];
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migration-operation.js');
+    const { migrationCommand } = await import('../../operations/migrate-queues/entry.js');
     return migrationCommand('history', this.context, this.args.run);
   }
 }

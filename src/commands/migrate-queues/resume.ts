@@ -30,7 +30,7 @@ export default class MigrateQueuesResume extends BaseCommand<typeof MigrateQueue
   }
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migration-operation.js');
+    const { migrationCommand } = await import('../../operations/migrate-queues/entry.js');
     return migrationCommand('resume', this.context);
   }
 }

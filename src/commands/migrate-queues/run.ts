@@ -33,7 +33,7 @@ export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRu
   }
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migration-operation.js');
+    const { migrationCommand } = await import('../../operations/migrate-queues/entry.js');
     return migrationCommand('run', this.context);
   }
 }

@@ -16,7 +16,7 @@ export default class MigrateQueuesStatus extends BaseCommand<typeof MigrateQueue
   static override examples = ['rabbitctl -C prod migrate-queues status'];
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migration-operation.js');
+    const { migrationCommand } = await import('../../operations/migrate-queues/entry.js');
     return migrationCommand('status', this.context);
   }
 }

@@ -10,7 +10,7 @@ import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
 import { changesText, packageChanges } from '../../runs/progress/words.js';
 import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
-import { readRecord, recordArgv, runOnRecord } from '../../runs/steps/restart-record.js';
+import { readRecord, recordArgv, runOnRecord } from './restart-record.js';
 import { erlangIn } from '../../ssh/packages/erlang-packages.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { script } from '../../ssh/script.js';

@@ -7,7 +7,7 @@ import { changesMachines, type RunOptions } from '../../cluster/runs/run-options
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { makePlan, rollingChecks } from '../../runs/preflight/preflight.js';
 import type { NodePlan } from '../../runs/records/plan.js';
-import { readSettingsFile } from '../../runs/steps/settings-file.js';
+import { readSettingsFile } from './settings-file.js';
 import { rebootCheck } from './reboot-check.js';
 import { restartReasons } from './restart-reasons.js';
 import { planSettings, type SettingsPlan } from './settings-plan.js';

@@ -10,7 +10,7 @@ import { awaitCatchup, awaitRejoin, soak } from '../../runs/rolling/health-gates
 import { endStoppedTurn, halfWayFirst, rolling, rollingStatus, rollingTurn } from '../../runs/rolling/procedure.js';
 import { awaitBoot, start } from '../../runs/rolling/stop-and-start.js';
 import { forEachLimited } from '../../runs/steps/before-nodes.js';
-import { prepareMachine, readRecord, runOnRecord } from '../../runs/steps/restart-record.js';
+import { prepareMachine, readRecord, runOnRecord } from './restart-record.js';
 import { hookStopped, reboot } from './patch-and-reboot.js';
 import { planRestart } from './plan.js';
 import { keepScript, orPutBack, orPutBackAtAlarm, putSettings, SettingsFailed, watchAlarms } from './put-settings.js';

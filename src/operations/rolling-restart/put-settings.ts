@@ -16,7 +16,7 @@ import { ifUnreachable } from '../../runs/nodes/unreachable.js';
 import { awaitCatchup, awaitRejoin } from '../../runs/rolling/health-gates.js';
 import { hookAfter } from '../../runs/rolling/procedure.js';
 import { awaitBoot, CameBackEmpty, proveDown, start } from '../../runs/rolling/stop-and-start.js';
-import { readRecord, runOnRecord } from '../../runs/steps/restart-record.js';
+import { readRecord, runOnRecord } from './restart-record.js';
 import { parseSections } from '../../runs/trial/broker-setup.js';
 import { strictHider } from '../../runs/trial/config-files.js';
 import { script } from '../../ssh/script.js';

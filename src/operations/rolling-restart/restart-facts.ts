@@ -7,7 +7,7 @@ import { type NodeContext, nodeContext } from '../../runs/engine/node-turn.js';
 import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
 import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
-import { prepareMachine, type RestartRecord, readRecord } from '../../runs/steps/restart-record.js';
+import { prepareMachine, type RestartRecord, readRecord } from './restart-record.js';
 import { brokerUnit } from '../../ssh/broker-service.js';
 
 /** The progress of a node in a restart that changes its machine. */

@@ -9,7 +9,7 @@ import type { NodePlan } from '../../runs/records/plan.js';
 import { awaitRejoin } from '../../runs/rolling/health-gates.js';
 import { contextOf, enterState, planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
 import { awaitBoot, start } from '../../runs/rolling/stop-and-start.js';
-import { readRecord } from '../../runs/steps/restart-record.js';
+import { readRecord } from './restart-record.js';
 import { checkPackages } from './patch-and-reboot.js';
 import { checkNoAlarm, putBack, settingsHider } from './put-settings.js';
 import { awaitBootAttempt, inspectRestart, type RestartFacts } from './restart-facts.js';

@@ -19,7 +19,7 @@ import type { Plan } from '../../runs/records/plan.js';
 import type { MigrationStep, PoliciesStep, WayStep } from '../../runs/records/way.js';
 import { parseMigration, readMigrations } from '../migrate-queues/plan/record.js';
 import { planRun } from '../migrate-queues/run-plan.js';
-import { migrationOptions, withVersion } from './part-runs.js';
+import { migrationOptions, withVersion } from './part-options.js';
 
 export interface MirroringPlan {
   readonly steps: readonly WayStep[];

@@ -20,7 +20,7 @@ import { type FlagsStep, type Hop, stepTitle, type WayStep } from '../../runs/re
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { erlangReach, forecastHops, type HopForecast, majorOf } from './forecast.js';
 import { planMirroredQueues } from './mirrored-queues.js';
-import { hopOptions } from './part-runs.js';
+import { hopOptions } from './part-options.js';
 import { chooseTargets, readRunningVersions } from './route.js';
 
 /** Plans every step, with all checks for the first hop, and those for the later ones that have their facts today. */

@@ -17,7 +17,7 @@ import { enableFlags } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
 import { runToolOrThrow } from '../../runs/steps/node-tool.js';
 import { longerOutage, routingBlocker } from './mirrored-queues.js';
-import { hopOptions, migrationOptions, type PartRuns, withVersion } from './part-runs.js';
+import { hopOptions, migrationOptions, type PartRuns, withVersion } from './part-options.js';
 import { planWay } from './plan.js';
 import { isStepDone, lowestVersion, remainingPolicies, wayProgress } from './progress.js';
 import { readRunningVersions } from './route.js';

@@ -5,8 +5,8 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import type { Plan } from '../records/plan.js';
 import { joinText, missingReplicasText } from './membership-text.js';
-import { moveTexts } from './move-texts.js';
-import { shardingTexts } from './sharding-texts.js';
+import { moveTexts } from '../../operations/move-messages/texts.js';
+import { shardingTexts } from '../../operations/sharded-queue/texts.js';
 
 /** The description, prompt and result messages of a kind of run. */
 interface RunTexts {

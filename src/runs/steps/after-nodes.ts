@@ -17,7 +17,7 @@ import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
 import { isUnreachable } from '../nodes/unreachable.js';
 import type { NodePlan } from '../records/plan.js';
 import { dropDataCopy, findDataCopy, wantsDataCopy } from './data-copy.js';
-import { endRecord } from './restart-record.js';
+import { endRecord } from '../../operations/rolling-restart/restart-record.js';
 import { verify } from './verify.js';
 
 /** Runs the final steps after all nodes are done: feature flags, rebalancing, comparison with the baseline, release. */

@@ -22,7 +22,7 @@ import type { NodePlan } from '../records/plan.js';
 import { withoutLock } from '../steps/before-nodes.js';
 import { definitionSteps } from './agent.js';
 import { notTried, toTrialVerdicts } from './judge.js';
-import { triesWhilePlanning } from './restart-trial.js';
+import { triesWhilePlanning } from '../../operations/rolling-restart/trial.js';
 import { explainInterruption, runTrial, type TrialRequest } from './run-trial.js';
 import { requirementsScript } from './sandbox-scripts.js';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { compareSettings, type SettingsOnNode } from '../../../src/operations/rolling-restart/settings-plan.js';
 import { defaultOperationFlags } from '../../../src/runs/options/operation-flags.js';
-import { restartOptionsOf } from '../../../src/runs/options/restart-flags.js';
+import { restartOptionsOf } from '../../../src/operations/rolling-restart/options.js';
 
 const nodeWith = (files: Readonly<Record<string, string>>, more: Partial<SettingsOnNode> = {}): SettingsOnNode => ({
   ...{ main: '/e/rabbitmq', more: '/e/conf.d/*.conf', advanced: '/e/advanced.config', links: [] },

@@ -2,7 +2,7 @@ import type { Clock } from '../../../src/clock.js';
 import type { LockRecord } from '../../../src/cluster/runs/lock-record.js';
 import type { StateName } from '../../../src/cluster/runs/state-name.js';
 import { Unavailable } from '../../../src/errors.js';
-import type { ChangedOptions } from '../../../src/operations/runner/changed-options.js';
+import type { ChangedOptions } from '../../../src/runs/runner/changed-options.js';
 import type { Random } from './random.js';
 import type { Timeline } from './timeline.js';
 

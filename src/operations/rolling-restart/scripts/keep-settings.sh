@@ -1,3 +1,3 @@
 # Records that the node has finished its turn with the new file, which is then never put back.
-. runs/steps/scripts/restart-record.sh
+. operations/rolling-restart/scripts/restart-record.sh
 note kept

@@ -1,5 +1,5 @@
 # Restores the previous file of settings, or removes the new one if there was none.
-. runs/steps/scripts/restart-record.sh
+. operations/rolling-restart/scripts/restart-record.sh
 . ssh/scripts/enter-directory.sh
 [ -e "$notes/old" ] || [ -e "$notes/no-old" ] || exit 0
 target=$(cat "$notes/target") && enter "${target%/*}" || fail "the directory of $target cannot be entered"

@@ -1,5 +1,5 @@
 # $3 is the broker's unit. Saves the previous file once, outside the directories that the broker reads.
-. runs/steps/scripts/restart-record.sh
+. operations/rolling-restart/scripts/restart-record.sh
 . ssh/scripts/enter-directory.sh
 target=$(cat "$notes/target") && enter "${target%/*}" || fail "the directory of $target cannot be entered"
 file=./${target##*/}

@@ -1,5 +1,5 @@
 # $3 is the id of the boot in which the broker was seen down. Does nothing in another boot.
-. runs/steps/scripts/restart-record.sh
+. operations/rolling-restart/scripts/restart-record.sh
 [ "$(cat /proc/sys/kernel/random/boot_id)" = "$1" ] || exit 0
 note reboot "$1" || exit
 # A soft reboot would keep the kernel and the boot id.

@@ -1,9 +1,9 @@
 import { withoutQueues } from '../../checks/survey/baseline.js';
 import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import { type OperationFlags, overridesOf, timeoutsOf } from '../../runs/options/operation-flags.js';
-import type { RunEvent } from '../../runs/records/event.js';
-import type { Plan } from '../../runs/records/plan.js';
+import type { Engine } from '../engine/engine.js';
+import { type OperationFlags, overridesOf, timeoutsOf } from '../options/operation-flags.js';
+import type { RunEvent } from '../records/event.js';
+import type { Plan } from '../records/plan.js';
 
 /** The run options that `resume` and `abort` may change. */
 export type ChangedOptions = Pick<RunOptions, 'timeouts' | 'overrides'>;

@@ -1,12 +1,12 @@
-import type { Result } from '../format/result.js';
+import type { Result } from '../../format/result.js';
 import {
   type BackupCommandLine,
   type BackupKind,
   backupOptions,
   parseBackupArguments,
   restoreOptions,
-} from './backup/options.js';
-import { consoleOf, type OperationInput, operation, withArguments } from './operation.js';
+} from './options.js';
+import { consoleOf, type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
 
 /** The input of the `backup` and `restore` commands. */
 export type BackupCommandInput = Omit<OperationInput, 'args' | 'flags'> &
@@ -19,7 +19,7 @@ export function runBackup(input: BackupCommandInput): Result {
   if (cold || (action !== 'run' && action !== 'plan'))
     return operation('backup', withArguments(input, { action, run }), () => backupOptions(input));
   return runWithConsole(input, 'backup', async (console, json) => {
-    const { planBackup, takeBackup } = await import('./backup/take-backup.js');
+    const { planBackup, takeBackup } = await import('./take-backup.js');
     return (action === 'plan' ? planBackup : takeBackup)(console, backupOptions(input), json);
   });
 }
@@ -30,7 +30,7 @@ export function runRestore(input: BackupCommandInput): Result {
   if (input.flags.data !== true || (action !== 'run' && action !== 'plan'))
     return operation('restore', withArguments(input, { action, run }), () => restoreOptions(input));
   return runWithConsole(input, 'restore', async (console, json) => {
-    const { restoreData } = await import('./restore/restore-data.js');
+    const { restoreData } = await import('../restore/restore-data.js');
     return restoreData(console, restoreOptions(input), { planOnly: action === 'plan', json });
   });
 }

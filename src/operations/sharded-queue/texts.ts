@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
-import type { Plan } from '../records/plan.js';
+import type { Plan } from '../../runs/records/plan.js';
 
 /** The `RunTexts` of both operations. */
 export const shardingTexts = {

@@ -1,7 +1,7 @@
 import { basename, resolve } from 'node:path';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
-import { type OperationFlags, runOptionsOf } from './operation-flags.js';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 
 /** Builds the options of `rolling-restart`. Throws UsageError for invalid combinations. */
 export function restartOptionsOf(flags: OperationFlags): RunOptions {

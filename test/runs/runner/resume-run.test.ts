@@ -1,18 +1,18 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
 import { CheckFailed, Locked } from '../../../src/errors.js';
-import { leftoverHoldWarnings } from '../../../src/operations/runner/start-run.js';
+import { leftoverHoldWarnings } from '../../../src/runs/runner/start-run.js';
 import { recordedRuns } from '../../../src/runs/records/journal.js';
-import { useTool } from '../simulation/operator.js';
-import { openScene, type Scene, type SceneOptions } from '../simulation/scene.js';
+import { useTool } from '../../operations/simulation/operator.js';
+import { openScene, type Scene, type SceneOptions } from '../../operations/simulation/scene.js';
 
-vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
+vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
 vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
-  openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
+  openMembers: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
 vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
   ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
-  thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
+  thisOwner: (await import('../../operations/simulation/owner.js')).thisSimulatedOwner,
 }));
 
 let scene: Scene | undefined;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { rollingFlags, upgradeFlags } from '../../../src/cli/flags/rolling.js';
-import { fixedOptionsIn } from '../../../src/operations/runner/changed-options.js';
+import { fixedOptionsIn } from '../../../src/runs/runner/changed-options.js';
 
 const missing: object = Object.fromEntries(
   Object.entries({ ...rollingFlags, ...upgradeFlags }).map(([name, spec]) => [name, spec.default]),

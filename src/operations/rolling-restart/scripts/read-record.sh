@@ -1,5 +1,5 @@
 # Prints one fact per line.
-. runs/steps/scripts/restart-record.sh
+. operations/rolling-restart/scripts/restart-record.sh
 for work in prepared hook-stopped put-settings; do [ ! -e "$notes/$work" ] || echo "$work"; done
 [ -e "$notes/kept" ] || { [ ! -e "$notes/old" ] && [ ! -e "$notes/no-old" ]; } || echo saved
 boot=$(cat /proc/sys/kernel/random/boot_id) || exit

@@ -11,9 +11,9 @@ import { commandOf, mayBeStopped, type RunKind } from '../../cluster/runs/run-ki
 import { CheckFailed, Interrupted, Locked } from '../../errors.js';
 import { visible } from '../../format/visible.js';
 import { hideSecrets } from '../../hide-secrets.js';
-import type { Engine, RunConsole } from '../../runs/engine/engine.js';
-import { readClusterLock, readStoredPlan } from '../../runs/lock/read-lock.js';
-import { lockedBy } from '../../runs/lock/run-lock.js';
+import type { Engine, RunConsole } from '../engine/engine.js';
+import { readClusterLock, readStoredPlan } from '../lock/read-lock.js';
+import { lockedBy } from '../lock/run-lock.js';
 import {
   newRunId,
   type RecordedRun,
@@ -21,8 +21,8 @@ import {
   throwNoRun,
   unfinishedRun,
   withProgress,
-} from '../../runs/records/journal.js';
-import type { Plan } from '../../runs/records/plan.js';
+} from '../records/journal.js';
+import type { Plan } from '../records/plan.js';
 import { quoteWords } from '../../ssh/quote.js';
 import { nothingChanged, withChangedOptions } from './changed-options.js';
 import { claimWithLock, claimWithoutLock } from './status.js';

@@ -1,12 +1,12 @@
 import { commandToType } from '../../advice.js';
 import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
 import { CheckFailed } from '../../errors.js';
-import type { RunConsole } from '../../runs/engine/engine.js';
-import { openEngine } from '../../runs/engine/open-engine.js';
-import { isPlanMissing } from '../../runs/lock/run-lock.js';
-import { openRunNodes } from '../../runs/nodes/open-run-nodes.js';
-import { exitCodeOf, type RunResult } from '../../runs/records/event.js';
-import type { Plan } from '../../runs/records/plan.js';
+import type { RunConsole } from '../engine/engine.js';
+import { openEngine } from '../engine/open-engine.js';
+import { isPlanMissing } from '../lock/run-lock.js';
+import { openRunNodes } from '../nodes/open-run-nodes.js';
+import { exitCodeOf, type RunResult } from '../records/event.js';
+import type { Plan } from '../records/plan.js';
 import { type ChangedOptions, journalChangedOptions, nothingChanged } from './changed-options.js';
 import { execute } from './execute.js';
 import { lockMachine } from './lock-machine.js';

@@ -1,6 +1,6 @@
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
-import type { Plan } from '../records/plan.js';
+import type { Plan } from '../../runs/records/plan.js';
 
 /** The `RunTexts` of `move-messages`. */
 export const moveTexts = {

@@ -1,6 +1,6 @@
 # $3 is `hold` or empty. $4 is empty, or the path for the file of settings on stdin. Replaces the records of earlier runs.
-. runs/steps/scripts/restart-record.sh
-. runs/steps/scripts/holds.sh
+. operations/rolling-restart/scripts/restart-record.sh
+. operations/rolling-restart/scripts/holds.sh
 . ssh/scripts/enter-directory.sh
 mkdir -p "${notes%/*}" && chmod 700 "${notes%/*}" && mkdir -p "$notes" || exit
 [ -z "$2" ] || { cat >"$notes/new" && sync "$notes/new" && note target "$2"; } || exit

@@ -5,20 +5,20 @@ import { heartbeatIntervalMs, isDead, isDeadHere, type LockRecord, thisOwner } f
 import { type Member, memberNamed } from '../../cluster/runs/member.js';
 import { commandOf, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
 import { CliError } from '../../errors.js';
-import type { RunConsole } from '../../runs/engine/engine.js';
-import { hasTurns } from '../../runs/engine/procedure.js';
-import { readClusterLock, readStoredPlan } from '../../runs/lock/read-lock.js';
-import { isPlanMissing, lockedBy } from '../../runs/lock/run-lock.js';
-import { openRunNodes } from '../../runs/nodes/open-run-nodes.js';
+import type { RunConsole } from '../engine/engine.js';
+import { hasTurns } from '../engine/procedure.js';
+import { readClusterLock, readStoredPlan } from '../lock/read-lock.js';
+import { isPlanMissing, lockedBy } from '../lock/run-lock.js';
+import { openRunNodes } from '../nodes/open-run-nodes.js';
 import {
   type Claim,
   type NodeStatus,
   type RunStatus,
   statusJson,
   statusText,
-} from '../../runs/progress/status-text.js';
-import { type RecordedRun, recordedRuns, unfinishedRun } from '../../runs/records/journal.js';
-import type { Plan } from '../../runs/records/plan.js';
+} from '../progress/status-text.js';
+import { type RecordedRun, recordedRuns, unfinishedRun } from '../records/journal.js';
+import type { Plan } from '../records/plan.js';
 import { procedureOf } from './procedures.js';
 
 /**

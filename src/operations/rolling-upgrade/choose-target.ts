@@ -1,18 +1,18 @@
-import { commandToType } from '../advice.js';
-import { listFeatureFlags } from '../api/feature-flags.js';
-import { checkUpgradePath } from '../checks/tables/upgrade-path.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { CliError, UsageError } from '../errors.js';
-import { aptPackages } from '../ssh/packages/apt.js';
-import { availableVersions } from '../ssh/packages/available-versions.js';
-import { dnfPackages } from '../ssh/packages/dnf.js';
+import { commandToType } from '../../advice.js';
+import { listFeatureFlags } from '../../api/feature-flags.js';
+import { checkUpgradePath } from '../../checks/tables/upgrade-path.js';
+import type { Cluster, Node } from '../../cluster/cluster.js';
+import { CliError, UsageError } from '../../errors.js';
+import { aptPackages } from '../../ssh/packages/apt.js';
+import { availableVersions } from '../../ssh/packages/available-versions.js';
+import { dnfPackages } from '../../ssh/packages/dnf.js';
 import {
   comparePackageVersions,
   detectPackageManager,
   isRelease,
   rabbitVersion,
-} from '../ssh/packages/package-manager.js';
-import type { OperationInput } from './operation.js';
+} from '../../ssh/packages/package-manager.js';
+import type { OperationInput } from '../../runs/runner/dispatch.js';
 
 /** The package versions of one node. */
 export interface NodeVersions {

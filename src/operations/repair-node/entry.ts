@@ -1,20 +1,20 @@
-import { commandToType } from '../advice.js';
-import { getGlobalParameter } from '../api/parameters.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { lockParameter } from '../cluster/runs/lock-record.js';
-import type { RunOptions } from '../cluster/runs/run-options.js';
-import { isFullName } from '../config/addresses.js';
-import { collectFacts } from '../diagnosis/collect-facts.js';
-import { diagnose } from '../diagnosis/diagnose.js';
-import { type NodeFacts, runs } from '../diagnosis/facts.js';
-import { explanation } from '../diagnosis/incident.js';
-import { compareData, largestSide, sideOf } from '../diagnosis/sides.js';
-import { CheckFailed, CliError, Interrupted } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { fullName } from '../runs/nodes/open-run-nodes.js';
-import { nodeOptionsOf, parseNodeArguments } from '../runs/options/node-arguments.js';
-import { stopOptionsOf } from '../runs/options/operation-flags.js';
-import { clusterOfNode, type NodeOperationInput, type OperationInput, operation, withArguments } from './operation.js';
+import { commandToType } from '../../advice.js';
+import { getGlobalParameter } from '../../api/parameters.js';
+import type { Cluster, Node } from '../../cluster/cluster.js';
+import { lockParameter } from '../../cluster/runs/lock-record.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { isFullName } from '../../config/addresses.js';
+import { collectFacts } from '../../diagnosis/collect-facts.js';
+import { diagnose } from '../../diagnosis/diagnose.js';
+import { type NodeFacts, runs } from '../../diagnosis/facts.js';
+import { explanation } from '../../diagnosis/incident.js';
+import { compareData, largestSide, sideOf } from '../../diagnosis/sides.js';
+import { CheckFailed, CliError, Interrupted } from '../../errors.js';
+import type { Result } from '../../format/result.js';
+import { fullName } from '../../runs/nodes/open-run-nodes.js';
+import { nodeOptionsOf, parseNodeArguments } from '../../runs/options/node-arguments.js';
+import { stopOptionsOf } from '../../runs/options/operation-flags.js';
+import { clusterOfNode, type NodeOperationInput, type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
 
 /**
  * Runs `repair-node` or one of its subcommands. The diagnosis comes first, because it decides which nodes speak for the

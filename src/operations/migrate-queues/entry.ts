@@ -1,15 +1,15 @@
-import { joinNames } from '../checks/finding.js';
-import type { RunOptions } from '../cluster/runs/run-options.js';
-import { CheckFailed } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { readClusterLock, readStoredPlan } from '../runs/lock/read-lock.js';
-import { lockedBy } from '../runs/lock/run-lock.js';
-import { type Action, defaultOperationFlags, runOptionsOf } from '../runs/options/operation-flags.js';
-import { type Migration, readMigration, readMigrations } from './migrate-queues/plan/record.js';
-import type { Selection } from './migrate-queues/plan/vhost-plan.js';
-import { planOf } from './migrate-queues/run-plan.js';
-import { adoptingCommands, awaitsFinish } from './migrate-queues/status.js';
-import { type OperationInput, operation, withArguments } from './operation.js';
+import { joinNames } from '../../checks/finding.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { CheckFailed } from '../../errors.js';
+import type { Result } from '../../format/result.js';
+import { readClusterLock, readStoredPlan } from '../../runs/lock/read-lock.js';
+import { lockedBy } from '../../runs/lock/run-lock.js';
+import { type Action, defaultOperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import { type Migration, readMigration, readMigrations } from './plan/record.js';
+import type { Selection } from './plan/vhost-plan.js';
+import { planOf } from './run-plan.js';
+import { adoptingCommands, awaitsFinish } from './status.js';
+import { type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
 
 type EngineFlags = 'take-over' | 'detailed-exit-codes';
 

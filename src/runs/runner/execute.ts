@@ -1,11 +1,11 @@
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
-import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
-import { hasTurns, type TakeTurn } from '../../runs/engine/procedure.js';
-import { runTextsOf } from '../../runs/progress/run-texts.js';
-import type { RunResult } from '../../runs/records/event.js';
-import type { NodePlan } from '../../runs/records/plan.js';
+import { type Engine, Paused, runClusterState } from '../engine/engine.js';
+import { hasTurns, type TakeTurn } from '../engine/procedure.js';
+import { runTextsOf } from '../progress/run-texts.js';
+import type { RunResult } from '../records/event.js';
+import type { NodePlan } from '../records/plan.js';
 import { procedureOf } from './procedures.js';
 
 /**

@@ -2,18 +2,18 @@ import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { CheckFailed, ConfigError, Interrupted, NotPermitted } from '../../../src/errors.js';
 import { Paused } from '../../../src/runs/engine/engine.js';
 import * as nodeFacts from '../../../src/runs/engine/node-facts.js';
-import { checkAborted } from '../simulation/final-checks.js';
-import { crash, powerOff } from '../simulation/machine.js';
-import { endedOf, openScene, type Scene, type SceneOptions, series } from '../simulation/scene.js';
-import type { SimulatedNode } from '../simulation/world.js';
+import { checkAborted } from '../../operations/simulation/final-checks.js';
+import { crash, powerOff } from '../../operations/simulation/machine.js';
+import { endedOf, openScene, type Scene, type SceneOptions, series } from '../../operations/simulation/scene.js';
+import type { SimulatedNode } from '../../operations/simulation/world.js';
 
-vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
+vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
 vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
-  openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
+  openMembers: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
 vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
   ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
-  thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
+  thisOwner: (await import('../../operations/simulation/owner.js')).thisSimulatedOwner,
 }));
 
 let current: Scene | undefined;

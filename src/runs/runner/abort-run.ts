@@ -2,21 +2,21 @@ import { commandToType } from '../../advice.js';
 import { drainedNodes, viewFrom } from '../../checks/views.js';
 import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
 import { CliError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
-import { allowsUnreachedNode, type Engine, type RunConsole } from '../../runs/engine/engine.js';
-import { openEngine } from '../../runs/engine/open-engine.js';
+import { allowsUnreachedNode, type Engine, type RunConsole } from '../engine/engine.js';
+import { openEngine } from '../engine/open-engine.js';
 import {
   type Abort,
   hasTurns,
   type NodeAfterAbort,
   type Procedure,
   type Rollback,
-} from '../../runs/engine/procedure.js';
-import { isPlanMissing } from '../../runs/lock/run-lock.js';
-import { openRunNodes } from '../../runs/nodes/open-run-nodes.js';
-import { isMachineFailure } from '../../runs/nodes/unreachable.js';
-import { exitCodeOf } from '../../runs/records/event.js';
-import type { NodePlan, Plan } from '../../runs/records/plan.js';
-import { release } from '../../runs/steps/after-nodes.js';
+} from '../engine/procedure.js';
+import { isPlanMissing } from '../lock/run-lock.js';
+import { openRunNodes } from '../nodes/open-run-nodes.js';
+import { isMachineFailure } from '../nodes/unreachable.js';
+import { exitCodeOf } from '../records/event.js';
+import type { NodePlan, Plan } from '../records/plan.js';
+import { release } from '../steps/after-nodes.js';
 import { nothingChanged } from './changed-options.js';
 import { lockMachine } from './lock-machine.js';
 import { procedureOf } from './procedures.js';

@@ -4,11 +4,11 @@ import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { CliError } from '../../errors.js';
-import type { Engine } from '../engine/engine.js';
-import { readSettingsFile } from '../steps/settings-file.js';
-import { strictHider } from './config-files.js';
-import { notTried, toTrialVerdicts } from './judge.js';
-import { explainInterruption, runTrial, type TrialRequest } from './run-trial.js';
+import type { Engine } from '../../runs/engine/engine.js';
+import { readSettingsFile } from './settings-file.js';
+import { strictHider } from '../../runs/trial/config-files.js';
+import { notTried, toTrialVerdicts } from '../../runs/trial/judge.js';
+import { explainInterruption, runTrial, type TrialRequest } from '../../runs/trial/run-trial.js';
 
 export const triesWhilePlanning = ({ kind, trial }: RunOptions): boolean => kind === 'restart' && trial === true;
 

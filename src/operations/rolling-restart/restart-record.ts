@@ -6,9 +6,9 @@ import type { ExecOptions } from '../../ssh/host.js';
 import { retryFunction } from '../../ssh/packages/apt-scripts.js';
 import { script } from '../../ssh/script.js';
 import { runAsRoot } from '../../ssh/sudo.js';
-import type { Engine } from '../engine/engine.js';
-import { jobName } from '../engine/job.js';
-import type { NodePlan } from '../records/plan.js';
+import type { Engine } from '../../runs/engine/engine.js';
+import { jobName } from '../../runs/engine/job.js';
+import type { NodePlan } from '../../runs/records/plan.js';
 import { readSettingsFile } from './settings-file.js';
 
 /** The states that change a machine while its broker is down, in order. */
@@ -89,6 +89,6 @@ export async function runOnRecord(
   throw new CheckFailed(`the machine of ${name} ${problem}`, { node: name, hint });
 }
 
-export const readScript = script('runs/steps/scripts/read-record.sh');
-export const prepareScript = retryFunction + script('runs/steps/scripts/prepare-machine.sh');
-export const endScript = retryFunction + script('runs/steps/scripts/end-record.sh');
+export const readScript = script('operations/rolling-restart/scripts/read-record.sh');
+export const prepareScript = retryFunction + script('operations/rolling-restart/scripts/prepare-machine.sh');
+export const endScript = retryFunction + script('operations/rolling-restart/scripts/end-record.sh');
