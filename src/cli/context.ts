@@ -10,6 +10,8 @@ import type { Screen } from './process.js';
 export interface Context<Args, Flags> {
   readonly args: Args;
   readonly flags: Flags & GlobalFlags;
+  /** The names of the command's own options that differ from their defaults. */
+  readonly givenOptions: readonly string[];
   readonly settings: Settings;
   readonly cluster: Cluster;
   /** The target node; only for commands with `target = 'node'`. */

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Node } from '../cluster/cluster.js';
 import { wantsColour } from '../format/colours.js';
 import type { PassThroughResult } from '../format/result.js';
@@ -69,6 +70,11 @@ export function createContext(
     signal: proc.signal,
     commands: proc.commands ?? [],
     outputFormat: plan.outputFormat,
+    get givenOptions() {
+      return Object.entries(command.flags)
+        .filter(([name, flag]) => !isDeepStrictEqual(input.flags[name], flag.default))
+        .map(([name]) => name);
+    },
     interactive: terminal.interactive,
     // With several nodes, no single node owns the terminal.
     onTerminal: terminal.interactive && proc.stdout.isTTY === true && !onManyNodes(command, input.flags),

@@ -1,8 +1,11 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { addNodeFlags, nodeArguments } from '../cli/flags/operations.js';
+import { flag, rabbitctlOnly } from '../cli/flags/input.js';
+import { customCommandFlags, nodeArguments, overrideFlags, runFlags, syncCookie } from '../cli/flags/operations.js';
 import { httpTo, openPorts, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
+import { addNodeSpec } from '../operations/add-node/spec.js';
 import { validateNodeInput } from '../runs/options/node-arguments.js';
+import { nodeOperation } from '../runs/runner/dispatch.js';
 
 export default class AddNode extends BaseCommand<typeof AddNode> {
   static override readonly section = 'whole_cluster';
@@ -20,7 +23,17 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
   };
   static override guide = 'docs/cluster-operations.md';
   static override args = nodeArguments;
-  static override flags = addNodeFlags;
+  static override flags = {
+    install: rabbitctlOnly(flag("set up a bare Debian machine with the members' packages and settings; adds replicas")),
+    ram: rabbitctlOnly(flag('join as a RAM node (before RabbitMQ 4.3, without Khepri)')),
+    'sync-cookie': syncCookie,
+    'with-replicas': rabbitctlOnly(
+      flag('give the node a replica of each quorum queue and stream; a terminal prompts for this'),
+    ),
+    ...runFlags,
+    ...customCommandFlags,
+    ...overrideFlags(addNodeSpec),
+  };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -33,11 +46,10 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
   ];
 
   override validate(): void {
-    validateNodeInput('add-node', this.args.node, this.flags);
+    validateNodeInput(addNodeSpec, this.args.node, this.flags);
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../runs/runner/dispatch.js')).nodeOperation('add-node', this.context);
+    return nodeOperation(addNodeSpec, this.context);
   }
 }

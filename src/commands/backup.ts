@@ -1,8 +1,15 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { backupArguments, backupFlags } from '../cli/flags/operations.js';
+import { flag, rabbitctlOnly } from '../cli/flags/input.js';
+import { backupArguments, overrideFlags, restartNodeFlags } from '../cli/flags/operations.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
-import { validateBackupInput } from '../operations/backup/options.js';
+import { runBackup } from '../operations/backup/entry.js';
+import { backupSpec } from '../operations/backup/spec.js';
+import { parseDirectoryArguments } from '../runs/options/directory-arguments.js';
+import { checkOptions } from '../runs/options/operation-flags.js';
+
+// With --cold, the options for restarting a node also apply.
+const { 'backup-dir': _directory, 'cold-backup': _cold, ...coldBackupFlags } = restartNodeFlags;
 
 export default class Backup extends BaseCommand<typeof Backup> {
   static override readonly section = 'whole_cluster';
@@ -16,7 +23,12 @@ export default class Backup extends BaseCommand<typeof Backup> {
   static override takesRetry = true;
   static override guide = 'docs/backup.md';
   static override args = backupArguments;
-  static override flags = backupFlags;
+  static override flags = {
+    cold: rabbitctlOnly(flag('include the data directories: stop, copy and start one node at a time')),
+    'with-secrets': rabbitctlOnly(flag('include private keys and the Erlang cookie')),
+    ...coldBackupFlags,
+    ...overrideFlags(backupSpec),
+  };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -28,11 +40,11 @@ export default class Backup extends BaseCommand<typeof Backup> {
   ];
 
   override validate(): void {
-    validateBackupInput('backup', this);
+    const { action, directory } = parseDirectoryArguments(backupSpec, this.args.directory);
+    checkOptions(backupSpec, action, this.flags, () => backupSpec.options(this.flags, [directory]));
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/backup/entry.js')).runBackup(this.context);
+    return runBackup(this.context, this.args.directory);
   }
 }

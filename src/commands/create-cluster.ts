@@ -1,9 +1,12 @@
 import { existsSync } from 'node:fs';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { clusterArguments, createClusterFlags } from '../cli/flags/operations.js';
+import { flag, oneOf, option, rabbitctlOnly, versionOption } from '../cli/flags/input.js';
+import { clusterArguments, customCommandFlags, overrideFlags, runFlags, syncCookie } from '../cli/flags/operations.js';
 import { httpTo, openPorts, ownerSshTo } from '../cli/support/access.js';
 import { FileError } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { runCreateCluster } from '../operations/create-cluster/entry.js';
+import { createClusterSpec } from '../operations/create-cluster/spec.js';
 import { validateNodeInput } from '../runs/options/node-arguments.js';
 
 export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
@@ -22,7 +25,27 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   };
   static override guide = 'docs/cluster-operations.md';
   static override args = clusterArguments;
-  static override flags = createClusterFlags;
+  static override flags = {
+    install: rabbitctlOnly(flag('install RabbitMQ on bare Debian machines, and create the user that you log in with')),
+    'install-version': rabbitctlOnly(
+      versionOption('RabbitMQ or package version for --install; default: the choice of apt'),
+    ),
+    erlang: rabbitctlOnly(
+      versionOption('Erlang version for --install, such as 27; default: one that RabbitMQ supports'),
+    ),
+    'sync-cookie': syncCookie,
+    name: rabbitctlOnly(option('name of the new cluster')),
+    definitions: rabbitctlOnly(option('local definitions file to import')),
+    admin: rabbitctlOnly(
+      option('administrator to create; the password is read from a prompt or the first line of stdin'),
+    ),
+    'admin-password-file': rabbitctlOnly(option('local file with the administrator password')),
+    guest: rabbitctlOnly(oneOf('what to do with the user guest', ['keep', 'delete', 'change-password'], 'keep')),
+    'guest-password-file': rabbitctlOnly(option("local file with guest's new password; prompts if omitted")),
+    ...runFlags,
+    ...customCommandFlags,
+    ...overrideFlags(createClusterSpec),
+  };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -36,14 +59,13 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
 
   override validate(): void {
     const { args, flags } = this;
-    validateNodeInput('create-cluster', args.node, flags);
+    validateNodeInput(createClusterSpec, args.node, flags);
     for (const file of [flags.definitions, flags['admin-password-file'], flags['guest-password-file']]) {
       if (file !== undefined && !existsSync(file)) throw new FileError(`there is no file ${file}`, { exitCode: 66 });
     }
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../runs/runner/dispatch.js')).nodeOperation('create-cluster', this.context);
+    return runCreateCluster(this.context);
   }
 }

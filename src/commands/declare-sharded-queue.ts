@@ -6,8 +6,10 @@ import { checkNewName, count, jsonOption } from '../cli/flags/topology.js';
 import { httpTo } from '../cli/support/access.js';
 import { shardName } from '../cluster/shards.js';
 import type { Result } from '../format/result.js';
-import { parseShardingInput } from '../operations/sharded-queue/options.js';
+import { declareShardedQueueSpec } from '../operations/sharded-queue/spec.js';
+import { parseNamedAction } from '../runs/options/named-action.js';
 import { checkOptions } from '../runs/options/operation-flags.js';
+import { operation, withArguments } from '../runs/runner/dispatch.js';
 
 export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShardedQueue> {
   static override readonly section = 'whole_cluster';
@@ -42,14 +44,16 @@ export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShard
   ];
 
   override validate(): void {
-    const { action, name, options } = parseShardingInput('declare-sharded-queue', this.args.name, this.flags);
-    checkOptions(action, { 'state-timeout': this.flags['state-timeout'] }, options);
-    if (name !== undefined) checkNewName(shardName(name, this.flags.shards ?? 1));
+    const { action, name = '' } = parseNamedAction(this.args.name);
+    checkOptions(declareShardedQueueSpec, action, this.flags, () =>
+      declareShardedQueueSpec.options(this.flags, [name]),
+    );
+    if (name !== '') checkNewName(shardName(name, this.flags.shards ?? 1));
   }
 
   async run(): Promise<Result> {
-    const { action, run, options } = parseShardingInput('declare-sharded-queue', this.args.name, this.flags);
-    const { operation, withArguments } = await import('../runs/runner/dispatch.js');
-    return operation('declare-sharded-queue', withArguments(this.context, { action, run }), options);
+    const { action, name = '', run } = parseNamedAction(this.args.name);
+    const options = () => declareShardedQueueSpec.options(this.flags, [name]);
+    return operation(declareShardedQueueSpec, withArguments(this.context, { action, run }), options);
   }
 }

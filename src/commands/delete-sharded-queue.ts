@@ -1,11 +1,13 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, naming, vhost } from '../cli/flags/input.js';
-import { shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operations.js';
+import { naming, vhost } from '../cli/flags/input.js';
+import { overrideFlags, shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operations.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
-import { parseShardingInput } from '../operations/sharded-queue/options.js';
+import { deleteShardedQueueSpec } from '../operations/sharded-queue/spec.js';
+import { parseNamedAction } from '../runs/options/named-action.js';
 import { checkOptions } from '../runs/options/operation-flags.js';
+import { operation, withArguments } from '../runs/runner/dispatch.js';
 
 export default class DeleteShardedQueue extends BaseCommand<typeof DeleteShardedQueue> {
   static override readonly section = 'whole_cluster';
@@ -16,9 +18,9 @@ export default class DeleteShardedQueue extends BaseCommand<typeof DeleteSharded
   static override args = { ...shardedQueueArguments, name: naming('exchange', shardedQueueArguments.name) };
   static override flags = {
     vhost,
-    'allow-message-loss': flag('delete the shards even if they hold messages'),
     ...ifExists('queue'),
     ...shardedQueueFlags,
+    ...overrideFlags(deleteShardedQueueSpec),
   };
   static override stopsGracefully = true;
   static override timeout = 30;
@@ -29,13 +31,13 @@ export default class DeleteShardedQueue extends BaseCommand<typeof DeleteSharded
   ];
 
   override validate(): void {
-    const { action, options } = parseShardingInput('delete-sharded-queue', this.args.name, this.flags);
-    checkOptions(action, { 'state-timeout': this.flags['state-timeout'] }, options);
+    const { action, name = '' } = parseNamedAction(this.args.name);
+    checkOptions(deleteShardedQueueSpec, action, this.flags, () => deleteShardedQueueSpec.options(this.flags, [name]));
   }
 
   async run(): Promise<Result> {
-    const { action, run, options } = parseShardingInput('delete-sharded-queue', this.args.name, this.flags);
-    const { operation, withArguments } = await import('../runs/runner/dispatch.js');
-    return operation('delete-sharded-queue', withArguments(this.context, { action, run }), options);
+    const { action, name = '', run } = parseNamedAction(this.args.name);
+    const options = () => deleteShardedQueueSpec.options(this.flags, [name]);
+    return operation(deleteShardedQueueSpec, withArguments(this.context, { action, run }), options);
   }
 }

@@ -1,8 +1,10 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { drainNodeFlags, nodeArguments } from '../cli/flags/operations.js';
+import { nodeArguments, overrideFlags, runFlags } from '../cli/flags/operations.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
+import { drainNodeSpec } from '../operations/drain-node/spec.js';
 import { validateNodeInput } from '../runs/options/node-arguments.js';
+import { nodeOperation } from '../runs/runner/dispatch.js';
 
 export default class DrainNode extends BaseCommand<typeof DrainNode> {
   static override readonly section = 'whole_cluster';
@@ -14,7 +16,7 @@ export default class DrainNode extends BaseCommand<typeof DrainNode> {
   };
   static override guide = 'docs/cluster-operations.md';
   static override args = nodeArguments;
-  static override flags = drainNodeFlags;
+  static override flags = { ...runFlags, ...overrideFlags(drainNodeSpec) };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -26,11 +28,10 @@ export default class DrainNode extends BaseCommand<typeof DrainNode> {
   ];
 
   override validate(): void {
-    validateNodeInput('drain-node', this.args.node, this.flags);
+    validateNodeInput(drainNodeSpec, this.args.node, this.flags);
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../runs/runner/dispatch.js')).nodeOperation('drain-node', this.context);
+    return nodeOperation(drainNodeSpec, this.context);
   }
 }

@@ -1,11 +1,14 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, naming, option, parsedOption, parsePositiveInteger, vhost, words } from '../cli/flags/input.js';
+import { overrideFlags } from '../cli/flags/operations.js';
 import { amqpUrl } from '../cli/flags/queues.js';
 import { rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { parseMoveInput } from '../operations/move-messages/options.js';
+import { moveMessagesSpec } from '../operations/move-messages/spec.js';
 import { checkOptions } from '../runs/options/operation-flags.js';
+import { operation, withArguments } from '../runs/runner/dispatch.js';
 
 export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
   static override readonly section = 'whole_cluster';
@@ -29,10 +32,10 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
     'to-origin': flag('return each dead letter to the queue in which it died; needs AMQP'),
     'amqp-url': amqpUrl,
     limit: parsedOption('move at most this many messages from the head of the queue', parsePositiveInteger),
-    'allow-message-loss': flag('continue even if a delivery limit or a limit in bytes may drop messages'),
     'state-timeout': { ...rollingFlags['state-timeout'], description: 'seconds without progress: move=600' },
     'take-over': rollingFlags['take-over'],
     'detailed-exit-codes': rollingFlags['detailed-exit-codes'],
+    ...overrideFlags(moveMessagesSpec),
   };
   static override stopsGracefully = true;
   static override timeout = 30;
@@ -45,13 +48,12 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
 
   override validate(): void {
     const { action, options } = parseMoveInput(this.args.name, this.flags);
-    checkOptions(action, { 'state-timeout': this.flags['state-timeout'] }, options);
+    checkOptions(moveMessagesSpec, action, this.flags, options);
   }
 
   async run(): Promise<Result> {
     const { action, run, options } = parseMoveInput(this.args.name, this.flags);
-    const { operation, withArguments } = await import('../runs/runner/dispatch.js');
     this.cluster.amqpUrl = this.flags['amqp-url'];
-    return operation('move-messages', withArguments(this.context, { action, run }), options);
+    return operation(moveMessagesSpec, withArguments(this.context, { action, run }), options);
   }
 }

@@ -1,8 +1,10 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { nodeArguments, removeNodeFlags } from '../cli/flags/operations.js';
+import { customCommandFlags, nodeArguments, overrideFlags, runFlags } from '../cli/flags/operations.js';
 import { exceptDeadNode, httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
+import { removeNodeSpec } from '../operations/remove-node/spec.js';
 import { validateNodeInput } from '../runs/options/node-arguments.js';
+import { nodeOperation } from '../runs/runner/dispatch.js';
 
 export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override readonly section = 'whole_cluster';
@@ -16,7 +18,7 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override risky = true;
   static override guide = 'docs/cluster-operations.md';
   static override args = nodeArguments;
-  static override flags = removeNodeFlags;
+  static override flags = { ...runFlags, ...customCommandFlags, ...overrideFlags(removeNodeSpec) };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -27,11 +29,10 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   ];
 
   override validate(): void {
-    validateNodeInput('remove-node', this.args.node, this.flags);
+    validateNodeInput(removeNodeSpec, this.args.node, this.flags);
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../runs/runner/dispatch.js')).nodeOperation('remove-node', this.context);
+    return nodeOperation(removeNodeSpec, this.context);
   }
 }

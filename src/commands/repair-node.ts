@@ -1,7 +1,9 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { nodeArguments, repairNodeFlags } from '../cli/flags/operations.js';
+import { nodeArguments, overrideFlags, runFlags, syncCookie } from '../cli/flags/operations.js';
 import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
+import { repairOperation } from '../operations/repair-node/entry.js';
+import { repairNodeSpec } from '../operations/repair-node/spec.js';
 import { validateNodeInput } from '../runs/options/node-arguments.js';
 
 export default class RepairNode extends BaseCommand<typeof RepairNode> {
@@ -16,7 +18,7 @@ export default class RepairNode extends BaseCommand<typeof RepairNode> {
   static override risky = true;
   static override guide = 'docs/troubleshooting.md';
   static override args = nodeArguments;
-  static override flags = repairNodeFlags;
+  static override flags = { 'sync-cookie': syncCookie, ...runFlags, ...overrideFlags(repairNodeSpec) };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -27,11 +29,10 @@ export default class RepairNode extends BaseCommand<typeof RepairNode> {
   ];
 
   override validate(): void {
-    validateNodeInput('repair-node', this.args.node, this.flags);
+    validateNodeInput(repairNodeSpec, this.args.node, this.flags);
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/repair-node/entry.js')).repairOperation(this.context);
+    return repairOperation(this.context);
   }
 }

@@ -1,8 +1,10 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { replaceArguments, replaceNodeFlags } from '../cli/flags/operations.js';
+import { customCommandFlags, overrideFlags, replaceArguments, runFlags, syncCookie } from '../cli/flags/operations.js';
 import { exceptDeadNode, httpTo, openPorts, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
+import { replaceNodeSpec } from '../operations/replace-node/spec.js';
 import { validateNodeInput } from '../runs/options/node-arguments.js';
+import { nodeOperation } from '../runs/runner/dispatch.js';
 
 export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   static override readonly section = 'whole_cluster';
@@ -21,7 +23,12 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   };
   static override guide = 'docs/cluster-operations.md';
   static override args = replaceArguments;
-  static override flags = replaceNodeFlags;
+  static override flags = {
+    'sync-cookie': syncCookie,
+    ...runFlags,
+    ...customCommandFlags,
+    ...overrideFlags(replaceNodeSpec),
+  };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -32,11 +39,10 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   ];
 
   override validate(): void {
-    validateNodeInput('replace-node', this.args.node, this.flags);
+    validateNodeInput(replaceNodeSpec, this.args.node, this.flags);
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../runs/runner/dispatch.js')).nodeOperation('replace-node', this.context);
+    return nodeOperation(replaceNodeSpec, this.context);
   }
 }

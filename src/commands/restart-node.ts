@@ -1,8 +1,10 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { nodeArguments, restartNodeFlags } from '../cli/flags/operations.js';
+import { nodeArguments, overrideFlags, restartNodeFlags } from '../cli/flags/operations.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
+import { restartNodeSpec } from '../operations/restart-node/spec.js';
 import { validateNodeInput } from '../runs/options/node-arguments.js';
+import { nodeOperation } from '../runs/runner/dispatch.js';
 
 export default class RestartNode extends BaseCommand<typeof RestartNode> {
   static override readonly section = 'whole_cluster';
@@ -16,7 +18,7 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
   static override risky = true;
   static override guide = 'docs/cluster-operations.md';
   static override args = nodeArguments;
-  static override flags = restartNodeFlags;
+  static override flags = { ...restartNodeFlags, ...overrideFlags(restartNodeSpec) };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -27,11 +29,10 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
   ];
 
   override validate(): void {
-    validateNodeInput('restart-node', this.args.node, this.flags);
+    validateNodeInput(restartNodeSpec, this.args.node, this.flags);
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../runs/runner/dispatch.js')).nodeOperation('restart-node', this.context);
+    return nodeOperation(restartNodeSpec, this.context);
   }
 }

@@ -1,8 +1,13 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { restoreArguments, restoreFlags } from '../cli/flags/operations.js';
+import { flag, rabbitctlOnly } from '../cli/flags/input.js';
+import { overrideFlags, restoreArguments, runFlags } from '../cli/flags/operations.js';
+import { rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
-import { validateBackupInput } from '../operations/backup/options.js';
+import { runRestore } from '../operations/restore/entry.js';
+import { restoreSpec } from '../operations/restore/spec.js';
+import { parseDirectoryArguments } from '../runs/options/directory-arguments.js';
+import { checkOptions } from '../runs/options/operation-flags.js';
 
 export default class Restore extends BaseCommand<typeof Restore> {
   static override readonly section = 'whole_cluster';
@@ -20,7 +25,14 @@ export default class Restore extends BaseCommand<typeof Restore> {
   static override risky = true;
   static override guide = 'docs/backup.md';
   static override args = restoreArguments;
-  static override flags = restoreFlags;
+  static override flags = {
+    definitions: rabbitctlOnly(flag('import the definitions into a running cluster')),
+    configuration: rabbitctlOnly(flag("write each node's configuration files; they apply at its next start")),
+    data: rabbitctlOnly(flag("restore each node's data while all nodes are stopped")),
+    nodes: rollingFlags.nodes,
+    ...runFlags,
+    ...overrideFlags(restoreSpec),
+  };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -32,11 +44,11 @@ export default class Restore extends BaseCommand<typeof Restore> {
   ];
 
   override validate(): void {
-    validateBackupInput('restore', this);
+    const { action, directory } = parseDirectoryArguments(restoreSpec, this.args.directory);
+    checkOptions(restoreSpec, action, this.flags, () => restoreSpec.options(this.flags, [directory]));
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/backup/entry.js')).runRestore(this.context);
+    return runRestore(this.context, this.args.directory);
   }
 }

@@ -1,9 +1,12 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { restartFlags, rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
+import { flag, option, rabbitctlOnly } from '../cli/flags/input.js';
+import { overrideFlags } from '../cli/flags/operations.js';
+import { commandOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
+import { rollingRestartSpec } from '../operations/rolling-restart/spec.js';
 import { checkOptions } from '../runs/options/operation-flags.js';
-import { restartOptionsOf } from '../operations/rolling-restart/options.js';
+import { operation } from '../runs/runner/dispatch.js';
 
 const { nodes, ...otherFlags } = rollingFlags;
 
@@ -21,7 +24,21 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   };
   static override guide = 'docs/rolling-restart.md';
   static override args = rollingArguments;
-  static override flags = { nodes, ...restartFlags, ...otherFlags };
+  static override flags = {
+    nodes,
+    'if-needed': rabbitctlOnly(flag('skip nodes on which nothing has changed since the broker started')),
+    put: rabbitctlOnly(option('local file to roll out: rabbitmq.conf, advanced.config, or NAME.conf for conf.d')),
+    'hook-stopped': rabbitctlOnly(
+      commandOption(
+        "program to run as root on each node's machine while its broker is down; holds RabbitMQ and Erlang",
+      ),
+    ),
+    reboot: rabbitctlOnly(flag("reboot each node's machine while its broker is down")),
+    trial: rabbitctlOnly(flag('first boot each node in isolation with its settings on disk; --put does so anyway')),
+    'skip-trial': rabbitctlOnly(flag('with --put: skip the trial boot')),
+    ...otherFlags,
+    ...overrideFlags(rollingRestartSpec),
+  };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -35,13 +52,10 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   ];
 
   override validate(): void {
-    checkOptions(this.args.action, this.flags, () => restartOptionsOf(this.flags));
+    checkOptions(rollingRestartSpec, this.args.action, this.flags, () => rollingRestartSpec.options(this.flags, []));
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../runs/runner/dispatch.js')).operation('restart', this.context, () =>
-      restartOptionsOf(this.flags),
-    );
+    return operation(rollingRestartSpec, this.context, () => rollingRestartSpec.options(this.flags, []));
   }
 }

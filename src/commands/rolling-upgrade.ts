@@ -1,10 +1,18 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { rollingArguments, rollingFlags, upgradeFlags } from '../cli/flags/rolling.js';
+import { flag, oneOf, parsedOption, rabbitctlOnly, versionOption, withDefault } from '../cli/flags/input.js';
+import { overrideFlags } from '../cli/flags/operations.js';
+import { commandOption, integerOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo, rootSshTo } from '../cli/support/access.js';
+import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { runOptionsOf, validateOperationInput } from '../runs/options/operation-flags.js';
-
-const { to, erlang, via, 'migrate-queues': migrateQueues, ...otherUpgradeFlags } = upgradeFlags;
+import { chooseTarget } from '../operations/rolling-upgrade/choose-target.js';
+import { upgradeKindOf } from '../operations/rolling-upgrade/options.js';
+import { allAtOnceSpec } from '../operations/upgrade-all-at-once/spec.js';
+import { upgradeViaSpec } from '../operations/upgrade-via/spec.js';
+import { currentUpgradeKind, upgradeSpecs } from '../operations/upgrade-via/upgrade-specs.js';
+import { plainVersion } from '../quantities.js';
+import { checkOptions } from '../runs/options/operation-flags.js';
+import { operation } from '../runs/runner/dispatch.js';
 
 export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override readonly section = 'whole_cluster';
@@ -20,7 +28,32 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   };
   static override guide = 'docs/rolling-upgrade.md';
   static override args = rollingArguments;
-  static override flags = { to, erlang, via, 'migrate-queues': migrateQueues, ...rollingFlags, ...otherUpgradeFlags };
+  static override flags = {
+    to: rabbitctlOnly(versionOption("RabbitMQ version, or the package's exact version; omit it to list the versions")),
+    erlang: rabbitctlOnly(versionOption('Erlang version, such as 27 or 27.3.4; without --to, upgrade only Erlang')),
+    via: rabbitctlOnly(parsedOption('versions on the way to --to, comma-separated; auto chooses them', parseVia)),
+    'migrate-queues': rabbitctlOnly(
+      flag('before the hop to 4.x, convert mirrored queues; keeps clients out of one virtual host at a time'),
+    ),
+    ...rollingFlags,
+    'all-at-once': rabbitctlOnly(flag('stop all nodes, upgrade them and start them: one outage, no mixed versions')),
+    'drain-queues': rabbitctlOnly(
+      flag('with --all-at-once: first block publishers and wait until the queues are empty'),
+    ),
+    trial: rabbitctlOnly(flag('with plan: also boot the target version in isolation on each node, as a run does')),
+    'skip-trial': rabbitctlOnly(flag('run without the trial boot of the target version')),
+    packages: rabbitctlOnly(oneOf('package manager', ['auto', 'apt', 'dnf', 'command'], 'auto')),
+    'install-command': rabbitctlOnly(commandOption('with --packages command: installs {version} on {host}')),
+    'stage-command': rabbitctlOnly(commandOption('command to download the packages in advance')),
+    hold: rabbitctlOnly(flag('leave the package on hold afterwards')),
+    'parallel-stage': rabbitctlOnly(withDefault(integerOption('how many hosts download at a time', 1), 5)),
+    'feature-flags': rabbitctlOnly(
+      oneOf('what to do with disabled feature flags afterwards', ['ask', 'enable', 'leave'], 'ask'),
+    ),
+    khepri: rabbitctlOnly(flag('also enable khepri_db; this cannot be undone')),
+    ...overrideFlags(allAtOnceSpec),
+    ...overrideFlags(upgradeViaSpec),
+  };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -38,7 +71,8 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   override validate(): void {
     // The target may be chosen later, so check the other options without it.
     const flags = this.#listsVersions() ? { ...this.flags, to: '' } : this.flags;
-    validateOperationInput('upgrade', { args: this.args, flags });
+    const spec = upgradeSpecs[upgradeKindOf(flags)];
+    checkOptions(spec, this.args.action, flags, () => spec.options(flags, []));
   }
 
   #listsVersions(): boolean {
@@ -50,13 +84,18 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
     );
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    const to = this.#listsVersions()
-      ? await (await import('../operations/rolling-upgrade/choose-target.js')).chooseTarget(this.context)
-      : this.flags.to;
-    return (await import('../runs/runner/dispatch.js')).operation('upgrade', this.context, () =>
-      runOptionsOf('upgrade', { ...this.flags, to }),
-    );
+    const to = this.#listsVersions() ? await chooseTarget(this.context) : this.flags.to;
+    const spec = upgradeSpecs[upgradeKindOf(this.flags)];
+    return operation(spec, this.context, () => spec.options({ ...this.flags, to }, []), {
+      findSpec: async (console) => upgradeSpecs[await currentUpgradeKind(console)],
+    });
   }
+}
+
+function parseVia(word: string, name: string): 'auto' | readonly string[] {
+  if (word === 'auto') return word;
+  const versions = word.split(',').map((version) => plainVersion(version.trim()));
+  if (versions.every((version) => /^(\d+:)?\d+\.\d+\.\d/.test(version))) return versions;
+  throw new UsageError(`--${name} takes auto, or full versions such as 3.13.7,4.2.5, not "${word}"`);
 }

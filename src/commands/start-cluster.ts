@@ -1,8 +1,11 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { startFlags, stopArguments } from '../cli/flags/operations.js';
+import { customCommandFlags, overrideFlags, runFlags } from '../cli/flags/operations.js';
+import { rollingArguments } from '../cli/flags/rolling.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
-import { stopOptionsOf, validateStopInput } from '../runs/options/operation-flags.js';
+import { startClusterSpec } from '../operations/start-cluster/spec.js';
+import { checkOptions } from '../runs/options/operation-flags.js';
+import { operation } from '../runs/runner/dispatch.js';
 
 export default class StartCluster extends BaseCommand<typeof StartCluster> {
   static override readonly section = 'whole_cluster';
@@ -13,8 +16,8 @@ export default class StartCluster extends BaseCommand<typeof StartCluster> {
     lines: [ownerSshTo('every node'), `once the nodes are up, ${httpTo('every node', 'administrator')}`],
   };
   static override guide = 'docs/cluster-operations.md';
-  static override args = stopArguments;
-  static override flags = startFlags;
+  static override args = rollingArguments;
+  static override flags = { ...runFlags, ...customCommandFlags, ...overrideFlags(startClusterSpec) };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -22,13 +25,10 @@ export default class StartCluster extends BaseCommand<typeof StartCluster> {
   static override examples = ['rabbitctl -C prod start-cluster plan', 'rabbitctl -C prod start-cluster --yes'];
 
   override validate(): void {
-    validateStopInput('start-cluster', this);
+    checkOptions(startClusterSpec, this.args.action, this.flags, () => startClusterSpec.options(this.flags, []));
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../runs/runner/dispatch.js')).operation('start-cluster', this.context, () =>
-      stopOptionsOf('start-cluster', this.flags),
-    );
+    return operation(startClusterSpec, this.context, () => startClusterSpec.options(this.flags, []));
   }
 }

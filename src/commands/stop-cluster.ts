@@ -1,8 +1,11 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { stopArguments, stopFlags } from '../cli/flags/operations.js';
+import { customCommandFlags, overrideFlags, runFlags } from '../cli/flags/operations.js';
+import { rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
-import { stopOptionsOf, validateStopInput } from '../runs/options/operation-flags.js';
+import { stopClusterSpec } from '../operations/stop-cluster/spec.js';
+import { checkOptions } from '../runs/options/operation-flags.js';
+import { operation } from '../runs/runner/dispatch.js';
 
 export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override readonly section = 'whole_cluster';
@@ -14,8 +17,13 @@ export default class StopCluster extends BaseCommand<typeof StopCluster> {
   };
   static override risky = true;
   static override guide = 'docs/cluster-operations.md';
-  static override args = stopArguments;
-  static override flags = stopFlags;
+  static override args = rollingArguments;
+  static override flags = {
+    ...runFlags,
+    ...customCommandFlags,
+    'backup-dir': rollingFlags['backup-dir'],
+    ...overrideFlags(stopClusterSpec),
+  };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
@@ -27,13 +35,10 @@ export default class StopCluster extends BaseCommand<typeof StopCluster> {
   ];
 
   override validate(): void {
-    validateStopInput('stop-cluster', this);
+    checkOptions(stopClusterSpec, this.args.action, this.flags, () => stopClusterSpec.options(this.flags, []));
   }
 
-  // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../runs/runner/dispatch.js')).operation('stop-cluster', this.context, () =>
-      stopOptionsOf('stop-cluster', this.flags),
-    );
+    return operation(stopClusterSpec, this.context, () => stopClusterSpec.options(this.flags, []));
   }
 }

@@ -1,5 +1,4 @@
 import { describe, expect, it, vi } from 'vitest';
-import type { RunOptions } from '../../src/cluster/runs/run-options.js';
 import { Unavailable } from '../../src/errors.js';
 import { addNode } from '../../src/operations/add-node/procedure.js';
 import type { Plan } from '../../src/runs/records/plan.js';
@@ -7,6 +6,7 @@ import { open, three } from './add-node-scene.js';
 import { crash } from './simulation/machine.js';
 import { endedOf, type Scene } from './simulation/scene.js';
 import type { SimulatedQueue } from './simulation/world.js';
+import type { AnyOptions } from './specs.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
 vi.mock('../../src/runs/nodes/open-members.js', async () => {
@@ -43,7 +43,7 @@ it('advises to start a member that is down, and blames no other member', async (
 describe('replicas', () => {
   const queues = (scene: Scene) =>
     Object.fromEntries(scene.world.queues.map(({ name, members }) => [name, members.length]));
-  const withStream = (more: Partial<RunOptions> = {}): Scene => {
+  const withStream = (more: Partial<AnyOptions> = {}): Scene => {
     const scene = open(more);
     scene.world.queues.push({ name: 'log', type: 'stream', members: ['rabbit@mq1'], leader: 'rabbit@mq1' });
     return scene;

@@ -1,10 +1,10 @@
 import { expect, onTestFinished } from 'vitest';
-import type { RunOptions } from '../../src/cluster/runs/run-options.js';
 import { openScene, type Scene } from './simulation/scene.js';
 import { type SimulatedNode, serves } from './simulation/world.js';
+import type { AnyOptions } from './specs.js';
 
 /** Three members and a standalone fourth node. */
-export function open(more: Partial<RunOptions> = {}, old = '4.0.5-1'): Scene {
+export function open(more: Partial<AnyOptions> = {}, old = '4.0.5-1'): Scene {
   const scene = openScene({
     ...{ size: 4, shape: { old, new: old, khepri: false } },
     options: { kind: 'add-node', nodes: ['rabbit@mq4'], overrides: [], ...more },

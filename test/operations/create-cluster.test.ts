@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
-import type { RunOptions } from '../../src/cluster/runs/run-options.js';
 import type { StateName } from '../../src/cluster/runs/state-name.js';
 import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
 import { endedOf, openScene, type Scene } from './simulation/scene.js';
 import { serves } from './simulation/world.js';
+import type { AnyOptions } from './specs.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
 // Simulated time would run on while a real stream waits for the disk.
@@ -31,7 +31,7 @@ vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
 const all = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'];
 let current: Scene | undefined;
 /** Three standalone nodes. */
-function open(more: Partial<RunOptions> = {}): Scene {
+function open(more: Partial<AnyOptions> = {}): Scene {
   current = openScene({ options: { kind: 'create-cluster', nodes: all, overrides: [], ...more } });
   current.world.queues.length = 0;
   for (const name of all.slice(1)) current.world.nonMembers.add(name);
@@ -129,7 +129,7 @@ describe('the cluster setup', () => {
     writeFileSync(join(directory, name), text);
     return join(directory, name);
   };
-  const gifts = (): Partial<RunOptions> => ({
+  const gifts = (): Partial<AnyOptions> => ({
     ...{ clusterName: 'prod', admin: 'boss', adminPasswordFile: file('password', 'of the boss\n'), guest: 'delete' },
     definitions: file('definitions.json', '{"vhosts":[{"name":"shop"}]}'),
   });

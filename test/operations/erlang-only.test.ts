@@ -2,14 +2,15 @@ import { expect, test } from 'vitest';
 import { erlang } from '../../src/checks/preflight/erlang.js';
 import { flags } from '../../src/checks/preflight/features.js';
 import { initialProgress } from '../../src/checks/survey/survey.js';
-import { nodeOptionsOf } from '../../src/runs/options/node-arguments.js';
-import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../../src/runs/options/operation-flags.js';
+import { createClusterSpec } from '../../src/operations/create-cluster/spec.js';
+import { type UpgradeFlags, upgradeOptionsOf } from '../../src/operations/rolling-upgrade/options.js';
 import { allAtOnceChecks, rollingUpgradeChecks } from '../../src/runs/preflight/preflight.js';
 import { planText } from '../../src/runs/progress/plan-text.js';
 import { type Facts, member, survey, three, verdictLines } from '../checks/preflight/surveys.js';
+import { specs } from './specs.js';
 
-const optionsOf = (more: Partial<OperationFlags> = {}) =>
-  runOptionsOf('upgrade', { ...defaultOperationFlags, 'feature-flags': 'ask', erlang: '27', ...more });
+const optionsOf = (more: Partial<UpgradeFlags> = {}) =>
+  upgradeOptionsOf({ 'feature-flags': 'ask', erlang: '27', ...more });
 const parts = (version: string) => ['erlang-base', 'erlang-ssl'].map((name) => ({ name, version }));
 const [old, wanted] = [parts('1:26.2.5-1'), parts('1:27.3.4-1')];
 
@@ -52,22 +53,20 @@ test.each([rollingUpgradeChecks, allAtOnceChecks])('never starts another RabbitM
 test('neither needs nor enables feature flags, unless asked to', async () => {
   const off = three(having(old), { flags: [{ name: 'new_flag', state: 'disabled', stability: 'stable' }] });
   expect(await flags(off, optionsOf())).toMatchObject([{ level: 'warning' }]);
-  const given: Partial<OperationFlags>[] = [{}, { 'feature-flags': 'enable' }, { to: '4.0.9' }];
+  const given: Partial<UpgradeFlags>[] = [{}, { 'feature-flags': 'enable' }, { to: '4.0.9' }];
   expect(given.map((more) => optionsOf(more).featureFlags)).toEqual(['leave', 'enable', 'ask']);
 });
 
 test('the plan shows the change of Erlang', () => {
   const versions = { from: '4.0.5', installed: '4.0.5-1', candidate: '4.0.5-1', packages: old, erlang: wanted };
   const node = { name: 'rabbit@mq1', standing: 'to-do', changes: [], leaders: 0, held: false, ...versions } as const;
-  expect(planText({ cluster: 'prod', options: optionsOf(), nodes: [node], members: [node.name] }, [])).toMatch(
-    /^rolling-upgrade of prod to Erlang 27: .*4.0.5 +Erlang 26.2.5 → 27.3.4/s,
-  );
+  expect(
+    planText(specs.upgrade, { cluster: 'prod', options: optionsOf(), nodes: [node], members: [node.name] }, []),
+  ).toMatch(/^rolling-upgrade of prod to Erlang 27: .*4.0.5 +Erlang 26.2.5 → 27.3.4/s);
 });
 
 test('refuses --erlang where it cannot work', () => {
   for (const word of ['', 'latest', '27.*']) expect(() => optionsOf({ erlang: word })).toThrow('takes a version');
   expect(() => optionsOf({ packages: 'command' })).toThrow('needs apt or dnf');
-  expect(() => nodeOptionsOf('create-cluster', ['a', 'b'], { ...defaultOperationFlags, erlang: '27' })).toThrow(
-    'needs --install',
-  );
+  expect(() => createClusterSpec.options({ erlang: '27' }, ['a', 'b'])).toThrow('needs --install');
 });

@@ -1,11 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { addNodeSpec } from '../../src/operations/add-node/spec.js';
+import { createClusterSpec } from '../../src/operations/create-cluster/spec.js';
 import { type Configured, planConfiguration } from '../../src/runs/install/configuration.js';
 import { environmentFile, type FileEntry } from '../../src/runs/install/files.js';
 import { loginFindings } from '../../src/runs/install/first-node.js';
 import { type InstallTarget, planHostNames } from '../../src/runs/install/machine.js';
 import { adaptText, referencesIn, withNodeName } from '../../src/runs/install/settings-text.js';
-import { nodeOptionsOf } from '../../src/runs/options/node-arguments.js';
 import { between, listOf, seeded } from '../properties.js';
 
 const machine = (number: number, more: Partial<InstallTarget> = {}): InstallTarget => ({
@@ -181,8 +182,8 @@ describe('host names', () => {
 });
 
 it('--install adds replicas, and --install-version needs it', () => {
-  expect(nodeOptionsOf('add-node', ['mq4'], { install: true })).toMatchObject({ install: true, withReplicas: true });
-  expect(() => nodeOptionsOf('create-cluster', ['a', 'b'], { 'install-version': '4.0.5' })).toThrow('needs --install');
+  expect(addNodeSpec.options({ install: true }, ['mq4'])).toMatchObject({ install: true, withReplicas: true });
+  expect(() => createClusterSpec.options({ 'install-version': '4.0.5' }, ['a', 'b'])).toThrow('needs --install');
 });
 
 it('refuses an administrator whose name the node tool would read as an option', async () => {

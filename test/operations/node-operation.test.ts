@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Cluster } from '../../src/cluster/cluster.js';
+import { runCreateCluster } from '../../src/operations/create-cluster/entry.js';
+import { drainNodeSpec } from '../../src/operations/drain-node/spec.js';
 import { type NodeOperationInput, nodeOperation } from '../../src/runs/runner/dispatch.js';
 
 it.each(['drain-node', 'create-cluster'] as const)('%s reads only the permitted parts of its context', (kind) => {
@@ -12,5 +14,8 @@ it.each(['drain-node', 'create-cluster'] as const)('%s reads only the permitted 
       throw new Error('it is not about a node');
     },
   } as unknown as NodeOperationInput;
-  expect(nodeOperation(kind, context)).toMatchObject({ kind: 'passed', verbatim: true });
+  expect(kind === 'drain-node' ? nodeOperation(drainNodeSpec, context) : runCreateCluster(context)).toMatchObject({
+    kind: 'passed',
+    verbatim: true,
+  });
 });

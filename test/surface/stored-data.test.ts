@@ -5,18 +5,19 @@ import type { Cluster } from '../../src/cluster/cluster.js';
 import type { Member, QueryableMember } from '../../src/cluster/runs/member.js';
 import { readMigrations } from '../../src/operations/migrate-queues/plan/record.js';
 import { moveMessages } from '../../src/operations/move-messages/procedure.js';
+import { readRecord, readScript } from '../../src/operations/rolling-restart/restart-record.js';
 import { readManifest } from '../../src/runs/backup-files/backup-directory.js';
 import { verifyBackupParts } from '../../src/runs/backup-files/verify.js';
 import { claimFile, readMachine } from '../../src/runs/install/machine.js';
 import { planText } from '../../src/runs/progress/plan-text.js';
 import { unfinishedRun } from '../../src/runs/records/journal.js';
 import { getsPackages } from '../../src/runs/records/plan.js';
-import { readRecord, readScript } from '../../src/runs/steps/restart-record.js';
 import { localHost } from '../../src/ssh/local.js';
 import { hasTarget } from '../../src/ssh/packages/package-manager.js';
 import { run } from '../cli/world.js';
 import { fakeApi } from '../commands/fakes.js';
 import { MoveScene } from '../operations/move-scene.js';
+import { specs } from '../operations/specs.js';
 import { storedPath } from '../operations/stored-run.js';
 
 // rabbitctl 0.1.0 wrote these files with a lab node. Users have such files, so never regenerate them.
@@ -47,10 +48,12 @@ it('reads the config file', async () => {
 });
 
 it('finds the paused run with its plan and every event', async () => {
-  const paused = unfinishedRun(stored('state/rabbitctl'), 'restart', { cluster: 'lab', members: ['rabbit@gp1'] });
+  const paused = unfinishedRun(stored('state/rabbitctl'), specs.restart, { cluster: 'lab', members: ['rabbit@gp1'] });
   if (paused === undefined) throw new Error('the paused run was not found');
   expect(paused.events).toEqual(linesOf(`state/rabbitctl/runs/${paused.run}/journal.jsonl`));
-  expect(planText(paused.plan, [])).toMatch(/rolling-restart of lab.*rabbit@gp1 +4\.0\.5 +1 leader.*hook/s);
+  expect(planText(specs[paused.plan.options.kind], paused.plan, [])).toMatch(
+    /rolling-restart of lab.*rabbit@gp1 +4\.0\.5 +1 leader.*hook/s,
+  );
   expect(await answer('-n', 'rabbit@gp1', 'rolling-restart', 'history', paused.run)).toMatchObject({
     sittings: [{ ended: { outcome: 'paused', reason: 'hook-before' } }],
     nodes: [{ name: 'rabbit@gp1', done: false }],
@@ -87,7 +90,10 @@ it.each([
 
 /** Commit 85ac811c was killed during these runs. */
 function killedRun(kind: 'create-cluster' | 'upgrade') {
-  const found = unfinishedRun(stored('packages/state/rabbitctl'), kind, { cluster: 'lab', members: ['rabbit@ex1'] });
+  const found = unfinishedRun(stored('packages/state/rabbitctl'), specs[kind], {
+    cluster: 'lab',
+    members: ['rabbit@ex1'],
+  });
   if (found === undefined) throw new Error(`the run of ${kind} was not found`);
   expect(found.events).toEqual(linesOf(`packages/state/rabbitctl/runs/${found.run}/journal.jsonl`));
   return found;
@@ -103,7 +109,9 @@ it('matches the claim of --install with its run', async () => {
   };
   const member = { name: 'rabbit@ex1', node: { host: { name: 'ex1', run: inspect } } } as unknown as QueryableMember;
   expect((await readMachine(member)).claim).toEqual({ run: id, node: 'rabbit@ex1', stage: 'installed' });
-  expect(planText(plan, [])).toMatch(/create-cluster of lab: 2 nodes.*Erlang 1:27.*14 packages/s);
+  expect(planText(specs[plan.options.kind], plan, [])).toMatch(
+    /create-cluster of lab: 2 nodes.*Erlang 1:27.*14 packages/s,
+  );
 });
 
 it('judges an upgrade whose plan names no Erlang by the package of RabbitMQ alone', () => {
@@ -114,7 +122,7 @@ it('judges an upgrade whose plan names no Erlang by the package of RabbitMQ alon
 
 /** A run of 0.2.0. test/hosts/stored-runs.test.ts ends these on a real node. */
 function pausedRun(name: string, kind: 'restart' | 'move-messages') {
-  const found = unfinishedRun(storedPath(name), kind, { cluster: 'lab', members: ['rabbit@mq1'] });
+  const found = unfinishedRun(storedPath(name), specs[kind], { cluster: 'lab', members: ['rabbit@mq1'] });
   if (found === undefined) throw new Error(`the run in ${name} was not found`);
   return found;
 }

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { accountName } from '../../account.js';
 import { asRecord } from '../../api/shapes.js';
-import { changesMembers, mayBeStopped, type RunKind } from './run-kind.js';
+import { changesMembers, commandOf, mayBeStopped, type RunKind } from './run-kind.js';
 import type { PartOf } from './run-options.js';
 import type { StateName } from './state-name.js';
 
@@ -33,18 +33,30 @@ export const lockParameter = 'rabbitctl_lock';
 export const planParameter = 'rabbitctl_plan';
 /** The progress of `move-messages`. It is deleted with the lock: a run without it would begin again. */
 export const moveParameter = 'rabbitctl_move';
-const viaParameters = { lock: 'rabbitctl_via_lock', plan: 'rabbitctl_via_plan' };
+
+/** The names of the global parameters that hold a lock and its plan. */
+export interface LockParameters {
+  readonly lock: string;
+  readonly plan: string;
+  /** A parameter that is deleted with the lock. */
+  readonly progress?: string;
+}
+
+export const clusterParameters: LockParameters = { lock: lockParameter, plan: planParameter };
+/** A run that consists of other runs has its own lock, because each of its parts takes the usual one. */
+export const parentParameters = { lock: 'rabbitctl_via_lock', plan: 'rabbitctl_via_plan' };
+
 /** All locks and stored plans. They are not part of a cluster's definitions. */
 export const runParameters: ReadonlySet<string> = new Set([
   lockParameter,
   planParameter,
   moveParameter,
-  ...Object.values(viaParameters),
+  ...Object.values(parentParameters),
 ]);
 
-/** An upgrade in several hops has its own lock, because each of its hops takes the usual one. */
-export const parametersOf = (kind: RunKind): { readonly lock: string; readonly plan: string } =>
-  kind === 'upgrade-via' ? viaParameters : { lock: lockParameter, plan: planParameter };
+/** The command that resumes the holder of a lock. */
+export const commandOfLock = ({ kind, partOf }: LockRecord): string =>
+  commandOf[partOf === undefined ? kind : 'upgrade-via'] ?? kind;
 
 /** The record of each open queue migration is a global parameter whose name starts like this. */
 export const migrationParameterPrefix = 'rabbitctl_migration_';

@@ -50,9 +50,22 @@ export const commandOf: Readonly<Record<RunKind, string>> = {
   'start-cluster': 'start-cluster',
 };
 
-/** Whether the command names one node. */
-export const targetsOneNode = (kind: RunKind): boolean =>
-  ['restart-node', 'drain-node', 'add-node', 'remove-node', 'repair-node'].includes(kind);
+/** The name of a kind in titles. */
+export const titleOfKind = (kind: RunKind): string =>
+  `${commandOf[kind] ?? kind}${kind === 'upgrade-all-at-once' ? ' --all-at-once' : ''}`;
+
+/** `rolling-upgrade of prod to 4.0.9-1`, `… to 4.2.5 with Erlang 27`, `… to Erlang 27`. */
+export function runTitle(run: {
+  kind: RunKind;
+  cluster: string;
+  target?: string | undefined;
+  erlang?: string | undefined;
+}): string {
+  const goal = [run.target, commandOf[run.kind] === commandOf.upgrade && run.erlang && `Erlang ${run.erlang}`]
+    .filter(Boolean)
+    .join(' with ');
+  return `${titleOfKind(run.kind)} of ${run.cluster}${goal && ` to ${goal}`}`;
+}
 
 /** Whether nodes may join or leave in this kind of run. */
 export const changesMembers = (kind: RunKind): boolean =>
@@ -62,10 +75,5 @@ export const changesMembers = (kind: RunKind): boolean =>
 export const mayBeStopped = (kind: RunKind): kind is StopKind => kind === 'stop-cluster' || kind === 'start-cluster';
 
 /** Whether the run installs another version, node by node or with one outage. */
-export const isUpgrade = (kind: RunKind): boolean => kind === 'upgrade' || kind === 'upgrade-all-at-once';
-
-/** Whether members are drained or stopped during this kind of run. */
-export const takesMembersOut = (kind: RunKind): boolean =>
-  isUpgrade(kind) ||
-  mayBeStopped(kind) ||
-  ['restart', 'backup', 'restart-node', 'drain-node', 'remove-node', 'replace-node'].includes(kind);
+export const isUpgrade = (kind: RunKind): kind is 'upgrade' | 'upgrade-all-at-once' =>
+  kind === 'upgrade' || kind === 'upgrade-all-at-once';

@@ -29,6 +29,19 @@ export const overrides = {
 
 export type Override = keyof typeof overrides;
 
+/** The overrides of one operation, each with its help text. */
+export type DeclaredOverrides = Readonly<Partial<Record<Override, string>>>;
+
+/** Declares overrides with their usual texts. */
+export const allowing = (...names: readonly Override[]): DeclaredOverrides =>
+  Object.fromEntries(names.map((name) => [name, overrides[name]]));
+
+/** The overrides of every operation that works on nodes. */
+export const nodeOverrides: DeclaredOverrides = {
+  'unreached-node': 'with abort: skip a node that is unreachable or cannot be checked',
+  'missing-queues': 'finish even if queues have disappeared during the run',
+};
+
 /** A user-supplied program that runs before or after each node's turn. */
 export interface Hook {
   readonly argv: readonly string[];
@@ -41,10 +54,10 @@ export interface PartOf {
   readonly step: number;
 }
 
-/** A part of a backup. */
-export type RestorePart = 'definitions' | 'configuration' | 'data';
-
-/** The options of a run. The journal and the lock store them, so that a resumed run uses the same. Contains no secrets. */
+/**
+ * The options that shared checks and steps read. An operation extends them in its own `options.ts`, with optional fields,
+ * because a stored plan may be older. The journal and the lock store all options for `resume`, so none holds a secret.
+ */
 export interface RunOptions {
   readonly kind: RunKind;
   /** `4.0.9` or `4.0.9-1`; none for a restart, or if only Erlang is upgraded. */
@@ -64,14 +77,6 @@ export interface RunOptions {
   readonly soak: number;
   readonly hookBefore?: Hook;
   readonly hookAfter?: Hook;
-  /** For a restart: runs as root on each node's machine while its broker is down. */
-  readonly hookStopped?: Hook;
-  /** For a restart: reboot each node's machine while its broker is down. */
-  readonly reboot?: boolean;
-  /** For a restart: skip the nodes on which nothing has changed since the broker started. */
-  readonly ifNeeded?: boolean;
-  /** For a restart: the absolute path of a local file of settings. Its content is never stored with a run. */
-  readonly put?: string;
   /** How many hosts download at a time. */
   readonly parallelStage: number;
   /** Boot the target version in isolation before the first turn. Plans stored without this field have no trial. */
@@ -89,31 +94,8 @@ export interface RunOptions {
   readonly coldBackup: boolean;
   /** Include the Erlang cookie and private keys in a backup. */
   readonly withSecrets?: boolean;
-  /** The parts to restore from `backupDir`. */
-  readonly restores?: readonly RestorePart[];
   readonly overrides: readonly Override[];
   readonly featureFlags: 'ask' | 'enable' | 'leave';
-  readonly sharding?: ShardingOptions;
-  readonly move?: MoveOptions;
-  /** For repair-node; absent if the node needs no repair. */
-  readonly repair?: RepairOptions;
-  /** For migrate-queues: the selected queues, or how a migration to a new virtual host ends. */
-  readonly migration?: Readonly<Partial<Record<'vhost' | 'pattern' | 'policy' | 'into', string | undefined>>> & {
-    readonly drop?: readonly string[] | undefined;
-    readonly 'skip-federation'?: boolean | undefined;
-    readonly mirrored?: boolean | undefined;
-    readonly end?: 'finish' | 'return' | undefined;
-  };
-  /** Name of the new cluster. */
-  readonly clusterName?: string;
-  /** Local definitions file to import into the new cluster. */
-  readonly definitions?: string;
-  /** Administrator to create in the new cluster. The password comes from a file or a prompt, never from an option. */
-  readonly admin?: string;
-  readonly adminPasswordFile?: string;
-  /** What to do with the user guest. */
-  readonly guest?: 'keep' | 'delete' | 'change-password';
-  readonly guestPasswordFile?: string;
   /** Synchronise mirrors (before 4.0) that are not already synchronising. Their queues are blocked meanwhile. */
   readonly syncMirrors?: boolean;
   /** Give a node that joins the Erlang cookie of the cluster. */
@@ -124,45 +106,9 @@ export interface RunOptions {
   readonly installVersion?: string;
   /** Join as a RAM node. */
   readonly ram?: boolean;
-  /** Give a node that joins a replica of each quorum queue and stream. */
-  readonly withReplicas?: boolean;
   /** Also enable khepri_db, which is irreversible. */
   readonly khepri: boolean;
 }
-
-/** The diagnosis that a repair was planned for (`Incident`). */
-export interface RepairOptions {
-  readonly cause: string;
-  readonly remedy: 'start' | 'restart' | 'rejoin';
-  readonly message: string;
-  readonly evidence: readonly string[];
-}
-
-/** The command line of `move-messages`. */
-export interface MoveOptions {
-  readonly vhost: string;
-  readonly source: string;
-  /** Absent with --to-origin. */
-  readonly to?: string;
-  readonly limit?: number;
-}
-
-/** The command line of a run on a sharded queue. */
-export interface ShardingOptions {
-  readonly vhost: string;
-  readonly name: string;
-  /** --if-exists or --if-not-exists. */
-  readonly conditional: boolean;
-  /** The remaining fields are for a declaration. */
-  readonly shards?: number;
-  /** JSON text, which keeps the types of numbers in the journal. */
-  readonly queueArguments?: string;
-  readonly exchangeArguments?: string;
-}
-
-/** True if a restart changes each machine while its broker is down. */
-export const changesMachines = ({ hookStopped, put, reboot }: RunOptions): boolean =>
-  hookStopped !== undefined || put !== undefined || reboot === true;
 
 /** Returns the node that `replace-node` replaces. It may be down or drained before its turn. */
 export const replacedNode = ({ kind, nodes = [] }: RunOptions): string | undefined =>

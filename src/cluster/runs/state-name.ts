@@ -44,7 +44,7 @@ export const membershipStates = [
 export const restoreStates = ['import', 'put-files', 'put-data'] as const;
 
 /** States of a migration to quorum queues (docs/migrate-queues.md). */
-const migrationStates = [
+export const migrationStates = [
   'prepare',
   'lock-out',
   'move-out',

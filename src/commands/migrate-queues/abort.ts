@@ -1,9 +1,11 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { option, rabbitctlOnly } from '../../cli/flags/input.js';
-import { migrationFlags, openMigrationFlags } from '../../cli/flags/operations.js';
+import { overrideFlags, runFlags } from '../../cli/flags/operations.js';
 import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
-import { timeoutsOf } from '../../runs/options/operation-flags.js';
+import { migrationCommand } from '../../operations/migrate-queues/entry.js';
+import { migrateQueuesSpec } from '../../operations/migrate-queues/spec.js';
+import { checkTimeouts } from '../../runs/options/operation-flags.js';
 
 export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueuesAbort> {
   static override readonly section = 'whole_cluster';
@@ -21,8 +23,8 @@ export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueues
     vhost: rabbitctlOnly(
       option('virtual host of a migration that lost its lock, or the source virtual host of run --into', 'p'),
     ),
-    ...migrationFlags,
-    ...openMigrationFlags,
+    ...runFlags,
+    ...overrideFlags(migrateQueuesSpec),
   };
   static override stopsGracefully = true;
   // Per request.
@@ -33,11 +35,10 @@ export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueues
   ];
 
   override validate(): void {
-    timeoutsOf(this.flags['state-timeout']);
+    checkTimeouts(migrateQueuesSpec, this.flags);
   }
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migrate-queues/entry.js');
     return migrationCommand('abort', this.context);
   }
 }

@@ -1,9 +1,11 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { vhost } from '../../cli/flags/input.js';
-import { migrationFlags } from '../../cli/flags/operations.js';
+import { newRunFlags, overrideFlags } from '../../cli/flags/operations.js';
 import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
-import { timeoutsOf } from '../../runs/options/operation-flags.js';
+import { migrationCommand } from '../../operations/migrate-queues/entry.js';
+import { migrateQueuesSpec } from '../../operations/migrate-queues/spec.js';
+import { checkTimeouts } from '../../runs/options/operation-flags.js';
 
 export default class MigrateQueuesFinish extends BaseCommand<typeof MigrateQueuesFinish> {
   static override readonly section = 'whole_cluster';
@@ -17,18 +19,17 @@ export default class MigrateQueuesFinish extends BaseCommand<typeof MigrateQueue
     ],
   };
   static override guide = 'docs/migrate-queues.md';
-  static override flags = { vhost, ...migrationFlags };
+  static override flags = { vhost, ...newRunFlags, ...overrideFlags(migrateQueuesSpec) };
   static override stopsGracefully = true;
   // Per request.
   static override timeout = 60;
   static override examples = ['rabbitctl -C prod migrate-queues finish -p shop'];
 
   override validate(): void {
-    timeoutsOf(this.flags['state-timeout']);
+    checkTimeouts(migrateQueuesSpec, this.flags);
   }
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migrate-queues/entry.js');
     return migrationCommand('finish', this.context);
   }
 }

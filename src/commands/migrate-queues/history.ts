@@ -1,6 +1,7 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { optional, text } from '../../cli/flags/input.js';
 import type { Result } from '../../format/result.js';
+import { migrationCommand } from '../../operations/migrate-queues/entry.js';
 
 export default class MigrateQueuesHistory extends BaseCommand<typeof MigrateQueuesHistory> {
   static override readonly section = 'whole_cluster';
@@ -12,7 +13,6 @@ export default class MigrateQueuesHistory extends BaseCommand<typeof MigrateQueu
   static override examples = ['rabbitctl -C prod migrate-queues history'];
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migrate-queues/entry.js');
     return migrationCommand('history', this.context, this.args.run);
   }
 }

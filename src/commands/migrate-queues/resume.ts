@@ -1,8 +1,10 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { openMigrationFlags } from '../../cli/flags/operations.js';
+import { overrideFlags, runFlags } from '../../cli/flags/operations.js';
 import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
-import { timeoutsOf } from '../../runs/options/operation-flags.js';
+import { migrationCommand } from '../../operations/migrate-queues/entry.js';
+import { migrateQueuesSpec } from '../../operations/migrate-queues/spec.js';
+import { checkTimeouts } from '../../runs/options/operation-flags.js';
 
 export default class MigrateQueuesResume extends BaseCommand<typeof MigrateQueuesResume> {
   static override readonly section = 'whole_cluster';
@@ -16,7 +18,7 @@ export default class MigrateQueuesResume extends BaseCommand<typeof MigrateQueue
     ],
   };
   static override guide = 'docs/migrate-queues.md';
-  static override flags = openMigrationFlags;
+  static override flags = { ...runFlags, ...overrideFlags(migrateQueuesSpec) };
   static override stopsGracefully = true;
   // Per request.
   static override timeout = 60;
@@ -26,11 +28,10 @@ export default class MigrateQueuesResume extends BaseCommand<typeof MigrateQueue
   ];
 
   override validate(): void {
-    timeoutsOf(this.flags['state-timeout']);
+    checkTimeouts(migrateQueuesSpec, this.flags);
   }
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migrate-queues/entry.js');
     return migrationCommand('resume', this.context);
   }
 }

@@ -1,10 +1,12 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { vhost } from '../../cli/flags/input.js';
-import { migrationFlags } from '../../cli/flags/operations.js';
+import { newRunFlags, overrideFlags } from '../../cli/flags/operations.js';
 import { checkSelection, selectionFlags } from '../../cli/flags/queues.js';
 import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
-import { timeoutsOf } from '../../runs/options/operation-flags.js';
+import { migrationCommand } from '../../operations/migrate-queues/entry.js';
+import { migrateQueuesSpec } from '../../operations/migrate-queues/spec.js';
+import { checkTimeouts } from '../../runs/options/operation-flags.js';
 
 export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRun> {
   static override readonly section = 'whole_cluster';
@@ -18,7 +20,7 @@ export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRu
     ],
   };
   static override guide = 'docs/migrate-queues.md';
-  static override flags = { ...selectionFlags, vhost, ...migrationFlags };
+  static override flags = { ...selectionFlags, vhost, ...newRunFlags, ...overrideFlags(migrateQueuesSpec) };
   static override stopsGracefully = true;
   // Per request.
   static override timeout = 60;
@@ -29,11 +31,10 @@ export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRu
 
   override validate(): void {
     checkSelection(this.flags);
-    timeoutsOf(this.flags['state-timeout']);
+    checkTimeouts(migrateQueuesSpec, this.flags);
   }
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migrate-queues/entry.js');
     return migrationCommand('run', this.context);
   }
 }

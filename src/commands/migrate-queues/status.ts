@@ -1,6 +1,7 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
+import { migrationCommand } from '../../operations/migrate-queues/entry.js';
 
 export default class MigrateQueuesStatus extends BaseCommand<typeof MigrateQueuesStatus> {
   static override readonly section = 'whole_cluster';
@@ -16,7 +17,6 @@ export default class MigrateQueuesStatus extends BaseCommand<typeof MigrateQueue
   static override examples = ['rabbitctl -C prod migrate-queues status'];
 
   async run(): Promise<Result> {
-    const { migrationCommand } = await import('../../operations/migrate-queues/entry.js');
     return migrationCommand('status', this.context);
   }
 }

@@ -12,7 +12,7 @@ import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { runClusterState } from '../../runs/engine/engine.js';
 import type { Step } from '../../runs/engine/node-turn.js';
-import { nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
+import { type NodeContext, nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
 import { planNewCluster, withInstallation } from '../../runs/install/plan.js';
@@ -24,18 +24,19 @@ import { type JoinFacts, joinSteps, readJoinFacts } from '../../runs/membership/
 import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../../runs/membership/rollback.js';
 import { withDiagnosis } from '../../runs/preflight/diagnosed.js';
 import { preflight } from '../../runs/preflight/preflight.js';
-import { replicasQuestion } from '../../runs/progress/membership-text.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
 import { verify } from '../../runs/steps/verify.js';
+import type { AddNodeOptions, AddNodePlan } from './options.js';
+import { replicasQuestion } from './texts.js';
 
 /** Adds unclustered nodes to the cluster, one at a time. */
-export const addNode: Procedure = {
+export const addNode: Procedure<AddNodePlan> = {
   plan: async (cluster, { members, outsiders }, requested) => {
     if (cluster.awaitsInstall) return planNewCluster(cluster, { members, outsiders }, requested);
     const seed = requested.kind === 'create-cluster' ? members.map(({ name }) => name).slice(0, 1) : [];
-    const options: RunOptions = { ...requested, nodes: [...seed, ...outsiders.map(({ name }) => name)] };
+    const options: AddNodeOptions = { ...requested, nodes: [...seed, ...outsiders.map(({ name }) => name)] };
     const survey = await takeSurvey(cluster, members, options);
     const joined = outsiders.map(({ name }) => name).filter((name) => joinProgress(name, survey) === 'done');
     const notJoined = outsiders.filter(({ name }) => !joined.includes(name));
@@ -152,7 +153,7 @@ export function joiningNodePlan(name: string, standing: NodeProgress, joiningNod
 }
 
 function onlyWithReplicas(step: Step<JoinFacts>): Step<JoinFacts> {
-  return { ...step, applies: ({ engine }) => engine.plan.options.withReplicas === true };
+  return { ...step, applies: ({ engine }: NodeContext<AddNodePlan>) => engine.plan.options.withReplicas === true };
 }
 
 function joinTurn(): Turn<JoinFacts> {

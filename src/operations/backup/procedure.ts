@@ -100,7 +100,6 @@ const checkDataLocation: Check = async ({ members }) => {
 function coldTurn(): Turn<NodeFacts> {
   return {
     ...rollingTurn,
-    steps: rollingTurn.steps.filter(({ state }) => state !== 'install'),
     look: async (context) => {
       const facts = await inspectNode(context);
       const { backupDir = '' } = context.engine.plan.options;

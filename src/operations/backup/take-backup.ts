@@ -27,7 +27,7 @@ export async function takeBackup(console: RunConsole, options: RunOptions, json:
   const directory = options.backupDir ?? '';
   const withSecrets = options.withSecrets === true;
   // A backup during an upgrade would mix two versions.
-  const { held } = await readClusterLock(cluster, 'backup');
+  const { held } = await readClusterLock(cluster);
   if (held !== undefined) throw lockedBy(held);
   const lockOut = await findLockOut(cluster);
   if (lockOut !== undefined) throw new CheckFailed(lockOut.message, { hint: lockOut.hint });

@@ -10,7 +10,6 @@ import type { Cluster } from '../../cluster/cluster.js';
 import { importWithoutGrants } from '../../cluster/definitions/import.js';
 import { parseDefinitions, textSource } from '../../cluster/definitions/read-definitions.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { CheckFailed, CliError, NotFound, Unavailable } from '../../errors.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
@@ -22,6 +21,7 @@ import { installsFirstNode } from '../../runs/records/plan.js';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
 import { verify } from '../../runs/steps/verify.js';
 import { addNode } from '../add-node/procedure.js';
+import type { CreationOptions, CreationPlan } from './options.js';
 import {
   applyGuestAction,
   changesPassword,
@@ -35,7 +35,7 @@ import {
 } from './users-and-definitions.js';
 
 /** Joins all nodes to the first one, then applies the requested cluster setup. */
-export const createCluster: Procedure = {
+export const createCluster: Procedure<CreationPlan> = {
   ...addNode,
   plan: async (cluster, runNodes, options) => {
     const { plan, verdicts } = await addNode.plan(cluster, runNodes, options);
@@ -82,7 +82,7 @@ export const createCluster: Procedure = {
 /** Blocks definitions that change the current user's password: the run could not release its lock. */
 async function checkLockout(
   { api, awaitsInstall, nodes }: Cluster,
-  { definitions = '' }: RunOptions,
+  { definitions = '' }: CreationOptions,
 ): Promise<readonly Verdict[]> {
   try {
     const { name = '' } = awaitsInstall ? { name: await nodes[0]?.login?.username() } : await getCurrentUser(api);
@@ -132,7 +132,7 @@ async function importAndVerify({ cluster, emit, signal }: Engine, file: string, 
 async function pendingSetupSteps(
   cluster: Cluster,
   first: QueryableMember,
-  options: RunOptions,
+  options: CreationOptions,
 ): Promise<readonly ClusterState[]> {
   const { clusterName, definitions, admin, guest = 'keep' } = options;
   const wanted = definitions === undefined ? undefined : await readDefinitions(definitions);

@@ -17,13 +17,13 @@ import {
 } from '../../cluster/definitions/read-definitions.js';
 import { fitsLogin } from '../../cluster/password-hash.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { readSecretFile } from '../../config/secrets.js';
 import { CheckFailed, NotFound, UsageError } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { withoutLock } from '../../runs/steps/before-nodes.js';
 import { runCtl, runCtlOrThrow, toolError, userExists } from '../../runs/steps/node-tool.js';
 import { decodeText } from '../../text-input.js';
+import type { CreationOptions, CreationPlan } from './options.js';
 
 const fullPermissions = { configure: '.*', write: '.*', read: '.*' } as const;
 
@@ -72,7 +72,7 @@ async function grantDefaultVhost(api: ManagementApi, name: string): Promise<void
   if (!permissions.some(({ vhost }) => vhost === '/')) await putPermission(api, '/', name, fullPermissions);
 }
 
-type GuestAction = NonNullable<RunOptions['guest']>;
+type GuestAction = NonNullable<CreationOptions['guest']>;
 
 /**
  * True if guest still needs the requested change. Asks the node tool, because the HTTP user may be guest itself. Any
@@ -121,7 +121,7 @@ export interface NewPasswords {
  * Reads each password on first use from its file, a prompt or stdin. The functions throw ConfigError for an unreadable
  * or empty file.
  */
-export function newPasswords({ plan, readSecret }: Engine): NewPasswords {
+export function newPasswords({ plan, readSecret }: Engine<CreationPlan>): NewPasswords {
   const { admin = '', adminPasswordFile, guestPasswordFile } = plan.options;
   const read = (file: string | undefined, option: string, prompt: string) =>
     file === undefined ? askPassword(prompt, readSecret) : readSecretFile(file, 'password', `flag ${option}`);

@@ -1,15 +1,16 @@
 import { joinNames } from '../../checks/finding.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import type { Result } from '../../format/result.js';
 import { readClusterLock, readStoredPlan } from '../../runs/lock/read-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
-import { type Action, defaultOperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import type { Action } from '../../runs/options/operation-flags.js';
+import { type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
+import type { MigrationRunPlan } from './options.js';
 import { type Migration, readMigration, readMigrations } from './plan/record.js';
 import type { Selection } from './plan/vhost-plan.js';
 import { planOf } from './run-plan.js';
+import { migrateQueuesSpec } from './spec.js';
 import { adoptingCommands, awaitsFinish } from './status.js';
-import { type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
 
 type EngineFlags = 'take-over' | 'detailed-exit-codes';
 
@@ -26,33 +27,21 @@ export async function migrationCommand(
 ): Promise<Result> {
   const flags = { 'take-over': false, 'detailed-exit-codes': false, ...input.flags };
   const { cluster } = input;
-  const { pattern, policy, into, drop } = flags;
   const orphan = subcommand === 'resume' || subcommand === 'abort' ? await migrationWithoutLock(input) : undefined;
   const vhost = orphan?.vhost ?? flags.vhost ?? '/';
   const goesBack = subcommand === 'abort' && (await isBetweenRuns(input, vhost));
   const end = subcommand === 'finish' ? 'finish' : goesBack ? 'return' : undefined;
   const action = subcommand === 'finish' || goesBack ? 'run' : subcommand;
-  const options = (): RunOptions => ({
-    ...runOptionsOf('migrate-queues', { ...defaultOperationFlags, ...flags }),
-    migration: {
-      vhost,
-      pattern,
-      policy,
-      into,
-      drop,
-      end,
-      ...(flags['skip-federation'] && { 'skip-federation': true }),
-    },
-  });
+  const options = () => migrateQueuesSpec.options({ ...flags, vhost, end }, []);
   // A spread would call the getters of the context.
   const context = Object.assign(Object.create(input), { flags });
   const adopted = orphan && planOf(cluster, await cluster.members(), options(), orphan);
-  return operation('migrate-queues', withArguments(context, { action, run }), options, adopted);
+  return operation(migrateQueuesSpec, withArguments(context, { action, run }), options, { adopted });
 }
 
 /** Returns the unfinished migration whose lock was removed. Throws CheckFailed if there are several to choose from. */
 async function migrationWithoutLock({ cluster, flags }: Input): Promise<Migration | undefined> {
-  if ((await readClusterLock(cluster, 'migrate-queues')).held !== undefined) return undefined;
+  if ((await readClusterLock(cluster)).held !== undefined) return undefined;
   const found = (await readMigrations(cluster))
     .filter((migration) => !awaitsFinish(migration))
     .filter(({ vhost, into }) => flags.vhost === undefined || [vhost, into].includes(flags.vhost));
@@ -64,12 +53,10 @@ async function migrationWithoutLock({ cluster, flags }: Input): Promise<Migratio
 
 /** True if the new virtual host is ready and no run is open. Throws Locked if --vhost names another than the open run's. */
 async function isBetweenRuns({ cluster, flags }: Input, vhost: string): Promise<boolean> {
-  const [{ held }, migration] = await Promise.all([
-    readClusterLock(cluster, 'migrate-queues'),
-    readMigration(cluster, vhost),
-  ]);
+  const [{ held }, migration] = await Promise.all([readClusterLock(cluster), readMigration(cluster, vhost)]);
   if (held === undefined) return migration !== undefined && awaitsFinish(migration);
-  const running = (await readStoredPlan(cluster, held)).options.migration?.vhost ?? vhost;
+  const plan: MigrationRunPlan = await readStoredPlan(cluster, held);
+  const running = plan.options.migration?.vhost ?? vhost;
   if (flags.vhost !== undefined && running !== vhost) throw lockedBy(held);
   return false;
 }

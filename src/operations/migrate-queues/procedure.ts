@@ -10,6 +10,7 @@ import { buildBeside } from './beside.js';
 import { emptyVhost, reopenVhost } from './finish.js';
 import { abortInPlace, convertInPlace } from './in-place.js';
 import { MigrationRun } from './migration-run.js';
+import type { MigrationRunPlan } from './options.js';
 import { parseMigration, readMigration } from './plan/record.js';
 import { ofType } from './replace.js';
 import { planRun } from './run-plan.js';
@@ -78,7 +79,9 @@ async function planAbort(engine: Engine): Promise<Abort> {
 }
 
 /** The record is written first and deleted last. Without one, the run has either not begun or is over. */
-async function openRun(engine: Engine): Promise<{ run: MigrationRun; stage: 'new' | 'begun' | 'over' }> {
+async function openRun(
+  engine: Engine<MigrationRunPlan>,
+): Promise<{ run: MigrationRun; stage: 'new' | 'begun' | 'over' }> {
   const { cluster, plan } = engine;
   const planned = parseMigration(plan.task);
   const [stored, { rabbitmq }, user] = await Promise.all([

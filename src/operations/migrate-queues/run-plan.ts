@@ -18,6 +18,7 @@ import type { Plan } from '../../runs/records/plan.js';
 import { shovelsWithoutUser } from './access.js';
 import { besideStates, nextCommands } from './beside.js';
 import { isMovable } from './finish.js';
+import type { MigrationRunOptions, MigrationRunPlan } from './options.js';
 import { clusterVerdicts } from './plan/cluster-checks.js';
 import { entersWithoutConnection } from './plan/link-uris.js';
 import { planMigration } from './plan/migration-plan.js';
@@ -43,7 +44,11 @@ const statesOf: Readonly<Record<Migration['way'], readonly ClusterState[]>> = {
 };
 
 /** Plans a run. Throws CheckFailed if the request does not fit the open migration of the virtual host. */
-export async function planRun(cluster: Cluster, { members }: RunNodes, options: RunOptions): Promise<PlanResult> {
+export async function planRun(
+  cluster: Cluster,
+  { members }: RunNodes,
+  options: RunOptions,
+): Promise<PlanResult<MigrationRunPlan>> {
   const { migration, details, verdicts } = await planWork(cluster, options);
   return { plan: { ...planOf(cluster, members, options, migration), details }, verdicts };
 }
@@ -73,7 +78,7 @@ export function planOf(
   };
 }
 
-async function planWork(cluster: Cluster, options: RunOptions): Promise<Planned> {
+async function planWork(cluster: Cluster, options: MigrationRunOptions): Promise<Planned> {
   const { vhost = '/', end } = options.migration ?? {};
   const open = (await readMigrations(cluster)).find((found) => found.vhost === vhost || found.into === vhost);
   if (open === undefined) {
@@ -97,7 +102,7 @@ async function planWork(cluster: Cluster, options: RunOptions): Promise<Planned>
 async function planStart(
   cluster: Cluster,
   vhost: string,
-  { migration: selection, overrides }: RunOptions,
+  { migration: selection, overrides }: MigrationRunOptions,
 ): Promise<Planned> {
   const { vhosts, verdicts, speed, survey } = await planMigration(cluster, { ...selection, vhost }, { overrides });
   const [plan] = vhosts;

@@ -9,17 +9,17 @@ import { counted } from '../../format/prose.js';
 import { localTime } from '../../format/time-text.js';
 import type { RunProgress } from '../../runs/engine/procedure.js';
 import type { QueueStatus } from '../../runs/progress/status-text.js';
-import type { Plan } from '../../runs/records/plan.js';
 import { connectionsIn, connectionText, hasNoUser } from './access.js';
 import { nextCommands } from './beside.js';
 import { bufferOf } from './buffers.js';
 import { holdingNames } from './holding.js';
 import type { QueuesByName } from './migration-run.js';
+import type { MigrationRunPlan } from './options.js';
 import { type Migration, parseMigration, readMigrations } from './plan/record.js';
 import { grouped } from './replace.js';
 
 /** Names every queue that holds messages of an open migration or of the run with this plan. */
-export async function migrationStatus(cluster: Cluster, plan?: Plan): Promise<RunProgress> {
+export async function migrationStatus(cluster: Cluster, plan?: MigrationRunPlan): Promise<RunProgress> {
   const stored = await readMigrations(cluster);
   const planned = plan && parseMigration(plan.task);
   const migrations =

@@ -8,12 +8,12 @@ import { listQueues } from '../../api/queues.js';
 import { isFound, mapMissingRoute } from '../../api/refusals.js';
 import { getUser, whoAmI } from '../../api/users.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
-import type { MoveOptions, RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import { nearest } from '../../nearest.js';
-import type { PlannedMove } from '../../runs/records/plan.js';
+import type { MoveOptions, MoveRunOptions, PlannedMove } from './options.js';
 import { bytesIn, hasLimit, type QueueFacts } from './queue-facts.js';
 
 export interface Planned {
@@ -68,7 +68,7 @@ export function checkLifetime({ name, messageTtl, expires, deadLetters }: QueueF
 
 /** Checks that a target has room for the messages. `bytes` is their greatest possible size, if it is known. */
 export function checkRoom(
-  options: RunOptions,
+  options: MoveRunOptions,
   target: QueueFacts,
   needed: { readonly messages: number; readonly bytes: number | undefined },
 ): readonly RunFinding[] {

@@ -4,12 +4,11 @@ import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js'
 import { asRecord } from '../../api/shapes.js';
 import { quorumCountLagMs } from '../../cluster/message-counts.js';
 import { moveParameter } from '../../cluster/runs/lock-record.js';
-import type { MoveOptions, RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, type CliError, DataError, Defect, TimedOut, Unavailable } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { waitUntil } from '../../runs/engine/wait-until.js';
-import type { PlannedMove } from '../../runs/records/plan.js';
 import { progressText } from '../../runs/steps/shovels.js';
+import type { MoveOptions, MovePlan, MoveRunOptions, PlannedMove } from './options.js';
 import { type QueueFacts, readQueueFacts } from './queue-facts.js';
 
 /** The progress of a move. It is stored in the cluster before each batch, so that any machine can continue. */
@@ -52,7 +51,7 @@ export class MoveRun {
   #reportedAt = Number.NEGATIVE_INFINITY;
 
   constructor(
-    readonly engine: Engine,
+    readonly engine: Engine<MovePlan>,
     readonly timeout: number,
   ) {
     this.api = engine.cluster.api;
@@ -171,7 +170,7 @@ function throwVanished(name: string): never {
   throw new CheckFailed(`queue ${name} no longer exists`, { hint: 'Declare it again and resume, or abort.' });
 }
 
-export function moveOptionsOf({ move }: RunOptions): MoveOptions {
+export function moveOptionsOf({ move }: MoveRunOptions): MoveOptions {
   if (move === undefined) throw new Defect('the options name no source queue');
   return move;
 }

@@ -5,7 +5,7 @@ import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { exactPatterns } from '../../cluster/definitions/quorum/policies.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
-import type { MoveOptions, RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import { readClusterLock } from '../../runs/lock/read-lock.js';
 import {
@@ -20,6 +20,7 @@ import {
 } from './checks.js';
 import { connect, hasSingleConsumer, originOf, readMessages, returnAndClose } from './dead-letters.js';
 import { moveOptionsOf } from './move-run.js';
+import type { MoveOptions } from './options.js';
 import { type QueueFacts, type QueuesByName, readQueueFacts } from './queue-facts.js';
 
 /** Reads the dead letters without removing them, and counts them by origin and reason. Throws the errors of AMQP. */
@@ -40,7 +41,7 @@ export async function planOrigins(
   if (beforeReading.some(({ level }) => level === 'blocker')) return { verdicts: beforeReading };
 
   // Another move would miss the messages that this plan holds. The runner reports the lock.
-  if ((await readClusterLock(cluster, options.kind)).held !== undefined) return { verdicts: beforeReading };
+  if ((await readClusterLock(cluster)).held !== undefined) return { verdicts: beforeReading };
 
   const { groups, staying } = await countOrigins(cluster, wanted, source, queues, signal);
   const origins = [...queues.values()].flatMap((queue) => {

@@ -7,7 +7,7 @@ import type { Cluster } from '../../cluster/cluster.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import { quorumCountLagMs } from '../../cluster/message-counts.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
-import type { MoveOptions, RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { losesBindings, prefetchFor } from '../../runs/steps/shovels.js';
@@ -25,6 +25,7 @@ import {
   riskOfLoss,
 } from './checks.js';
 import { moveOptionsOf } from './move-run.js';
+import type { MoveOptions } from './options.js';
 import { planOrigins } from './origin-plan.js';
 import { bytesIn, type QueueFacts, readQueueFacts } from './queue-facts.js';
 

@@ -5,8 +5,8 @@ import { deleteExchange, listExchangeNames } from '../../api/topology.js';
 import { counted } from '../../format/prose.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import type { ClosingWords, ClusterProcedure } from '../../runs/engine/procedure.js';
-import type { Plan } from '../../runs/records/plan.js';
 import { type MoveProgress, MoveRun, moveOptionsOf, movePrefix, readProgress } from './move-run.js';
+import type { MovePlan } from './options.js';
 import { returnToOrigins } from './origin-batches.js';
 import { planMove } from './plan.js';
 import { reportArrival } from './report.js';
@@ -60,7 +60,7 @@ const shovelsIn = async (api: ManagementApi, vhost: string): Promise<readonly st
     parameter.component === 'shovel' && parameter.vhost === vhost && name.startsWith(movePrefix) ? [name] : [],
   );
 
-function standingText({ options, move: planned }: Plan, progress: MoveProgress | undefined): string {
+function standingText({ options, move: planned }: MovePlan, progress: MoveProgress | undefined): string {
   const { source, to = 'their origins' } = moveOptionsOf(options);
   const { moved = 0, isEstimate, batch } = progress ?? {};
   const more = batch === undefined ? '' : `, and up to ${batch.size} more in the last batch`;

@@ -1,14 +1,13 @@
-import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
-import type { Plan } from '../../runs/records/plan.js';
+import type { RunTexts } from '../../runs/progress/run-texts.js';
+import type { MovePlan } from './options.js';
 
-/** The `RunTexts` of `move-messages`. */
-export const moveTexts = {
-  course: ({ move }: RunOptions) =>
+export const moveTexts: RunTexts<MovePlan> = {
+  course: ({ move }) =>
     `A message leaves ${move?.source} only after its target has confirmed it. Messages that arrive from now on stay. A fault can duplicate messages.`,
-  question: ({ options: { move }, move: planned }: Plan) =>
+  question: ({ options: { move }, move: planned }) =>
     `Move ${counted(planned?.messages ?? 0, 'message')} from ${move?.source} to ${move?.to ?? 'the queues in which they died'}?`,
-  nothing: ({ options: { move }, move: planned }: Plan) =>
+  nothing: ({ options: { move }, move: planned }) =>
     planned?.staying?.length
       ? `no message in queue ${move?.source} can return to its origin`
       : `queue ${move?.source} has no ready messages`,

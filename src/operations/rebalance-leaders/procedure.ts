@@ -121,7 +121,7 @@ export interface RebalanceOptions {
  * and any query error.
  */
 async function previewRebalance(cluster: Cluster, options: RebalanceOptions): Promise<RebalancePreview> {
-  const { held } = await readClusterLock(cluster, 'restart');
+  const { held } = await readClusterLock(cluster);
   if (held !== undefined) throw lockedBy(held);
   const node = await cluster.answering();
   const [views, queues] = await Promise.all([viewFrom({ name: node.name, node }), fetchLeaders(cluster, options)]);

@@ -11,20 +11,22 @@ import { explanation } from '../../diagnosis/incident.js';
 import { compareData, largestSide, sideOf } from '../../diagnosis/sides.js';
 import { CheckFailed, CliError, Interrupted } from '../../errors.js';
 import type { Result } from '../../format/result.js';
+import { clusterOfNode } from '../../runs/nodes/cluster-of-node.js';
 import { fullName } from '../../runs/nodes/open-run-nodes.js';
-import { nodeOptionsOf, parseNodeArguments } from '../../runs/options/node-arguments.js';
-import { stopOptionsOf } from '../../runs/options/operation-flags.js';
-import { clusterOfNode, type NodeOperationInput, type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
+import { parseNodeArguments } from '../../runs/options/node-arguments.js';
+import { type NodeOperationInput, type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
+import { startClusterSpec } from '../start-cluster/spec.js';
+import { repairNodeSpec } from './spec.js';
 
 /**
  * Runs `repair-node` or one of its subcommands. The diagnosis comes first, because it decides which nodes speak for the
  * cluster. Its task throws CheckFailed if rabbitctl has no remedy.
  */
 export function repairOperation(context: NodeOperationInput): Result {
-  const { action, nodes, run } = parseNodeArguments('repair-node', context.args.node);
+  const { action, nodes, run } = parseNodeArguments(repairNodeSpec, context.args.node);
   const input = withArguments(context, { action, run });
-  const options = () => nodeOptionsOf('repair-node', nodes, context.flags);
-  if (action === 'history') return operation('repair-node', input, options);
+  const options = () => repairNodeSpec.options(context.flags, nodes);
+  if (action === 'history') return operation(repairNodeSpec, input, options);
   const [word] = nodes;
   return {
     kind: 'passed',
@@ -43,7 +45,7 @@ async function openRun(input: OperationInput, options: () => RunOptions): Promis
   const locks = await Promise.all((await input.cluster.named(answering.map(({ name }) => name))).map(hasLock));
   const locked = answering.filter((_, index) => locks[index]);
   const side = largestSide(locked.length > 0 ? locked : facts, facts);
-  return operation('repair-node', await through(input, side?.nodes[0]), options);
+  return operation(repairNodeSpec, await through(input, side?.nodes[0]), options);
 }
 
 async function hasLock({ api }: Node): Promise<boolean> {
@@ -60,9 +62,9 @@ async function newRun({ flags }: NodeOperationInput, input: OperationInput, word
   const name = await resolveName(input.cluster, word);
   const facts = await collectFacts(input.cluster, [name]);
   const incident = diagnose(name, facts);
-  const options = nodeOptionsOf('repair-node', [name], flags);
+  const options = repairNodeSpec.options(flags, [name]);
   if (incident === undefined)
-    return operation('repair-node', await through(input, soundMember(name, facts)), () => options);
+    return operation(repairNodeSpec, await through(input, soundMember(name, facts)), () => options);
   const { cause, message, evidence, remedy } = incident;
   if (remedy === undefined) {
     throw new CheckFailed(`${name} ${message}`, {
@@ -72,7 +74,7 @@ async function newRun({ flags }: NodeOperationInput, input: OperationInput, word
   }
   if (remedy === 'start-cluster') {
     for (const line of [`${name} ${message}.`, ...evidence, 'The remedy is start-cluster.']) input.note(line);
-    return operation('start-cluster', input, () => stopOptionsOf('start-cluster', flags));
+    return operation(startClusterSpec, input, () => startClusterSpec.options(flags, []));
   }
   const node = facts.find((one) => one.name === name) ?? { name };
   const peers = facts.filter(
@@ -80,7 +82,7 @@ async function newRun({ flags }: NodeOperationInput, input: OperationInput, word
   );
   const peer = largestSide(peers, facts)?.nodes.find((other) => other !== node);
   const repair = { cause, remedy, message, evidence };
-  return operation('repair-node', await through(input, peer), () => ({ ...options, repair }));
+  return operation(repairNodeSpec, await through(input, peer), () => ({ ...options, repair }));
 }
 
 const listsNode = ({ view }: NodeFacts, name: string): boolean => view?.members.includes(name) === true;

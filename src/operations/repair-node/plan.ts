@@ -21,7 +21,6 @@ import { compareDefinitions, objectText } from '../../cluster/definitions/differ
 import { fetchDefinitions } from '../../cluster/definitions/read-definitions.js';
 import { runParameters } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
-import type { RepairOptions, RunOptions } from '../../cluster/runs/run-options.js';
 import { Defect } from '../../errors.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { withoutNodes } from '../../runs/membership/agreement.js';
@@ -30,11 +29,16 @@ import type { NodePlan, Plan } from '../../runs/records/plan.js';
 import { isDown } from '../../ssh/broker-service.js';
 import { withoutLostQueues } from '../remove-node/procedure.js';
 import { asideFolder, type DataContents, queuesNotAmong, queuesOnlyInData, readDataContents } from './node-data.js';
+import type { RepairOptions, RepairPlan, RepairRunOptions } from './options.js';
 
 type Checks = Readonly<Record<string, Check>>;
 
 /** Plans the remedy in `options.repair`, and checks what it would lose. Without a remedy, there is nothing to do. */
-export async function planRepair(cluster: Cluster, runNodes: RunNodes, options: RunOptions): Promise<PlanResult> {
+export async function planRepair(
+  cluster: Cluster,
+  runNodes: RunNodes,
+  options: RepairRunOptions,
+): Promise<PlanResult<RepairPlan>> {
   const { members, outsiders } = runNodes;
   const [member] = outsiders;
   if (member === undefined) throw new Defect('repair-node has no node');

@@ -9,6 +9,7 @@ import { release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
 import { verify } from '../../runs/steps/verify.js';
 import { findData } from './node-data.js';
+import type { RepairPlan } from './options.js';
 import { planRepair } from './plan.js';
 import { type RepairFacts, repairSteps } from './steps.js';
 
@@ -47,7 +48,7 @@ export const repairNode: Procedure = {
 const rejoinWarning =
   'If this run has removed the node or moved its data, resume it instead: a new repair would not add the node and its replicas again.';
 
-const remedyOf = ({ plan }: Engine) => plan.options.repair?.remedy ?? 'start';
+const remedyOf = ({ plan }: Engine<RepairPlan>) => plan.options.repair?.remedy ?? 'start';
 const onlyStarts = (engine: Engine): boolean => remedyOf(engine) === 'start';
 
 const conditions = {

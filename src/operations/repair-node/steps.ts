@@ -2,12 +2,11 @@ import { existsSync } from 'node:fs';
 import { commandToType } from '../../advice.js';
 import { listAllCopies, queueKey } from '../../checks/survey/queue-copies.js';
 import { isApplicationRunning } from '../../checks/views.js';
-import type { RepairOptions } from '../../cluster/runs/run-options.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';
 import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
 import { explanation } from '../../diagnosis/incident.js';
 import { CheckFailed } from '../../errors.js';
-import { Paused } from '../../runs/engine/engine.js';
+import { type Engine, Paused } from '../../runs/engine/engine.js';
 import { jobName, runJob } from '../../runs/engine/job.js';
 import { type NodeContext, nodeContext, type Step } from '../../runs/engine/node-turn.js';
 import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
@@ -18,6 +17,7 @@ import { leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.js
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
 import { checkBrokerDown, isDown } from '../../ssh/broker-service.js';
 import { queuesOnlyInData, readDataContents, setDataAside } from './node-data.js';
+import type { RepairOptions, RepairPlan } from './options.js';
 
 /**
  * Setting the data aside is the last step on the broken node, and the machine shows whether it has happened. Before it,
@@ -49,7 +49,7 @@ function borrowed<Facts>(step: Step<Facts>, look: (context: NodeContext) => Prom
 }
 
 /** The question may have been open for a long time, and a person may have worked on the node of a paused run. */
-const gate = beforeAside('gate', async (context) => {
+const gate = beforeAside('gate', async (context: NodeContext<RepairPlan>) => {
   const { engine, member } = context;
   const { cause, remedy } = engine.plan.options.repair ?? {};
   await engine.lock.check();
@@ -93,7 +93,7 @@ const awaitDown = (context: NodeContext) =>
 const proveDown = beforeAside('prove-down', awaitDown);
 
 /** Throws Paused if clients have declared a queue on the node since planning. */
-async function assertNoOwnQueues({ engine, member }: NodeContext): Promise<void> {
+async function assertNoOwnQueues({ engine, member }: NodeContext<RepairPlan>): Promise<void> {
   const { overrides, repair } = engine.plan.options;
   if (overrides.includes('data-loss')) return;
   const cluster = repair?.cause === 'forgotten' ? await engine.fromPeers(member, listAllCopies) : [];
@@ -150,7 +150,7 @@ const forgetSteps = (['shrink', 'forget'] as const)
 
 const joinAndGrowSteps = [
   ...joinSteps.filter(({ state }) => state !== 'gate'),
-  ...growSteps(({ plan }) => {
+  ...growSteps(({ plan }: Engine<RepairPlan>) => {
     const wanted = new Set(plan.replicas);
     return (queue) => wanted.has(queueKey(queue));
   }),

@@ -22,11 +22,10 @@ import {
 } from '../../checks/survey/queue-copies.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import { viewFrom } from '../../checks/views.js';
-import type { Cluster } from '../../cluster/cluster.js';
 import { planParameter } from '../../cluster/runs/lock-record.js';
 import { type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
-import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
+import { type Engine, Paused, type RunConsole, runClusterState } from '../../runs/engine/engine.js';
 import { type NodeContext, nodeConditions, type Step, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
@@ -59,8 +58,13 @@ import { verify } from '../../runs/steps/verify.js';
 import { joiningNodePlan, joinProgress } from '../add-node/procedure.js';
 import { leavingNodePlan, withoutLostQueues } from '../remove-node/procedure.js';
 
+export interface ReplacementPlan extends Plan {
+  /** The streams with a replica on the leaving node, as `VHOST\0NAME`. */
+  readonly streams?: readonly string[];
+}
+
 /** Selects the queues with a replica on the leaving node, and the streams that had one when the run was planned. */
-function replicasToMove({ plan }: Engine): ReplicaFilter {
+function replicasToMove({ plan }: Engine<ReplacementPlan>): ReplicaFilter {
   const streams = new Set(plan.streams);
   return (queue) => queue.members.includes(replacedNode(plan.options) ?? '') || streams.has(queueKey(queue));
 }
@@ -152,6 +156,7 @@ export const replaceNode: Procedure = {
     };
     return { plan, verdicts };
   },
+  checkEarlierRuns: checkReplacementIsNew,
   before: saveInitialDefinitions,
   takeTurn: (engine, member, node, mark) =>
     (isOldNode(engine.plan.options, node) ? takeLeaveTurn : takeJoinTurn)(engine, member, node, mark),
@@ -200,13 +205,9 @@ function checksOf(
  * run of the same replacement that added the new node, as shown by the local journals or by the plan left in the
  * cluster. Throws API errors.
  */
-export async function checkReplacementIsNew(
-  stateDirectory: string,
-  cluster: Cluster,
-  plan: Plan,
-): Promise<readonly Verdict[]> {
+async function checkReplacementIsNew({ stateDirectory, cluster }: RunConsole, plan: Plan): Promise<readonly Verdict[]> {
   const [newNode, oldNode] = plan.nodes;
-  if (plan.options.kind !== 'replace-node' || newNode === undefined || oldNode === undefined) return [];
+  if (newNode === undefined || oldNode === undefined) return [];
   if (newNode.standing === 'to-do' || oldNode.standing === 'done') return [];
   const runs = runsOf(stateDirectory, plan.cluster, plan.members).filter((run) => isSameReplacement(run.plan, plan));
   const unfinished = runs.slice(runs.findLastIndex(isDone) + 1);

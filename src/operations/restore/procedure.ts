@@ -1,7 +1,6 @@
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { objectText } from '../../cluster/definitions/differences.js';
 import type { Member } from '../../cluster/runs/member.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError, DataError, FileError, UsageError } from '../../errors.js';
 import { type BackedUpNode, type Manifest, readManifest } from '../../runs/backup-files/backup-directory.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
@@ -12,6 +11,7 @@ import { applyOverrides } from '../../runs/preflight/preflight.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
+import type { RestoreOptions, RestorePlan } from './options.js';
 import { readChangedFiles, readRestoreFacts, restoreTurn } from './steps.js';
 import {
   backupVerdicts,
@@ -28,7 +28,7 @@ import {
 } from './survey.js';
 
 /** Restores definitions and configuration files into a running cluster. Stops no node. */
-export const restore: Procedure = {
+export const restore: Procedure<RestorePlan> = {
   plan: async (cluster, { members }, options) => {
     const { backupDir = '', restores = [] } = options;
     const manifest = await readManifest(backupDir);
@@ -69,12 +69,15 @@ export const restore: Procedure = {
       verdicts: applyOverrides(verdicts, options),
     };
   },
-  before: saveInitialDefinitions,
+  // The directory in the options is the backup that is restored, which must not change.
+  before: (engine) => saveInitialDefinitions(engine, {}),
   takeTurn: turnRunner(restoreTurn),
   after: async (engine) => {
     await runClusterState(engine, 'verify', () => verifyRestored(engine));
     await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
   },
+  // A restore starts no jobs, and one of definitions needs no login to the machine.
+  releaseNode: async () => {},
   nodeStatus: async ({ node, done }) => ({ name: node.name, standing: done ? 'done' : node.standing }),
   // No rollback: the changes stay, and the previous state is saved on this machine.
   planRollback: async () => ({ words: undefined, go: async () => {} }),
@@ -94,7 +97,7 @@ export const restore: Procedure = {
 };
 
 /** Members whose files are restored. Throws UsageError for a name that the backup or the cluster does not have. */
-function selectMembers(members: readonly Member[], { nodes }: Manifest, options: RunOptions): readonly Member[] {
+function selectMembers(members: readonly Member[], { nodes }: Manifest, options: RestoreOptions): readonly Member[] {
   if (options.restores?.includes('configuration') !== true) return [];
   const backedUp = nodes.map(({ name }) => name);
   const unknownNode = options.nodes?.find(
@@ -132,7 +135,7 @@ const addedFilesWarning = (node: string, files: readonly string[]): Verdict => (
   message: `files not in the backup are kept and apply at the next start: ${files.join(', ')}`,
 });
 
-const withNodes = (options: RunOptions, selected: readonly Member[]): RunOptions =>
+const withNodes = (options: RestoreOptions, selected: readonly Member[]): RestoreOptions =>
   options.restores?.includes('configuration') === true
     ? { ...options, nodes: selected.map(({ name }) => name) }
     : options;
@@ -143,7 +146,7 @@ const nodePlan = (name: string, isToDo: boolean, { nodes }: Manifest): NodePlan 
 });
 
 /** Verifies all nodes again, to catch changes that the server accepted but silently ignored. */
-async function verifyRestored(engine: Engine): Promise<void> {
+async function verifyRestored(engine: Engine<RestorePlan>): Promise<void> {
   for (const node of engine.plan.nodes) {
     const member = engine.members.find(({ name }) => name === node.name);
     if (member === undefined) continue;

@@ -11,9 +11,11 @@ import type { RunConsole } from '../../runs/engine/engine.js';
 import { MachineLock } from '../../runs/lock/machine-lock.js';
 import { planJson, planText } from '../../runs/progress/plan-text.js';
 import { exitCodeOf, type RunEvent, type RunEventBody } from '../../runs/records/event.js';
-import { isDataRestore, Journal, newRunId, runsOf } from '../../runs/records/journal.js';
+import { Journal, newRunId, runsOf } from '../../runs/records/journal.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { type DataNode, surveyData } from './data-survey.js';
+import { isDataRestore } from './options.js';
+import { restoreSpec } from './spec.js';
 
 /**
  * Restores the data of every node in the backup. All brokers must be down, so that old data never meets the newer data
@@ -34,7 +36,7 @@ export async function restoreData(
     const { nodes, verdicts } = await surveyData(cluster, manifest, options);
     const plan = buildPlan(console, manifest, options, nodes);
     if (json && only) console.printJson(planJson(plan, verdicts));
-    else console.print(`${planText(plan, verdicts)}\n`);
+    else console.print(`${planText(restoreSpec, plan, verdicts)}\n`);
     if (verdicts.some(({ level }) => level === 'blocker')) {
       if (!only && json) console.printJson(planJson(plan, verdicts));
       return 69;

@@ -2,13 +2,13 @@ import { existsSync } from 'node:fs';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { importWithoutGrants } from '../../cluster/definitions/import.js';
-import type { RestorePart } from '../../cluster/runs/run-options.js';
 import { readingFile, writingFile } from '../../file-error.js';
 import { type BackedUpNode, readManifest } from '../../runs/backup-files/backup-directory.js';
 import { archiveFiles, listConfigurationFiles, restoreFiles } from '../../runs/backup-files/configuration.js';
 import { rethrowAsDamagedCopy, verifyConfigurationArchive } from '../../runs/backup-files/verify.js';
 import { Paused } from '../../runs/engine/engine.js';
 import { type NodeContext, nodeConditions, type Step, type Turn } from '../../runs/engine/node-turn.js';
+import type { RestorePart, RestorePlan } from './options.js';
 import { findChangedFiles, isImported, previewRestoreImport, readBackupDefinitions } from './survey.js';
 
 export interface RestoreFacts {
@@ -47,7 +47,7 @@ export async function readChangedFiles(context: NodeContext): Promise<readonly s
   return node === undefined ? [] : findChangedFiles(context.member, node);
 }
 
-const restores = ({ engine }: NodeContext, part: RestorePart): boolean =>
+const restores = ({ engine }: NodeContext<RestorePlan>, part: RestorePart): boolean =>
   engine.plan.options.restores?.includes(part) === true;
 
 const isImporter = (context: NodeContext): boolean =>

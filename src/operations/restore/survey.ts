@@ -29,18 +29,18 @@ import { fitsLogin } from '../../cluster/password-hash.js';
 import { runParameters } from '../../cluster/runs/lock-record.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { hasMigration, withoutMigration } from '../../cluster/runs/migration-objects.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
 import type { BackedUpNode, Manifest } from '../../runs/backup-files/backup-directory.js';
 import { listConfigurationFiles } from '../../runs/backup-files/configuration.js';
 import { verifyBackupParts } from '../../runs/backup-files/verify.js';
+import type { RestoreOptions } from './options.js';
 
 /** Checks that the backup is intact and matches the target nodes. */
 export async function backupVerdicts(
   manifest: Manifest,
   members: readonly Member[],
   selected: readonly Member[],
-  { backupDir = '', restores = [] }: RunOptions,
+  { backupDir = '', restores = [] }: RestoreOptions,
 ): Promise<readonly Verdict[]> {
   const { nodes, definitions } = manifest;
   const used = nodes.filter(({ name }) => selected.some((member) => member.name === name));

@@ -1,12 +1,37 @@
 import { basename, resolve } from 'node:path';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { Hook, RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import type { Plan } from '../../runs/records/plan.js';
+
+export interface RestartFlags extends OperationFlags {
+  readonly 'hook-stopped'?: readonly string[] | undefined;
+  readonly reboot?: boolean;
+  readonly 'if-needed'?: boolean;
+  readonly put?: string | undefined;
+}
+
+export interface RestartOptions extends RunOptions {
+  /** Runs as root on each node's machine while its broker is down. */
+  readonly hookStopped?: Hook;
+  /** Reboot each node's machine while its broker is down. */
+  readonly reboot?: boolean;
+  /** Skip the nodes on which nothing has changed since the broker started. */
+  readonly ifNeeded?: boolean;
+  /** The absolute path of a local file of settings. Its content is never stored with a run. */
+  readonly put?: string;
+}
+
+export interface RestartPlan extends Plan {
+  readonly options: RestartOptions;
+  /** With --put: the inode and time of the local file. A hash would let a reader of the plan guess its passwords. */
+  readonly putStamp?: string;
+}
 
 /** Builds the options of `rolling-restart`. Throws UsageError for invalid combinations. */
-export function restartOptionsOf(flags: OperationFlags): RunOptions {
+export function restartOptionsOf(flags: RestartFlags): RestartOptions {
   const { 'hook-stopped': argv, reboot, 'if-needed': ifNeeded, put } = flags;
-  const { trial: _, ...options } = runOptionsOf('restart', flags);
+  const options = runOptionsOf('restart', flags);
   const needsMachine = (['hook-stopped', 'reboot', 'if-needed', 'put'] as const).find((name) => flags[name]);
   if (options.commands !== undefined && needsMachine !== undefined) {
     throw new UsageError(`--${needsMachine} cannot be used with custom stop and start commands`, {
@@ -35,3 +60,7 @@ function checkFileName(file: string): void {
     hint: "The file's name decides its place on the nodes. NAME.conf goes to conf.d, and may have letters, digits and . _ + -",
   });
 }
+
+/** True if a restart changes each machine while its broker is down. */
+export const changesMachines = ({ hookStopped, put, reboot }: RestartOptions): boolean =>
+  hookStopped !== undefined || put !== undefined || reboot === true;

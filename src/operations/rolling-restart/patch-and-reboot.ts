@@ -10,17 +10,18 @@ import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
 import { changesText, packageChanges } from '../../runs/progress/words.js';
 import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
-import { readRecord, recordArgv, runOnRecord } from './restart-record.js';
 import { erlangIn } from '../../ssh/packages/erlang-packages.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { script } from '../../ssh/script.js';
+import type { RestartPlan } from './options.js';
 import { type RestartFacts, stoppedUnit } from './restart-facts.js';
+import { readRecord, recordArgv, runOnRecord } from './restart-record.js';
 
 /** Runs the operator's hook as a job while nothing can start the broker, and then checks the packages. */
 export const hookStopped: Step<RestartFacts> = {
   state: 'hook-stopped',
   isDone: (facts) => hasReachedPhase(facts, 'starting'),
-  perform: async (context) => {
+  perform: async (context: NodeContext<RestartPlan>) => {
     const { engine, member } = context;
     if ((await readRecord(engine, member)).left.includes('hook-stopped')) {
       const { cluster, options } = engine.plan;

@@ -3,13 +3,14 @@ import { groupByMessage } from '../../checks/finding.js';
 import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import { type MemberSurvey, pendingMembers, type Survey } from '../../checks/survey/survey.js';
 import { settingsOf } from '../../checks/tables/config-settings.js';
-import { changesMachines, type RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { makePlan, rollingChecks } from '../../runs/preflight/preflight.js';
 import type { NodePlan } from '../../runs/records/plan.js';
-import { readSettingsFile } from './settings-file.js';
+import { changesMachines, type RestartOptions, type RestartPlan } from './options.js';
 import { rebootCheck } from './reboot-check.js';
 import { restartReasons } from './restart-reasons.js';
+import { readSettingsFile } from './settings-file.js';
 import { planSettings, type SettingsPlan } from './settings-plan.js';
 
 /** What a restart would mean for one node. */
@@ -20,7 +21,7 @@ interface Outlook {
 }
 
 /** Plans `rolling-restart`. Throws the errors of `makePlan` and `readSettingsFile`. */
-export const planRestart: Procedure['plan'] = async (cluster, { members }, requested) => {
+export const planRestart: Procedure<RestartPlan>['plan'] = async (cluster, { members }, requested) => {
   const file = requested.put === undefined ? undefined : readSettingsFile(requested.put);
   const outlooks = new Map<string, Promise<Outlook>>();
   const outlookOf = (surveyed: MemberSurvey): Promise<Outlook> => {
@@ -68,7 +69,11 @@ export const planRestart: Procedure['plan'] = async (cluster, { members }, reque
   };
 };
 
-async function lookAhead(surveyed: MemberSurvey, options: RunOptions, content: string | undefined): Promise<Outlook> {
+async function lookAhead(
+  surveyed: MemberSurvey,
+  options: RestartOptions,
+  content: string | undefined,
+): Promise<Outlook> {
   const [settings, changes] = await Promise.all([
     content === undefined ? undefined : planSettings(surveyed, basename(options.put ?? ''), content),
     options.ifNeeded ? restartReasons(surveyed, options) : undefined,

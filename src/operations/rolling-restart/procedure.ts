@@ -1,6 +1,5 @@
 import { commandToType } from '../../advice.js';
 import { memberNamed } from '../../cluster/runs/member.js';
-import { changesMachines, type RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
 import { nodeConditions, type Step, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
@@ -9,19 +8,23 @@ import type { NodeStatus } from '../../runs/progress/status-text.js';
 import { awaitCatchup, awaitRejoin, soak } from '../../runs/rolling/health-gates.js';
 import { endStoppedTurn, halfWayFirst, rolling, rollingStatus, rollingTurn } from '../../runs/rolling/procedure.js';
 import { awaitBoot, start } from '../../runs/rolling/stop-and-start.js';
+import { clearJobs } from '../../runs/steps/after-nodes.js';
 import { forEachLimited } from '../../runs/steps/before-nodes.js';
-import { prepareMachine, readRecord, runOnRecord } from './restart-record.js';
+import { changesMachines, type RestartOptions, type RestartPlan } from './options.js';
 import { hookStopped, reboot } from './patch-and-reboot.js';
 import { planRestart } from './plan.js';
 import { keepScript, orPutBack, orPutBackAtAlarm, putSettings, SettingsFailed, watchAlarms } from './put-settings.js';
 import { localBootId } from './reboot-check.js';
 import { awaitRestartFacts, inspectRestart, type RestartFacts } from './restart-facts.js';
+import { endRecord, prepareMachine, readRecord, runOnRecord } from './restart-record.js';
 import { planRestartRollback, restartStateAfterAbort } from './rollback.js';
+import { tryRestart } from './trial.js';
 
 /** `rolling-restart`. Without work on the machines, it is the procedure `rolling`. */
-export const rollingRestart: Procedure = {
+export const rollingRestart: Procedure<RestartPlan> = {
   ...rolling,
   plan: planRestart,
+  tryPlan: tryRestart,
   inOrder: (engine, progress) => halfWayFirst(engine, progress, hasWork(engine) ? inspectRestart : undefined),
   before: async (engine) => {
     await rolling.before(engine);
@@ -31,6 +34,10 @@ export const rollingRestart: Procedure = {
     const { options } = engine.plan;
     await (hasWork(engine) ? turnRunner(turnWithWork(options)) : rolling.takeTurn)(engine, member, ...rest);
     if (options.put !== undefined) await runOnRecord(engine.run, member, 'cannot record its progress', [keepScript]);
+  },
+  releaseNode: async (engine, member, node) => {
+    if (hasWork(engine)) await endRecord(engine, member);
+    await clearJobs(engine, member, node);
   },
   nodeStatus: restartStatus,
   planRollback: (engine, node) => (hasWork(engine) ? planRestartRollback : rolling.planRollback)(engine, node),
@@ -49,7 +56,7 @@ const prepareMachines = (engine: Engine): Promise<void> =>
   );
 
 /** The turn of a restart, with the work on the machine before `start`. The reboot comes last, because it starts the broker. */
-function turnWithWork(options: RunOptions): Turn<RestartFacts> {
+function turnWithWork(options: RestartOptions): Turn<RestartFacts> {
   const work = [
     ...(options.hookStopped === undefined ? [] : [hookStopped]),
     ...(options.put === undefined ? [] : [putSettings]),

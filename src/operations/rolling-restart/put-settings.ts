@@ -16,11 +16,11 @@ import { ifUnreachable } from '../../runs/nodes/unreachable.js';
 import { awaitCatchup, awaitRejoin } from '../../runs/rolling/health-gates.js';
 import { hookAfter } from '../../runs/rolling/procedure.js';
 import { awaitBoot, CameBackEmpty, proveDown, start } from '../../runs/rolling/stop-and-start.js';
-import { readRecord, runOnRecord } from './restart-record.js';
 import { parseSections } from '../../runs/trial/broker-setup.js';
 import { strictHider } from '../../runs/trial/config-files.js';
 import { script } from '../../ssh/script.js';
 import { type RestartFacts, stoppedUnit } from './restart-facts.js';
+import { readRecord, runOnRecord } from './restart-record.js';
 
 /** Saves the node's previous file and writes the new one, while the broker is down. */
 export const putSettings: Step<RestartFacts> = {

@@ -4,9 +4,10 @@ import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/
 import { type MemberSurvey, pendingMembers } from '../../checks/survey/survey.js';
 import { CheckFailed } from '../../errors.js';
 import type { Host } from '../../ssh/host.js';
+import type { RestartOptions } from './options.js';
 
 /** Checks that a reboot takes down only its own node: no other broker, not rabbitctl, and not its way to another node. */
-export const rebootCheck: Check = async (survey, options) => {
+export const rebootCheck: Check = async (survey, options: RestartOptions) => {
   if (!options.reboot) return [];
   // `reach` reports the other members.
   const reached = survey.members.filter(({ probe }) => probe !== undefined);

@@ -7,14 +7,15 @@ import { type NodeContext, nodeContext } from '../../runs/engine/node-turn.js';
 import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
 import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
-import { prepareMachine, type RestartRecord, readRecord } from './restart-record.js';
 import { brokerUnit } from '../../ssh/broker-service.js';
+import type { RestartPlan } from './options.js';
+import { prepareMachine, type RestartRecord, readRecord } from './restart-record.js';
 
 /** The progress of a node in a restart that changes its machine. */
 export interface RestartFacts extends NodeFacts, RestartRecord {}
 
 /** Inspects a node once. A new process counts only if the machine has had all its work. Throws like `inspectNode`. */
-export async function inspectRestart(context: NodeContext): Promise<RestartFacts> {
+export async function inspectRestart(context: NodeContext<RestartPlan>): Promise<RestartFacts> {
   const record = await readRecord(context.engine, context.member);
   const facts = await inspectNode(context);
   return { ...facts, ...record, phase: phaseWith(record, facts, context.engine.plan.options.reboot === true) };
@@ -29,7 +30,7 @@ function phaseWith({ left }: RestartRecord, { phase, drained }: NodeFacts, reboo
 }
 
 /** Inspects a node at the start of its turn. Waits for a machine that reboots, and for a boot that the turn must undo. */
-export async function awaitRestartFacts(context: NodeContext): Promise<RestartFacts> {
+export async function awaitRestartFacts(context: NodeContext<RestartPlan>): Promise<RestartFacts> {
   const { engine, member, plan } = context;
   const facts = await inspectRestart(context).catch(async (error: unknown) => {
     if (!(error instanceof CliError) || !engine.plan.options.reboot || (await isSeenRunning(context))) throw error;

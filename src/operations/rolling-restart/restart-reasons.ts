@@ -1,13 +1,13 @@
 import { posix } from 'node:path';
 import { joinNames } from '../../checks/finding.js';
 import type { MemberSurvey } from '../../checks/survey/survey.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
+import type { RestartOptions } from './options.js';
 
 /** Lists what has changed on a node since its broker started. A node that cannot be inspected has that as its reason. */
-export async function restartReasons(surveyed: MemberSurvey, { reboot }: RunOptions): Promise<readonly string[]> {
+export async function restartReasons(surveyed: MemberSurvey, { reboot }: RestartOptions): Promise<readonly string[]> {
   const { member, name, installed } = surveyed;
   const unknown = (why: string) => [`not checked: ${why}`];
   if (installed === undefined) return unknown('its packages are unknown');

@@ -1,14 +1,15 @@
 // What a restart has done on a machine. The record is on that machine's disk, because a reboot erases the job units.
+
 import type { Member } from '../../cluster/runs/member.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
+import type { Engine } from '../../runs/engine/engine.js';
+import { jobName } from '../../runs/engine/job.js';
+import type { NodePlan } from '../../runs/records/plan.js';
 import type { ExecOptions } from '../../ssh/host.js';
 import { retryFunction } from '../../ssh/packages/apt-scripts.js';
 import { script } from '../../ssh/script.js';
 import { runAsRoot } from '../../ssh/sudo.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import { jobName } from '../../runs/engine/job.js';
-import type { NodePlan } from '../../runs/records/plan.js';
+import type { RestartOptions, RestartPlan } from './options.js';
 import { readSettingsFile } from './settings-file.js';
 
 /** The states that change a machine while its broker is down, in order. */
@@ -42,7 +43,7 @@ export async function readRecord({ run, plan }: ThisRun, member: Member): Promis
   };
 }
 
-const workOf = ({ hookStopped, put, reboot }: RunOptions): readonly MachineWork[] => [
+const workOf = ({ hookStopped, put, reboot }: RestartOptions): readonly MachineWork[] => [
   ...(hookStopped === undefined ? [] : (['hook-stopped'] as const)),
   ...(put === undefined ? [] : (['put-settings'] as const)),
   ...(reboot ? (['reboot'] as const) : []),
@@ -52,7 +53,12 @@ const workOf = ({ hookStopped, put, reboot }: RunOptions): readonly MachineWork[
  * Holds the packages for a hook, and copies the file of settings to a place that only root can read. From then on the
  * run needs no local file. Throws the errors of `readSettingsFile` and `runOnRecord`.
  */
-export async function prepareMachine(engine: Engine, member: Member, node: NodePlan, seconds: number): Promise<void> {
+export async function prepareMachine(
+  engine: Engine<RestartPlan>,
+  member: Member,
+  node: NodePlan,
+  seconds: number,
+): Promise<void> {
   const { isPrepared, left } = await readRecord(engine, member);
   if (isPrepared || left.length === 0) return;
   const { put, hookStopped } = engine.plan.options;

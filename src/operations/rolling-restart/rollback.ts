@@ -9,16 +9,17 @@ import type { NodePlan } from '../../runs/records/plan.js';
 import { awaitRejoin } from '../../runs/rolling/health-gates.js';
 import { contextOf, enterState, planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
 import { awaitBoot, start } from '../../runs/rolling/stop-and-start.js';
-import { readRecord } from './restart-record.js';
+import type { RestartPlan } from './options.js';
 import { checkPackages } from './patch-and-reboot.js';
 import { checkNoAlarm, putBack, settingsHider } from './put-settings.js';
 import { awaitBootAttempt, inspectRestart, type RestartFacts } from './restart-facts.js';
+import { readRecord } from './restart-record.js';
 
 /**
  * Plans `abort` for a node whose machine the run changes. A node that is down or fails with the new settings gets the
  * previous ones back, and is started. What the hook did stays.
  */
-export async function planRestartRollback(engine: Engine, node: NodePlan): Promise<Rollback> {
+export async function planRestartRollback(engine: Engine<RestartPlan>, node: NodePlan): Promise<Rollback> {
   if (memberNamed(engine, node.name) === undefined) return planRollingRollback(engine, node);
   const context = contextOf(engine, node, 'gate');
   await awaitJobs(context);

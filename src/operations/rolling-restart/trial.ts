@@ -1,23 +1,33 @@
 import { errorWithHint } from '../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
-import type { Member } from '../../cluster/runs/member.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { CliError } from '../../errors.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import { readSettingsFile } from './settings-file.js';
+import type { Engine, RunConsole } from '../../runs/engine/engine.js';
+import { nothingToDo, type Plan } from '../../runs/records/plan.js';
 import { strictHider } from '../../runs/trial/config-files.js';
 import { notTried, toTrialVerdicts } from '../../runs/trial/judge.js';
 import { explainInterruption, runTrial, type TrialRequest } from '../../runs/trial/run-trial.js';
+import type { RestartPlan } from './options.js';
+import { readSettingsFile } from './settings-file.js';
 
-export const triesWhilePlanning = ({ kind, trial }: RunOptions): boolean => kind === 'restart' && trial === true;
+/** A restart needs no download, so its trial is part of the plan. */
+export async function tryRestart(
+  { print, signal }: RunConsole,
+  { members }: RunNodes,
+  plan: Plan,
+): Promise<readonly Verdict[]> {
+  if (nothingToDo(plan) || plan.options.trial !== true) return [];
+  print('Trying the settings in isolation on each node ...\n\n');
+  return restartTrialVerdicts({ plan, members, signal }, (node, line) => print(`${node}: ${line}\n`));
+}
 
 /**
  * Boots the installed version on all nodes that get a turn, in parallel: with the settings on disk, and the file of
  * `--put`. Throws if it is interrupted, and the errors of `readSettingsFile`.
  */
-export async function restartTrialVerdicts(
-  { plan, members, signal }: Pick<Engine, 'members' | 'plan' | 'signal'>,
+async function restartTrialVerdicts(
+  { plan, members, signal }: Pick<Engine<RestartPlan>, 'members' | 'plan' | 'signal'>,
   note: (node: string, line: string) => void,
 ): Promise<readonly Verdict[]> {
   const { put, timeouts } = plan.options;

@@ -3,6 +3,7 @@ import { listFeatureFlags } from '../../api/feature-flags.js';
 import { checkUpgradePath } from '../../checks/tables/upgrade-path.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { CliError, UsageError } from '../../errors.js';
+import type { OperationInput } from '../../runs/runner/dispatch.js';
 import { aptPackages } from '../../ssh/packages/apt.js';
 import { availableVersions } from '../../ssh/packages/available-versions.js';
 import { dnfPackages } from '../../ssh/packages/dnf.js';
@@ -12,7 +13,7 @@ import {
   isRelease,
   rabbitVersion,
 } from '../../ssh/packages/package-manager.js';
-import type { OperationInput } from '../../runs/runner/dispatch.js';
+import type { UpgradeFlags } from './options.js';
 
 /** The package versions of one node. */
 export interface NodeVersions {
@@ -27,7 +28,7 @@ export interface NodeVersions {
  * Lists the versions in each node's repositories, and offers the supported next step on a terminal. Throws UsageError
  * with the list unless the user accepts. --yes never chooses a version.
  */
-export async function chooseTarget(input: OperationInput): Promise<string> {
+export async function chooseTarget(input: OperationInput & { readonly flags: UpgradeFlags }): Promise<string> {
   const { lines, next } = await surveyVersions(input.cluster).catch((error: unknown) => {
     if (!(error instanceof CliError)) throw error;
     return { lines: [`The available versions could not be listed: ${error.message}`], next: undefined };

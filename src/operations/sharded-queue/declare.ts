@@ -9,14 +9,13 @@ import { asRecord } from '../../api/shapes.js';
 import { deleteExchange, sameArguments } from '../../api/topology.js';
 import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
-import type { ShardingOptions } from '../../cluster/runs/run-options.js';
 import { hashExchangeType, parseShardName, shardName } from '../../cluster/shards.js';
 import { Defect } from '../../errors.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import type { Abort, ClusterProcedure } from '../../runs/engine/procedure.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
-import type { ShardLayout } from '../../runs/records/plan.js';
+import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.js';
 import {
   awaitEmptyShards,
   createBindings,
@@ -41,7 +40,7 @@ const steps = [
 ] as const;
 
 /** Creates the missing parts of a sharded queue. */
-export const declareShardedQueue: ClusterProcedure = {
+export const declareShardedQueue: ClusterProcedure<ShardingPlan> = {
   async plan({ api, name: cluster }, runNodes, options) {
     const wanted = options.sharding;
     if (wanted === undefined) throw new Defect('the options name no sharded queue');

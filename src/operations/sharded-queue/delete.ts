@@ -6,13 +6,12 @@ import { type Binding, deleteExchange } from '../../api/topology.js';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { countMessages } from '../../cluster/message-counts.js';
-import type { ShardingOptions } from '../../cluster/runs/run-options.js';
 import { hashExchangeType } from '../../cluster/shards.js';
 import { CheckFailed, Defect, TimedOut } from '../../errors.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import type { ClusterProcedure } from '../../runs/engine/procedure.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import type { ShardLayout } from '../../runs/records/plan.js';
+import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.js';
 import {
   awaitEmptyShards,
   contentOf,
@@ -37,7 +36,7 @@ const steps = [
 ] as const;
 
 /** Deletes a sharded queue once its consumers have emptied it. */
-export const deleteShardedQueue: ClusterProcedure = {
+export const deleteShardedQueue: ClusterProcedure<ShardingPlan> = {
   async plan(target, { members }, options) {
     const { api, name: cluster } = target;
     const wanted = options.sharding;

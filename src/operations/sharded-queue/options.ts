@@ -1,13 +1,57 @@
 import { commandToType } from '../../advice.js';
 import { type JsonCommandArgument, parseObjectArgument, printJson } from '../../api/json.js';
-import type { ShardingKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
-import { parseNamedAction } from '../../runs/options/named-action.js';
-import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import type { Plan } from '../../runs/records/plan.js';
+
+export interface ShardingRunOptions extends RunOptions {
+  readonly sharding?: ShardingOptions;
+}
+
+export interface ShardingPlan extends Plan {
+  readonly options: ShardingRunOptions;
+  readonly sharded?: ShardLayout;
+}
+
+/** The command line of a run on a sharded queue. */
+export interface ShardingOptions {
+  readonly vhost: string;
+  readonly name: string;
+  /** --if-exists or --if-not-exists. */
+  readonly conditional: boolean;
+  /** The remaining fields are for a declaration. */
+  readonly shards?: number;
+  /** JSON text, which keeps the types of numbers in the journal. */
+  readonly queueArguments?: string;
+  readonly exchangeArguments?: string;
+}
+
+/** The objects that a run creates or deletes. A deletion stores them, so that `abort` can create them again. */
+export interface ShardLayout {
+  readonly vhost: string;
+  readonly name: string;
+  /** An `ExchangeDefinition` as JSON text; absent if the run leaves the exchange as it is. */
+  readonly exchange?: string;
+  readonly shards: readonly Shard[];
+  readonly bindings: readonly ShardBinding[];
+}
+
+export interface Shard {
+  readonly name: string;
+  readonly node: string;
+  /** A `QueueDefinition` as JSON text. */
+  readonly definition: string;
+}
+
+export interface ShardBinding {
+  readonly shard: string;
+  /** The routing key, which is the shard's share of the hash ring. */
+  readonly weight: string;
+}
 
 /** Each of the two commands has a subset. */
-interface ShardingFlags extends Pick<OperationFlags, 'state-timeout'> {
+export interface ShardingFlags extends OperationFlags {
   readonly vhost: string;
   readonly shards?: number | undefined;
   readonly 'queue-type'?: string;
@@ -16,32 +60,25 @@ interface ShardingFlags extends Pick<OperationFlags, 'state-timeout'> {
   readonly 'hash-property'?: string | undefined;
   readonly 'if-exists'?: boolean;
   readonly 'if-not-exists'?: boolean;
-  readonly 'allow-message-loss'?: boolean;
 }
 
-/** Parses `NAME`, `plan NAME`, `status`, `history RUN` … Both this and the returned `options` throw UsageError. */
-export function parseShardingInput(kind: ShardingKind, words: readonly string[], flags: ShardingFlags) {
-  const { action, name, run } = parseNamedAction(words);
-  const options = (): RunOptions => {
-    if (!name)
-      throw new UsageError('missing name of the sharded queue', {
-        hint: 'Give NAME or plan NAME. For a run in progress: status, resume, abort',
-      });
-    const common = {
-      ...defaultOperationFlags,
-      'state-timeout': flags['state-timeout'],
-      'allow-message-loss': flags['allow-message-loss'],
-    };
-    const conditional = flags['if-exists'] === true || flags['if-not-exists'] === true;
-    const sharding = {
-      vhost: flags.vhost,
-      name,
-      conditional,
-      ...(kind === 'declare-sharded-queue' && declaration(name, flags)),
-    };
-    return { ...runOptionsOf(kind, common), sharding };
-  };
-  return { action, name, run, options };
+/** Throws UsageError. */
+export function declarationOptionsOf(flags: ShardingFlags, [name = '']: readonly string[]): ShardingRunOptions {
+  const sharding = { ...selection(name, flags), ...declaration(name, flags) };
+  return { ...runOptionsOf('declare-sharded-queue', flags), sharding };
+}
+
+/** Throws UsageError. */
+export function deletionOptionsOf(flags: ShardingFlags, [name = '']: readonly string[]): ShardingRunOptions {
+  return { ...runOptionsOf('delete-sharded-queue', flags), sharding: selection(name, flags) };
+}
+
+function selection(name: string, flags: ShardingFlags): ShardingOptions {
+  if (name === '')
+    throw new UsageError('missing name of the sharded queue', {
+      hint: 'Give NAME or plan NAME. For a run in progress: status, resume, abort',
+    });
+  return { vhost: flags.vhost, name, conditional: flags['if-exists'] === true || flags['if-not-exists'] === true };
 }
 
 function declaration(name: string, flags: ShardingFlags) {

@@ -25,7 +25,7 @@ import { collectItems } from '../../items.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import type { ClusterProcedure } from '../../runs/engine/procedure.js';
 import { waitUntil } from '../../runs/engine/wait-until.js';
-import type { Plan, ShardLayout } from '../../runs/records/plan.js';
+import type { ShardingPlan, ShardLayout } from './options.js';
 
 // Reads and changes the objects of a sharded queue. Each change looks at the cluster first, so it can be repeated.
 
@@ -117,7 +117,7 @@ export async function nodesInService(api: ManagementApi): Promise<readonly strin
     .toSorted();
 }
 
-export function layoutOf({ sharded }: Plan): ShardLayout {
+export function layoutOf({ sharded }: ShardingPlan): ShardLayout {
   if (sharded === undefined) throw new Defect('the plan describes no sharded queue');
   return sharded;
 }
@@ -216,7 +216,7 @@ async function hasUncountedMessage(api: ManagementApi, vhost: string, shard: Nam
   return (await getMessages(api, vhost, shard.name, { count: 1, ackmode: 'ack_requeue_true', truncate: 1 })).length > 0;
 }
 
-export const shardingProgress: ClusterProcedure['progress'] = async ({ api }, { sharded }) => {
+export const shardingProgress: ClusterProcedure<ShardingPlan>['progress'] = async ({ api }, { sharded }) => {
   if (sharded === undefined) return { details: [] };
   const { exchange, shards, bindings } = await readTopology(api, sharded);
   const isBound = ({ name }: Queue) => bindings.some(({ destination }) => destination === name);

@@ -8,8 +8,16 @@ import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';
 import { isRetryableAfterStart, waitUntil } from '../../runs/engine/wait-until.js';
+import type { Plan } from '../../runs/records/plan.js';
 import { runAsKeeper } from '../../ssh/broker-scripts.js';
 import { isDown } from '../../ssh/broker-service.js';
+
+export interface StartPlan extends Plan {
+  /** The nodes wait for each other, so they start in parallel. */
+  readonly together?: boolean;
+  /** After `restore --data`. */
+  readonly restored?: RestoredStart;
+}
 
 /**
  * The start order after `restore --data`; undefined if the usual order applies.
@@ -51,7 +59,7 @@ export const restoredDetails = ({ majority, forced }: RestoredStart): readonly s
  * Does what `force_boot` does, on the node that the plan names. Checks the other nodes again, because the run may be
  * resumed much later. Throws CheckFailed and the errors of `runAsKeeper`.
  */
-export async function allowBootAlone({ member, peers, engine, note }: NodeContext): Promise<void> {
+export async function allowBootAlone({ member, peers, engine, note }: NodeContext<StartPlan>): Promise<void> {
   if (engine.plan.restored?.forced !== member.name) return;
   // A boot in progress may have consumed the file already. A second one would force the next boot.
   if (!isDown(await member.service.probe())) return;
@@ -67,7 +75,7 @@ export async function allowBootAlone({ member, peers, engine, note }: NodeContex
 }
 
 /** Undoes `allowBootAlone`, so that no later boot is forced. Warns on failure. */
-export async function revokeBootAlone(engine: Engine, node: string): Promise<void> {
+export async function revokeBootAlone(engine: Engine<StartPlan>, node: string): Promise<void> {
   const member = memberNamed(engine, node);
   if (member === undefined || engine.plan.restored?.forced !== node) return;
   try {

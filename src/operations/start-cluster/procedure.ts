@@ -15,16 +15,23 @@ import { runJob, stopFailedBroker } from '../../runs/engine/job.js';
 import { type NodeContext, nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { isRetryableAfterStart, waitUntil, withTimeLimit } from '../../runs/engine/wait-until.js';
-import { isRestoredLock } from '../../runs/lock/part-time-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
 import { preflight } from '../../runs/preflight/preflight.js';
-import type { NodePlan, Plan } from '../../runs/records/plan.js';
+import type { NodePlan } from '../../runs/records/plan.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { verify } from '../../runs/steps/verify.js';
 import { launchStartJobs, stopEnd, stopStatus } from '../stop-cluster/rollback.js';
 import { deleteStopRecord } from '../stop-cluster/stop-record.js';
-import { allowBootAlone, awaitElections, restoredDetails, restoredOrder, revokeBootAlone } from './after-restore.js';
+import {
+  allowBootAlone,
+  awaitElections,
+  restoredDetails,
+  restoredOrder,
+  revokeBootAlone,
+  type StartPlan,
+} from './after-restore.js';
+import { isRestoredLock } from './lock.js';
 
 /** A node's progress in start-cluster. It comes from the node tools, because the other nodes may be down. */
 export interface StartFacts {
@@ -42,7 +49,7 @@ const startTurn: Turn<StartFacts> = {
     },
     {
       state: 'await-catchup',
-      applies: ({ engine }) => engine.plan.restored !== undefined,
+      applies: ({ engine }: NodeContext<StartPlan>) => engine.plan.restored !== undefined,
       isDone: () => false,
       perform: awaitElections,
     },
@@ -56,7 +63,7 @@ const startTurn: Turn<StartFacts> = {
 };
 
 /** Starts all stopped nodes: the last to stop first, or all in parallel if they wait for each other. */
-export const startCluster: Procedure = {
+export const startCluster: Procedure<StartPlan> = {
   plan: async (cluster, { members, membersUnknown = false }, options) => {
     const starting = await Promise.all(members.map(surveyStartingNode));
     const order = restoredOrder(starting) ?? startOrder(starting);
@@ -71,7 +78,7 @@ export const startCluster: Procedure = {
     const isAsStopped = starting.every(
       ({ machine }) => machine?.record?.run === record?.run && !hasRestoredData(machine),
     );
-    const plan: Plan = {
+    const plan: StartPlan = {
       ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name), together: order.together },
       ...(membersUnknown && { membersUnknown }),
       ...(record?.baseline !== undefined && isAsStopped && { baseline: record.baseline }),

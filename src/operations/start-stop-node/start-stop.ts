@@ -14,12 +14,12 @@ import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
 import { concernsCluster, explanation, type Incident } from '../../diagnosis/incident.js';
 import { CheckFailed, Interrupted, NotPermitted, TimedOut, Unavailable } from '../../errors.js';
 import type { Result } from '../../format/result.js';
-import { readClusterLock } from '../../runs/lock/read-lock.js';
+import { readLockIfUp } from '../../runs/lock/read-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
 import { openOutsiders } from '../../runs/nodes/open-members.js';
 import { fullName } from '../../runs/nodes/open-run-nodes.js';
 import { reachThroughAnyMember } from '../../runs/nodes/reach-cluster.js';
-import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 import { openRunsOf, stateDirectory } from '../../runs/records/journal.js';
 import { type BrokerProbe, isDown, isKnownDown, uncleanStop, unverifiedMessage } from '../../ssh/broker-service.js';
 
@@ -135,12 +135,12 @@ async function findBroker(
   // A restart needs three commands. Only the given one runs here.
   const unused = { 'start-command': [], 'stop-command': [], 'version-command': [] };
   const commands = command && { ...unused, [`${action}-command`]: command, 'commands-on': where };
-  const options = runOptionsOf('restart-node', { ...defaultOperationFlags, nodes: [name], ...commands });
+  const options = runOptionsOf('restart-node', { nodes: [name], ...commands });
   const [member] = await openOutsiders(cluster, [name], options);
   if (member === undefined) throw new CheckFailed(`${name} was not found`);
   await reachThroughAnyMember(cluster, () => openRunsOf(stateDirectory(env), cluster));
   // A stopped cluster or an unclustered node shows no lock.
-  const held = await readClusterLock(cluster, 'stop-cluster').then(
+  const held = await readLockIfUp(cluster).then(
     (seen) => seen.held,
     (error: unknown) => {
       if (error instanceof Unavailable) return undefined;

@@ -11,12 +11,12 @@ import { OutageLock } from '../../runs/lock/outage-lock.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { backup } from '../../runs/rolling/backup-step.js';
 import { assertNoDowngrade } from '../../runs/rolling/health-gates.js';
-import { install } from '../../runs/rolling/procedure.js';
 import { contextOf } from '../../runs/rolling/rollback.js';
 import { awaitBoot, checkBrokerDown, proveDown, start, unmaskPackageUnit } from '../../runs/rolling/stop-and-start.js';
 import { stageAgain } from '../../runs/steps/before-nodes.js';
 import { hasDataCopy, wantsDataCopy } from '../../runs/steps/data-copy.js';
 import { uncleanStop } from '../../ssh/broker-service.js';
+import { install } from '../rolling-upgrade/install.js';
 import { launchStartJobs } from '../stop-cluster/rollback.js';
 import { deleteStopRecord } from '../stop-cluster/stop-record.js';
 

@@ -12,9 +12,11 @@ import { allAtOnceChecks, makePlan } from '../../runs/preflight/preflight.js';
 import { type NodePlan, nothingToDo } from '../../runs/records/plan.js';
 import { assertNoDowngrade, awaitCatchup, awaitRejoin, problemOf } from '../../runs/rolling/health-gates.js';
 import { hookAfter, hookBefore, rollingStatus } from '../../runs/rolling/procedure.js';
-import { runFinalSteps } from '../../runs/steps/after-nodes.js';
+import { releaseUpgradedNode } from '../../runs/steps/after-nodes.js';
 import { holdPackages, saveInitialDefinitions, stagePackages } from '../../runs/steps/before-nodes.js';
 import { passTrial } from '../../runs/trial/upgrade-trial.js';
+import { leftoverHoldWarnings } from '../rolling-upgrade/leftover-holds.js';
+import { rollingUpgrade } from '../rolling-upgrade/procedure.js';
 import { isRamNode, writeStopRecords } from '../stop-cluster/procedure.js';
 import { admitPublishers, drainQueues } from './drain-queues.js';
 import {
@@ -32,6 +34,7 @@ import { planAllAtOnceRollback } from './rollback.js';
 /** Upgrades with one outage: all nodes stop, get the package and start. A node's turn only checks it afterwards. */
 export const allAtOnce: Procedure = {
   plan: planAllAtOnce,
+  checkEarlierRuns: async ({ stateDirectory }, plan) => leftoverHoldWarnings(stateDirectory, plan),
   before: async (engine) => {
     const isPrepared = outageLockOf(engine).isOnMachines || engine.plan.nodes.every(({ wasUp }) => wasUp);
     if (!isPrepared) await prepareOutage(engine);
@@ -51,7 +54,8 @@ export const allAtOnce: Procedure = {
     touchesIn: 'await-rejoin',
     stopped: async ({ context }) => nodeConditions[context.state],
   }),
-  after: runFinalSteps,
+  after: rollingUpgrade.after,
+  releaseNode: releaseUpgradedNode,
   nodeStatus: rollingStatus,
   planRollback: planAllAtOnceRollback,
   stateAfterAbort: async (engine, node) => {

@@ -15,8 +15,8 @@ import {
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { duration } from '../../format/time-text.js';
-import type { Plan } from '../../runs/records/plan.js';
 import type { MigrationStep, PoliciesStep, WayStep } from '../../runs/records/way.js';
+import type { MigrationRunPlan } from '../migrate-queues/options.js';
 import { parseMigration, readMigrations } from '../migrate-queues/plan/record.js';
 import { planRun } from '../migrate-queues/run-plan.js';
 import { migrationOptions, withVersion } from './part-options.js';
@@ -128,7 +128,10 @@ function lossWarning({ vhost, nonDurable }: MirroringPolicy): readonly Verdict[]
 }
 
 /** The operator has confirmed an outage. One that is twice as long, and a minute longer, needs a new confirmation. */
-export function longerOutage({ vhost, outageSeconds: confirmed = 0 }: MigrationStep, plan: Plan): readonly Verdict[] {
+export function longerOutage(
+  { vhost, outageSeconds: confirmed = 0 }: MigrationStep,
+  plan: MigrationRunPlan,
+): readonly Verdict[] {
   const { predictedSeconds: now = 0 } = parseMigration(plan.task);
   if (now <= Math.max(2 * confirmed, confirmed + 60)) return [];
   const message = `the backlog has grown: the outage would last about ${duration(now)}, and the plan said ${duration(confirmed)}\nLet the backlog shrink, or confirm this migration by itself: ${commandToType('migrate-queues run', [], { vhost })}`;

@@ -1,34 +1,9 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster, NodeVersion } from '../../cluster/cluster.js';
-import type { LockRecord } from '../../cluster/runs/lock-record.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import type { ClusterState } from '../../cluster/runs/state-name.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import type { Abort } from '../../runs/engine/procedure.js';
-import { defaultOperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
-import type { RunResult } from '../../runs/records/event.js';
-import type { Plan } from '../../runs/records/plan.js';
+import { runOptionsOf } from '../../runs/options/operation-flags.js';
 import type { Hop } from '../../runs/records/way.js';
-
-/** What the runner does for the hops and migrations of a way. `whole` is the engine of the way. */
-export interface PartRuns {
-  /** Checks, prints and executes a run without asking. Throws Locked, and the errors of its survey. */
-  startPart(whole: Engine, part: NewPart): Promise<RunResult>;
-  /** Continues the run that has the lock. One that died before it stored its plan ends as `aborted`. */
-  resumePart(whole: Engine, held: LockRecord, cluster: Cluster): Promise<RunResult>;
-  planPartAbort(whole: Engine, held: LockRecord, cluster: Cluster): Promise<Abort>;
-}
-
-export interface NewPart {
-  readonly cluster: Cluster;
-  readonly options: RunOptions;
-  /** The state of the way, and the seconds for which it waits for blockers to pass. */
-  readonly state: ClusterState;
-  readonly timeout: number;
-  /** Compares the plan of the part with what the operator has confirmed. */
-  readonly compare?: (plan: Plan) => readonly Verdict[];
-}
+import type { MigrationRunOptions } from '../migrate-queues/options.js';
 
 /** The options of a hop's run. Only the last hop may leave feature flags off. */
 export function hopOptions(
@@ -43,8 +18,8 @@ export function hopOptions(
 }
 
 /** The options of the run that converts one virtual host. */
-export const migrationOptions = ({ timeouts, overrides }: RunOptions, vhost: string): RunOptions => ({
-  ...runOptionsOf('migrate-queues', defaultOperationFlags),
+export const migrationOptions = ({ timeouts, overrides }: RunOptions, vhost: string): MigrationRunOptions => ({
+  ...runOptionsOf('migrate-queues', {}),
   ...{ timeouts, overrides, migration: { vhost, mirrored: true } },
 });
 

@@ -13,24 +13,20 @@ import { lockedBy } from '../../runs/lock/run-lock.js';
 import type { RunResult } from '../../runs/records/event.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { type PoliciesStep, stepTitle, type WayStep } from '../../runs/records/way.js';
+import { planPartAbort, resumePart, startPart } from '../../runs/runner/part-runs.js';
 import { enableFlags } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
 import { runToolOrThrow } from '../../runs/steps/node-tool.js';
 import { longerOutage, routingBlocker } from './mirrored-queues.js';
-import { hopOptions, migrationOptions, type PartRuns, withVersion } from './part-options.js';
+import { hopOptions, migrationOptions, withVersion } from './part-options.js';
 import { planWay } from './plan.js';
 import { isStepDone, lowestVersion, remainingPolicies, wayProgress } from './progress.js';
 import { readRunningVersions } from './route.js';
 
 /** Upgrades a cluster in several hops. Each hop, and the migration of each virtual host, is a run of its own. */
-export const upgradeVia = (loadRunner: () => Promise<PartRuns>): ClusterProcedure => ({
-  plan: planWay,
-  run: async (engine) => takeSteps(engine, await loadRunner()),
-  progress: wayProgress,
-  planAbort: async (engine) => planAbort(engine, await loadRunner()),
-});
+export const upgradeVia: ClusterProcedure = { plan: planWay, run: takeSteps, progress: wayProgress, planAbort };
 
-async function takeSteps(engine: Engine, runner: PartRuns): Promise<ClosingWords> {
+async function takeSteps(engine: Engine): Promise<ClosingWords> {
   const { steps = [], overrides = [] } = engine.plan.way ?? {};
   let { options } = engine.plan;
   for (const [index, step] of steps.entries()) {
@@ -52,10 +48,8 @@ async function takeSteps(engine: Engine, runner: PartRuns): Promise<ClosingWords
       const partOptions: RunOptions = { ...own, partOf: { run: engine.run, step: number } };
       const cluster = withVersion(engine.cluster);
       const compare = (plan: Plan) => (step.state === 'migrate' ? longerOutage(step, plan) : []);
-      const start = () =>
-        runner.startPart(engine, { cluster, options: partOptions, state: step.state, timeout, compare });
-      const resumed =
-        held?.partOf?.step === number && (await runner.resumePart(engine, held, cluster).catch(asPause(step)));
+      const start = () => startPart(engine, { cluster, options: partOptions, state: step.state, timeout, compare });
+      const resumed = held?.partOf?.step === number && (await resumePart(engine, held, cluster).catch(asPause(step)));
       const result = resumed && resumed.outcome !== 'aborted' ? resumed : await start().catch(asPause(step));
       engine.stopwatch.addWaited(result.waited ?? 0);
       pauseUnlessDone(result, step, title);
@@ -68,7 +62,7 @@ async function takeSteps(engine: Engine, runner: PartRuns): Promise<ClosingWords
 
 /** Returns the lock of this run's open part, if any. Throws Paused if another run has the cluster. */
 async function openPart({ cluster, run }: Engine, step: WayStep): Promise<LockRecord | undefined> {
-  const { held } = await readClusterLock(cluster, 'upgrade');
+  const { held } = await readClusterLock(cluster);
   return held === undefined || held.partOf?.run === run ? held : asPause(step)(lockedBy(held));
 }
 
@@ -129,10 +123,10 @@ async function replacePolicies({ cluster, emit }: Engine, step: PoliciesStep): P
   }
 }
 
-async function planAbort(engine: Engine, runner: PartRuns): Promise<Abort> {
-  const { held } = await readClusterLock(engine.cluster, 'upgrade');
+async function planAbort(engine: Engine): Promise<Abort> {
+  const { held } = await readClusterLock(engine.cluster);
   const isOwn = held?.partOf?.run === engine.run;
-  const part = held && isOwn ? await runner.planPartAbort(engine, held, withVersion(engine.cluster)) : undefined;
+  const part = held && isOwn ? await planPartAbort(engine, held, withVersion(engine.cluster)) : undefined;
   return {
     lines: [...(part?.lines ?? []), 'Steps that are done stay done, and the others are dropped.'],
     go: async () => {

@@ -15,7 +15,7 @@ import { readRunningVersions } from './route.js';
 /** Returns the progress of each step, for `status`. */
 export async function wayProgress(cluster: Cluster, { way }: Plan, run: string): Promise<RunProgress> {
   const steps = way?.steps ?? [];
-  const { held } = await readClusterLock(cluster, 'upgrade');
+  const { held } = await readClusterLock(cluster);
   const current = held?.partOf?.run === run ? held.partOf.step - 1 : undefined;
   const lowest = current === undefined ? await lowestVersion(cluster) : undefined;
   const standingOf = async (step: WayStep, index: number): Promise<NodeProgress | undefined> => {

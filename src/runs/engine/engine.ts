@@ -10,12 +10,14 @@ import type { DisplayStyle, RendererKind, Screen } from '../progress/renderer.js
 import type { RunEventBody } from '../records/event.js';
 import type { Plan } from '../records/plan.js';
 import type { Stopwatch } from './open-engine.js';
+import type { OperationSpec } from './operation-spec.js';
 
 /** The context shared by all steps of a run. */
-export interface Engine extends RunNodes {
+export interface Engine<P extends Plan = Plan> extends RunNodes {
   /** The run's id. */
   readonly run: string;
-  readonly plan: Plan;
+  readonly spec: OperationSpec;
+  readonly plan: P;
   readonly cluster: Cluster;
   readonly clock: Clock;
   readonly signal: AbortSignal;

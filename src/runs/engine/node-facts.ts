@@ -1,6 +1,5 @@
 import { isReplaced } from '../../checks/survey/survey.js';
 import { isDrained } from '../../checks/views.js';
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { type BrokerProbe, isSameInstance } from '../../ssh/broker-service.js';
 import type { JobState } from '../../ssh/launcher.js';
 import { hasTarget, type InstalledPackages, type PackageTarget } from '../../ssh/packages/package-manager.js';
@@ -45,7 +44,7 @@ export async function inspectNode(context: NodeContext): Promise<NodeFacts> {
     job('stop'),
     job('install'),
     job('start'),
-    isUpgrade(engine.plan.options.kind) ? member.packages.installed() : undefined,
+    engine.spec.upgradesPackages ? member.packages.installed() : undefined,
   ]);
   const onTarget = installed === undefined || isOnTarget(installed, plan, install);
   const replaced =

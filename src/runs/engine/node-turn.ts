@@ -3,7 +3,7 @@ import { checkPeers } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
-import type { NodePlan } from '../records/plan.js';
+import type { NodePlan, Plan } from '../records/plan.js';
 import { type Engine, Paused } from './engine.js';
 import type { NodeFacts } from './node-facts.js';
 import type { TakeTurn } from './procedure.js';
@@ -168,8 +168,8 @@ export const nodeConditions: Readonly<Record<NodeState, string>> = {
 export type WaitOptions = Partial<Pick<PollOptions, 'every' | 'times' | 'helps' | 'timeout' | 'report'>>;
 
 /** One node's turn. */
-export interface NodeContext {
-  readonly engine: Engine;
+export interface NodeContext<P extends Plan = Plan> {
+  readonly engine: Engine<P>;
   readonly member: Member;
   readonly plan: NodePlan;
   /** All other members. */

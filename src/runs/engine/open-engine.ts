@@ -2,24 +2,27 @@ import { join } from 'node:path';
 import { type Clock, suspendedMs } from '../../clock.js';
 import { thisOwner } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
-import { mayBeStopped } from '../../cluster/runs/run-kind.js';
 import { CliError, FileError } from '../../errors.js';
 import { hideInReport } from '../../hide-secrets.js';
-import { OutageLock } from '../lock/outage-lock.js';
-import { isRestoredLock, lockOnceInstalled, lockWhileUp } from '../lock/part-time-lock.js';
-import { RunLock } from '../lock/run-lock.js';
 import { openRenderer, type Renderer } from '../progress/renderer.js';
 import type { RunEvent, RunEventBody } from '../records/event.js';
 import { Journal } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
 import type { Engine, RunConsole } from './engine.js';
+import type { OperationSpec } from './operation-spec.js';
 
 /** An engine that writes the run's journal and shows it; `close` when the run has ended. The lock is not taken yet. */
 export interface OpenEngine extends Engine {
   close(): void;
 }
 
-export function openEngine(console: RunConsole, run: string, plan: Plan, { members, outsiders }: RunNodes): OpenEngine {
+export function openEngine(
+  console: RunConsole,
+  spec: OperationSpec,
+  run: string,
+  plan: Plan,
+  { members, outsiders }: RunNodes,
+): OpenEngine {
   const { cluster, signal, person } = console;
   const stopwatch = new Stopwatch(console.clock);
   const clock = stopwatch.watchedClock;
@@ -45,20 +48,11 @@ export function openEngine(console: RunConsole, run: string, plan: Plan, { membe
     ...(partOf !== undefined && { partOf }),
     up: plan.nodes.filter(({ wasUp }) => wasUp).map(({ name }) => name),
   };
-  // Without node turns no node goes down, and one address, such as a load balancer's, is enough.
-  const stopsNodes = plan.nodes.length > 0 || kind === 'upgrade-via';
-  const lockMembers = stopsNodes ? members : members.map(({ name }) => ({ name, node: cluster }));
-  const lock = new RunLock(lockMembers, record, clock);
-  const lockOfKind = (): Engine['lock'] => {
-    if (mayBeStopped(kind))
-      return lockWhileUp(lock, async (held) => kind === 'start-cluster' && (await isRestoredLock(held, members)));
-    if (kind === 'upgrade-all-at-once') return new OutageLock(lock, members, record, clock);
-    return cluster.awaitsInstall ? lockOnceInstalled(lock, cluster) : lock;
-  };
   return {
     ...{ run, plan, cluster, members, outsiders, clock, signal, person, emit },
     stopwatch,
-    lock: lockOfKind(),
+    spec,
+    lock: spec.lock.open({ cluster, members, plan, record, clock }),
     confirm: (question) => withRendererSuspended(display.renderer, () => console.confirm(question)),
     readSecret: (prompt) => withRendererSuspended(display.renderer, () => console.readSecret(prompt)),
     file: (name) => join(journal().directory, name),

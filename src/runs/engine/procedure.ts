@@ -3,65 +3,71 @@ import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { NodeView } from '../../checks/views.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { NodeStatus, RunStatus } from '../progress/status-text.js';
 import type { MovedMessages } from '../records/event.js';
 import type { NodePlan, Plan } from '../records/plan.js';
-import type { Engine } from './engine.js';
+import type { Engine, RunConsole } from './engine.js';
 
 /**
  * The behaviour specific to one kind of run. The engine provides the rest: confirmation, lock, journal, node order,
  * pauses, resume, abort, status and history.
  */
-export interface Procedure {
+export interface Procedure<P extends Plan = Plan> {
   /** Builds the plan and runs the preflight. Changes nothing. Throws UsageError for invalid nodes. */
   readonly plan: (
     cluster: Cluster,
     runNodes: RunNodes,
-    options: RunOptions,
+    options: P['options'],
     signal?: AbortSignal,
-  ) => Promise<PlanResult>;
+  ) => Promise<PlanResult<P>>;
+  /** A trial that is part of every plan, so that its failure leaves no open run. It replaces the trial of a new version. */
+  readonly tryPlan?: (console: RunConsole, runNodes: RunNodes, plan: P) => Promise<readonly Verdict[]>;
+  /** Compares a new plan with the runs that this machine has recorded. */
+  readonly checkEarlierRuns?: (console: RunConsole, plan: P) => Promise<readonly Verdict[]>;
   /** Asks further questions after the run is confirmed. Skipped when non-interactive or with --yes. */
-  readonly choose?: (plan: Plan, confirm: (question: string) => Promise<boolean>) => Promise<Plan>;
+  readonly choose?: (plan: P, confirm: (question: string) => Promise<boolean>) => Promise<P>;
   /** Orders the nodes of a resumed run and updates `progress`. Defaults to the planned order. */
-  readonly inOrder?: (engine: Engine, progress: Map<string, NodeProgress>) => Promise<readonly NodePlan[]>;
+  readonly inOrder?: (engine: Engine<P>, progress: Map<string, NodeProgress>) => Promise<readonly NodePlan[]>;
   /** Once, before the first node. */
-  readonly before: (engine: Engine) => Promise<void>;
+  readonly before: (engine: Engine<P>) => Promise<void>;
   /** Runs after `before`, for work that changes all nodes together. Updates `progress`. */
-  readonly allNodes?: (engine: Engine, progress: Map<string, NodeProgress>) => Promise<void>;
+  readonly allNodes?: (engine: Engine<P>, progress: Map<string, NodeProgress>) => Promise<void>;
   /** Takes a node from its current state to done, reporting progress through `mark`. */
-  readonly takeTurn: TakeTurn;
+  readonly takeTurn: TakeTurn<P>;
   /** Runs once after all nodes are done: verifies the result and releases the lock. */
-  readonly after: (engine: Engine) => Promise<void>;
+  readonly after: (engine: Engine<P>) => Promise<void>;
+  /** Removes what a finished or aborted run has left on a node's machine. Default: `clearJobs`. */
+  readonly releaseNode?: (engine: Engine<P>, member: Member, node: NodePlan) => Promise<void>;
   /** Returns a node's status in an active or paused run. */
   readonly nodeStatus: (input: NodeStatusInput) => Promise<NodeStatus>;
   /**
    * Plans a node's rollback for `abort`. Throws Paused while work is in progress on the node, and any error from
    * inspecting it.
    */
-  readonly planRollback: (engine: Engine, node: NodePlan) => Promise<Rollback>;
+  readonly planRollback: (engine: Engine<P>, node: NodePlan) => Promise<Rollback>;
   /** `abort` rolls the nodes back in reverse order. */
   readonly rollsBackInReverse?: true;
   /** Returns a node's state after an abort. */
-  readonly stateAfterAbort: (engine: Engine, node: NodePlan) => Promise<NodeAfterAbort>;
+  readonly stateAfterAbort: (engine: Engine<P>, node: NodePlan) => Promise<NodeAfterAbort>;
 }
 
 /**
- * A procedure without node turns, which needs only HTTP. Its plan has no `nodes` and lists its states in `toDo`; an
+ * A procedure without node turns. Its plan has no `nodes` and lists its states in `toDo`; an
  * empty list means that there is nothing to do. The engine releases the lock after `run` and after an abort.
  */
-export interface ClusterProcedure extends Pick<Procedure, 'plan' | 'choose'> {
+export interface ClusterProcedure<P extends Plan = Plan>
+  extends Pick<Procedure<P>, 'plan' | 'tryPlan' | 'checkEarlierRuns' | 'choose' | 'releaseNode'> {
   /**
    * Performs the remaining steps, each with `runClusterState`. A resumed run may have no journal, so progress must be
-   * read from the cluster. Resolves to the closing words, or undefined for those of `runTextsOf`.
+   * read from the cluster. Resolves to the closing words, or undefined for those of its texts.
    */
-  readonly run: (engine: Engine) => Promise<ClosingWords | undefined>;
+  readonly run: (engine: Engine<P>) => Promise<ClosingWords | undefined>;
   /** Describes the progress for `status`. */
-  readonly progress: (cluster: Cluster, plan: Plan, run: string) => Promise<RunProgress>;
+  readonly progress: (cluster: Cluster, plan: P, run: string) => Promise<RunProgress>;
   /** Describes work that is open although no run is. */
   readonly withoutRun?: (cluster: Cluster) => Promise<RunProgress>;
   /** Plans `abort`. Changes nothing. */
-  readonly planAbort: (engine: Engine) => Promise<Abort>;
+  readonly planAbort: (engine: Engine<P>) => Promise<Abort>;
 }
 
 export type RunProgress = Pick<RunStatus, 'details' | 'queues' | 'steps'>;
@@ -81,8 +87,8 @@ export interface Abort {
 
 export const hasTurns = (procedure: Procedure | ClusterProcedure): procedure is Procedure => 'takeTurn' in procedure;
 
-export type TakeTurn = (
-  engine: Engine,
+export type TakeTurn<P extends Plan = Plan> = (
+  engine: Engine<P>,
   member: Member,
   node: NodePlan,
   mark: (progress: NodeProgress) => void,
@@ -106,8 +112,8 @@ export interface NodeStatusInput {
   readonly seenBy: readonly NodeView[] | undefined;
 }
 
-export interface PlanResult {
-  readonly plan: Plan;
+export interface PlanResult<P extends Plan = Plan> {
+  readonly plan: P;
   readonly verdicts: readonly Verdict[];
   /** The plan that a trial can try today, if it is not `plan`. */
   readonly firstHop?: Plan;

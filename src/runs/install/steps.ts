@@ -240,3 +240,5 @@ async function releaseClaims({ engine, member, peers }: NodeContext): Promise<vo
   for (const each of [member, ...first])
     await runScript(each, 'cannot be released', releaseScript, [engine.run, each.name]);
 }
+
+export const installStates = ['host-names', 'install', 'configure', 'start', 'stop'] as const;

@@ -1,17 +1,15 @@
-import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
-import { CliError, Locked } from '../../errors.js';
+import { Locked } from '../../errors.js';
 import { mayBeUnreachable } from '../nodes/unreachable.js';
-import type { ClusterLock, RunLock } from './run-lock.js';
+import type { ClusterLock } from './run-lock.js';
 
 /**
  * The lock of a run whose cluster may be stopped. It is held only while the cluster can store it, and released before
  * the stop, or it would reappear at the next start. The actions without the lock, stopping and starting a service, are
  * safe to repeat.
  */
-export function lockWhileUp(lock: RunLock, isStale: (held: LockRecord) => Promise<boolean>): ClusterLock {
+export function lockWhileUp(lock: ClusterLock, isStale: (held: LockRecord) => Promise<boolean>): ClusterLock {
   let held = false;
   return {
     read: () => lock.read(),
@@ -50,29 +48,6 @@ async function tryIfReachable(request: Promise<void>): Promise<boolean> {
     if (!mayBeUnreachable(error)) throw error;
     return false;
   }
-}
-
-/**
- * Whether the lock is a stale one from restored data: it belongs to a backup run that began before a machine's
- * restore. A cold backup copies a node while holding the lock, so the restored data contains it.
- */
-export async function isRestoredLock(
-  { kind, started }: LockRecord,
-  members: readonly QueryableMember[],
-): Promise<boolean> {
-  if (kind !== 'backup') return false;
-  const marks = await Promise.all(
-    members.map(async (member) => {
-      try {
-        const { restored, restoredAt = Infinity } = await readStoppedMachine(member);
-        return restored && Date.parse(started) < restoredAt;
-      } catch (error) {
-        if (!(error instanceof CliError)) throw error;
-        return false;
-      }
-    }),
-  );
-  return marks.includes(true);
 }
 
 /** A lock that does nothing until the first node can store it. Until then, the claim on its machine keeps other runs out. */

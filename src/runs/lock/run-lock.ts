@@ -3,14 +3,14 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
 import type { Clock } from '../../clock.js';
 import {
+  clusterParameters,
+  commandOfLock,
   describeLockHolder,
   heartbeatIntervalMs,
+  type LockParameters,
   type LockRecord,
   lockRecordOf,
-  moveParameter,
-  parametersOf,
 } from '../../cluster/runs/lock-record.js';
-import { commandOf } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { CliError, Locked } from '../../errors.js';
 import type { Plan } from '../records/plan.js';
@@ -32,17 +32,22 @@ export class RunLock {
   readonly #members: readonly LockMember[];
   readonly #names: readonly string[];
   readonly #clock: Clock;
-  readonly #parameters: ReturnType<typeof parametersOf>;
+  readonly #parameters: LockParameters;
   #record: LockRecord;
   #stopBeating: () => void = () => {};
   /** Heartbeats and announcements must not overtake each other. */
   #writing: Promise<void> = Promise.resolve();
 
-  constructor(members: readonly LockMember[], record: Omit<LockRecord, 'beat' | 'heartbeat' | 'paused'>, clock: Clock) {
+  constructor(
+    members: readonly LockMember[],
+    record: Omit<LockRecord, 'beat' | 'heartbeat' | 'paused'>,
+    clock: Clock,
+    parameters = clusterParameters,
+  ) {
     this.#members = members;
     this.#names = members.map(({ name }) => name);
     this.#clock = clock;
-    this.#parameters = parametersOf(record.kind);
+    this.#parameters = parameters;
     this.#record = { ...record, beat: 0, heartbeat: '', paused: false };
   }
 
@@ -110,7 +115,7 @@ export class RunLock {
     await this.#ask(async (api) => {
       await deleteGlobalParameter(api, this.#parameters.lock);
       await deleteGlobalParameter(api, this.#parameters.plan);
-      if (this.#record.kind === 'move-messages') await deleteGlobalParameter(api, moveParameter);
+      if (this.#parameters.progress !== undefined) await deleteGlobalParameter(api, this.#parameters.progress);
     });
   }
 
@@ -172,7 +177,7 @@ export class RunLock {
 
 /** Returns the error for a lock that another run holds. */
 export function lockedBy(held: LockRecord): Locked {
-  const command = held.partOf === undefined ? (commandOf[held.kind] ?? held.kind) : commandOf['upgrade-via'];
+  const command = commandOfLock(held);
   const title = held.target === undefined ? command : `${command} to ${held.target}`;
   const takeOver = commandToType(command, ['resume'], { 'take-over': true });
   return new Locked(`${title} ${held.run} has locked this cluster: ${describeLockHolder(held)}`, {

@@ -6,6 +6,7 @@ import { inspectMachine, readNodeData } from '../../checks/survey/joining-and-le
 import { isApplicationRunning, viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
+import { type DeclaredOverrides, nodeOverrides } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { runAsKeeper } from '../../ssh/broker-scripts.js';
 import { Paused } from '../engine/engine.js';
@@ -197,3 +198,11 @@ const writeCookieScript = `
 umask 077; set -- "$cookie_file"
 rm -f "$1.new" && cat > "$1.new" && chmod 400 "$1.new" && mv -f "$1.new" "$1"
 `;
+
+export const joinStates = joinSteps.map(({ state }) => state);
+
+export const joinOverrides: DeclaredOverrides = {
+  'data-loss': 'continue even if queues on the node will be deleted',
+  'version-skew': 'continue even if the node runs a different RabbitMQ series',
+  ...nodeOverrides,
+};

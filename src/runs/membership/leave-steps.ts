@@ -12,6 +12,7 @@ import {
 } from '../../checks/survey/queue-copies.js';
 import { isDrained, viewFrom } from '../../checks/views.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { maySkipNode, Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
@@ -279,3 +280,6 @@ export const leaveSteps: readonly Step<LeaveFacts>[] = [
   { ...verifyDrain, isDone: ({ isMember: listed, runs }) => !listed || !runs },
   ...[shrink, stopApp, leave, forget, stop],
 ];
+
+/** A rollback starts the application again. */
+export const leaveStates: readonly StateName[] = [...leaveSteps.map(({ state }) => state), 'start-app'];

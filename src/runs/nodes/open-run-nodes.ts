@@ -2,31 +2,38 @@ import { readStoppedMachine, type StoppedMachine } from '../../checks/survey/sto
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { memberNames } from '../../cluster/discovery.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
-import { changesMembers, mayBeStopped } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { headOf, hostOf, isFullName, matchingNode } from '../../config/addresses.js';
 import { CheckFailed, CliError, UsageError } from '../../errors.js';
 import { openMembers, openOutsiders } from './open-members.js';
 import { mayBeUnreachable } from './unreachable.js';
 
-/**
- * Opens all nodes involved in a run. Only asks the cluster for its members, and throws if that fails. Throws
- * CheckFailed if the joining or leaving node is the only member.
- */
-export async function openRunNodes(cluster: Cluster, options: RunOptions): Promise<RunNodes> {
-  if (mayBeStopped(options.kind) || options.kind === 'upgrade-all-at-once') {
-    const { names, areKnown } = await discoverMembers(cluster);
-    return { members: await openOutsiders(cluster, names, options), outsiders: [], membersUnknown: !areKnown };
-  }
+/** Opens the members of a running cluster. */
+export const openAllMembers = async (cluster: Cluster, options: RunOptions): Promise<RunNodes> => ({
+  members: await openMembers(cluster, options),
+  outsiders: [],
+});
+
+/** Opens the members of a cluster that may be stopped. Each broker is probed on its machine. */
+export async function openMachines(cluster: Cluster, options: RunOptions): Promise<RunNodes> {
+  const { names, areKnown } = await discoverMembers(cluster);
+  return { members: await openOutsiders(cluster, names, options), outsiders: [], membersUnknown: !areKnown };
+}
+
+/** Opens the named nodes as outsiders, and the other members, of which there may be none. */
+export async function openNamedApart(cluster: Cluster, options: RunOptions): Promise<RunNodes> {
   const members = await openMembers(cluster, options);
-  if (!changesMembers(options.kind)) return { members, outsiders: [] };
   const known = [...new Set([...members, ...cluster.nodes].map(({ name }) => name))];
-  const named = (options.nodes ?? []).map((word) => fullName(word, known));
-  // In create-cluster, the first node is the cluster that the others join.
-  const names = options.kind === 'create-cluster' ? named.slice(1) : named;
+  const names = (options.nodes ?? []).map((word) => fullName(word, known));
   const others = members.filter(({ name }) => !names.includes(name));
-  if (others.length === 0 && options.kind !== 'repair-node') throw noOtherMemberError(names);
   return { members: others, outsiders: await openOutsiders(cluster, names, options) };
+}
+
+/** Like `openNamedApart` for nodes that join or leave. Throws CheckFailed if no other member exists. */
+export async function openChangingMembers(cluster: Cluster, options: RunOptions): Promise<RunNodes> {
+  const nodes = await openNamedApart(cluster, options);
+  if (nodes.members.length === 0) throw noOtherMemberError(nodes.outsiders.map(({ name }) => name));
+  return nodes;
 }
 
 /**

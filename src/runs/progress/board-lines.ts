@@ -1,10 +1,11 @@
+import { runTitle } from '../../cluster/runs/run-kind.js';
 import type { Paint } from '../../format/colours.js';
 import { stopwatch } from '../../format/time-text.js';
 import type { RunOutcome } from '../records/event.js';
 import type { Activity, Board, NodeRow } from './board.js';
 import type { Tone } from './event-text.js';
 import type { DisplayStyle } from './renderer.js';
-import { runTitle, stateDescriptions } from './words.js';
+import { stateDescriptions } from './words.js';
 
 export interface Frame {
   /** ms since 1970. */

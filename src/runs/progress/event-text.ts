@@ -1,4 +1,5 @@
 import type { NodeProgress } from '../../checks/survey/survey.js';
+import { runTitle } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import type { Paint } from '../../format/colours.js';
 import { counted, folded, paragraph, textWidth, wrapped } from '../../format/prose.js';
@@ -8,7 +9,7 @@ import type { RunEvent } from '../records/event.js';
 import type { Board } from './board.js';
 import { afterwardsText } from './membership-text.js';
 import type { DisplayStyle, RunCommands } from './renderer.js';
-import { changesText, packageChanges, packagesText, runTitle, stateDescriptions } from './words.js';
+import { changesText, packageChanges, packagesText, stateDescriptions } from './words.js';
 
 /** Formats an event as log lines: `12:03:41 rabbit@mq2  drain: done in 4.2 s`. Output of other programs follows, indented. */
 export function eventLines(event: RunEvent, board: Board, look: DisplayStyle, paint: Paint): readonly string[] {

@@ -1,3 +1,4 @@
+import { runTitle } from '../../cluster/runs/run-kind.js';
 import type { PartOf } from '../../cluster/runs/run-options.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
@@ -7,7 +8,7 @@ import type { RecordedRun } from '../records/journal.js';
 import { stepTitle, type Way } from '../records/way.js';
 import type { RunEndedEvent } from './event-text.js';
 import { type Json, plainJson } from './plain-json.js';
-import { changesText, packageChanges, packagesText, runTitle } from './words.js';
+import { changesText, packageChanges, packagesText } from './words.js';
 
 /** `reason` is why a run is paused. `done` of `nodes` are at the target. `seconds` is the total of all sittings. */
 export const historyColumns = [

@@ -1,8 +1,14 @@
 import { joinNames } from '../../checks/finding.js';
 import { allReplicasCommand, growCommand, maxAdvisedCommands, replicaCommand } from '../../checks/replica-commands.js';
-import { type FaultTolerance, type MissingReplicas, majorityOf } from '../../checks/survey/queue-copies.js';
+import {
+  type FaultTolerance,
+  type MembershipSummary,
+  type MissingReplicas,
+  majorityOf,
+} from '../../checks/survey/queue-copies.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
-import { installsFirstNode, type Plan } from '../records/plan.js';
+import type { NodePlan, Plan } from '../records/plan.js';
 
 /** Describes the members and fault tolerance: `then` in a plan, `now` after the run. */
 export function afterwardsText(afterwards: FaultTolerance, when: 'then' | 'now'): string {
@@ -35,25 +41,24 @@ function faultToleranceText({ membersAfter, needsMajority, mayFail, noMajorityTo
 const shortened = (names: readonly string[], count: number): string =>
   names.slice(0, 5).join(', ') + (count > 5 ? ` and ${count - 5} more` : '');
 
-/** Describes how the nodes of `add-node` and `create-cluster` join. */
-export function joinText(plan: Plan): string {
-  const { kind, install, syncCookie, ram } = plan.options;
-  const source = kind === 'add-node' ? 'the cluster' : 'the first';
-  const cookie = syncCookie ? `given the Erlang cookie of ${source}, ` : '';
-  const joined = `joined${kind === 'add-node' ? ' to the cluster' : ''}${ram ? ' as a RAM node' : ''}`;
-  const steps = install
-    ? `installed, given the settings and Erlang cookie of ${source}, started and ${joined}`
-    : `${cookie}stopped, reset, ${joined} and started`;
-  if (kind === 'add-node') return `The node is ${steps}; then it and all members must see each other.`;
-  const who = installsFirstNode(plan)
-    ? 'The first node is installed and started. The others join it'
-    : 'These nodes join the first node';
-  return `${who} one by one. Each is ${steps}; then it and all earlier members must see each other.`;
+/** Describes how a node joins. `source` has the cookie and the settings. */
+export function joinStepsText({ install, syncCookie }: RunOptions, source: string, joined: string): string {
+  if (install) return `installed, given the settings and Erlang cookie of ${source}, started and ${joined}`;
+  return `${syncCookie ? `given the Erlang cookie of ${source}, ` : ''}stopped, reset, ${joined} and started`;
 }
 
-/** The prompt shown before a node joins. */
-export const replicasQuestion = ({ nodes, replicasMissing = 0 }: Plan): string =>
-  `Also give ${nodes.map(({ name }) => name).join(' and ')} a replica of each quorum queue and stream (${replicasMissing})?`;
+/** Describes a leaving node in the plan. */
+export function leavingNodeText({ standing, leaders }: NodePlan): string {
+  if (standing === 'done') return 'already done';
+  return leaders === null ? 'replicas unknown' : `${counted(leaders, 'queue')} with a replica on it`;
+}
+
+/** True if the plan's first node is not yet a member. */
+export const joinsFirst = ({ nodes, afterwards }: Plan): boolean =>
+  afterwards?.membersBefore.includes(nodes[0]?.name ?? '') !== true;
+
+export const missingReplicaHints = (closing: MembershipSummary | undefined): readonly string[] =>
+  (closing?.missing ?? []).map(missingReplicasText);
 
 /** Describes the replicas that a joined node lacks, and the commands that add them. */
 export function missingReplicasText({ node, queues }: MissingReplicas): string {

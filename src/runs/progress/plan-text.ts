@@ -1,39 +1,29 @@
+import { asRecord } from '../../api/shapes.js';
 import { type Grouped, groupByMessage } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import { changesMembers, isUpgrade, mayBeStopped, targetsOneNode } from '../../cluster/runs/run-kind.js';
-import { isErlangOnly, overrides, type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
+import { runTitle } from '../../cluster/runs/run-kind.js';
+import { overrides } from '../../cluster/runs/run-options.js';
 import { counted, folded, paragraph } from '../../format/prose.js';
-import { erlangIn } from '../../ssh/packages/erlang-packages.js';
 import { redactArguments } from '../../ssh/redact.js';
-import { type NodePlan, nothingToDo, type Plan } from '../records/plan.js';
+import { nothingToDo, type Plan } from '../records/plan.js';
 import { afterwardsText } from './membership-text.js';
 import { type Json, plainJson } from './plain-json.js';
-import { runTextsOf } from './run-texts.js';
-import { changesText, runTitle } from './words.js';
+import type { RunTexts } from './run-texts.js';
+import { changesText } from './words.js';
 
 /**
  * Returns the plan as shown before confirmation: the nodes in order with their changes, the verdicts and later prompts.
  * Ends with a newline.
  */
-export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
-  const { kind, target, erlang } = plan.options;
-  const [only] = plan.nodes;
-  const pace =
-    kind === 'upgrade-all-at-once' ? 'in stop order' : plan.together === true ? 'in parallel' : 'one at a time';
-  const subject =
-    targetsOneNode(kind) && only !== undefined ? only.name : `${counted(plan.nodes.length, 'node')}, ${pace}`;
-  const named = runTitle({ kind, cluster: plan.cluster, target, erlang });
-  const isClusterWide = kind === 'restore' || only === undefined;
-  const title = isClusterWide ? named : `${named}: ${subject}`;
-  // Membership changes and definitions affect all nodes.
-  const others = changesMembers(kind) || isClusterWide ? 0 : plan.members.length - plan.nodes.length;
+export function planText({ texts }: { readonly texts: RunTexts }, plan: Plan, verdicts: readonly Verdict[]): string {
+  const title = runTitle({ ...plan.options, cluster: plan.cluster });
   const paragraphs = [
-    others > 0 ? `${title}; ${counted(others, 'other member')} not affected` : title,
-    nodesText(plan),
+    texts.subject === undefined || plan.nodes.length === 0 ? title : `${title}: ${texts.subject(plan)}`,
+    nodesText(texts, plan),
     changesOf(plan),
     plan.details?.join('\n') ?? '',
     plan.afterwards === undefined || nothingToDo(plan) ? '' : paragraph(afterwardsText(plan.afterwards, 'then')),
-    nothingToDo(plan) ? '' : paragraph(runTextsOf(kind).course(plan.options, plan)),
+    nothingToDo(plan) ? '' : paragraph(texts.course(plan.options, plan)),
     verdictsText(verdicts),
   ];
   return folded(`${paragraphs.filter((text) => text !== '').join('\n\n')}\n`);
@@ -43,69 +33,30 @@ export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
 export function planJson(plan: Plan, verdicts: readonly Verdict[]): Json {
   const { baseline: _, ...fields } = plan;
   const blocked = verdicts.some(({ level }) => level === 'blocker');
-  const { hookBefore, hookAfter, hookStopped, commands } = plan.options;
-  const programs = Object.entries({ hookBefore, hookAfter, hookStopped, commands }).map(([name, one]) => [
-    name,
-    one && redactPrograms(one),
-  ]);
+  const programs = Object.entries(plan.options)
+    .filter(([, value]) => asRecord(value).where !== undefined)
+    .map(([name, value]) => [name, redactPrograms(value)]);
   const options = { ...plan.options, ...Object.fromEntries(programs) };
   return plainJson({ version: 1, blocked, ...fields, options, verdicts });
 }
 
-/** Every list in a hook or in the custom commands is an argv. */
+/** An option with `where` is a hook or the custom commands. Every list in it is an argv. */
 const redactPrograms = (programs: object): object =>
   Object.fromEntries(
     Object.entries(programs).map(([key, value]) => [key, Array.isArray(value) ? redactArguments(value) : value]),
   );
 
-function nodesText(plan: Plan): string {
-  const { nodes, options } = plan;
-  const rows = nodes.map((node, at) => [
+function nodesText(texts: RunTexts, plan: Plan): string {
+  const rows = plan.nodes.map((node, at) => [
     `${at + 1}.`,
     node.name,
-    versionsText(node, options),
-    progressText(node, plan),
+    texts.nodeVersions?.(node, plan) ?? node.from,
+    texts.nodeProgress?.(node, plan) ?? (node.standing === 'done' ? 'already done' : ''),
   ]);
   const widths = [0, 1, 2].map((column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   return rows
     .map((row) => `  ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ')}`.trimEnd())
     .join('\n');
-}
-
-/** `4.0.5  4.0.5-5 → 4.0.9-1`: the running version and the package change. */
-function versionsText(
-  { from, installed, candidate, standing, packages, erlang }: NodePlan,
-  options: RunOptions,
-): string {
-  const { kind } = options;
-  const runningVersion = from === '' && !changesMembers(kind) && !mayBeStopped(kind) ? 'version unknown' : from;
-  if (!isUpgrade(kind)) return runningVersion;
-  if (isErlangOnly(options)) {
-    const change = standing === 'to-do' ? ` → ${erlangIn(erlang) ?? '?'}` : '';
-    return `${runningVersion}  Erlang ${erlangIn(packages) ?? '?'}${change}`;
-  }
-  return standing === 'to-do'
-    ? `${runningVersion}  ${installed || '?'} → ${candidate ?? '?'}`
-    : `${runningVersion}  ${installed}`;
-}
-
-function progressText({ name, standing, leaders, held }: NodePlan, { options, afterwards }: Plan): string {
-  const { kind } = options;
-  if (standing === 'done' && options.ifNeeded) return 'nothing has changed';
-  if (standing === 'done')
-    return kind === 'stop-cluster' ? 'already down' : kind === 'start-cluster' ? 'already running' : 'already done';
-  if (kind === 'start-cluster') return '';
-  if (kind === 'restore' || kind === 'add-node' || kind === 'create-cluster' || kind === 'repair-node') return '';
-  const leaves = kind === 'remove-node' || name === replacedNode(options);
-  if (kind === 'replace-node' && !leaves)
-    return afterwards?.membersBefore.includes(name) ? 'already a member' : 'replacement';
-  if (leaves) return leaders === null ? 'replicas unknown' : `${counted(leaders, 'queue')} with a replica on it`;
-  const facts = [
-    ...(standing === 'half-way' && isUpgrade(kind) ? ['installed, not yet restarted'] : []),
-    leaders === null ? 'leaders unknown' : counted(leaders, 'leader'),
-    ...(held ? ['package held'] : []),
-  ];
-  return facts.join(', ');
 }
 
 /** Lists package changes, mainly Erlang's, once per group of nodes with the same changes. */

@@ -1,13 +1,14 @@
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
 import type { RunKind } from '../../cluster/runs/run-kind.js';
+import { runTitle } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { quoteWords } from '../../ssh/quote.js';
 import { type Json, plainJson } from './plain-json.js';
 import type { RunCommands } from './renderer.js';
-import { runTitle } from './words.js';
+import type { RunTexts } from './run-texts.js';
 
 /** The status of a run, from its journal, the cluster lock and the nodes. */
 export interface RunStatus {
@@ -87,8 +88,8 @@ export const statusJson = ({ hasLocalCommands: _, part, ...status }: RunStatus):
   plainJson({ version: 1, ...status, part: part && statusJson(part) });
 
 /** Returns the status as text, with the possible next steps. */
-export function statusText(status: RunStatus, commands: RunCommands): string {
-  return [...statusParagraphs(status), nextText(status, commands)]
+export function statusText(status: RunStatus, commands: RunCommands, texts: RunTexts): string {
+  return [...statusParagraphs(status), nextText(status, commands, texts)]
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.join('\n'))
     .join('\n\n');
@@ -161,11 +162,11 @@ function rollbackText({ name, wayBack }: NodeStatus, { hasLocalCommands }: RunSt
   return [[title, ...wayBack.map((argv) => `  ${quoteWords(argv)}`)]];
 }
 
-function nextText(status: RunStatus, { resume, abort }: RunCommands): readonly string[] {
+function nextText(status: RunStatus, { resume, abort }: RunCommands, texts: RunTexts): readonly string[] {
   const { standing, claim, nodes } = status;
   if (standing === 'at-work') return [];
   if (standing === 'over') {
-    const halfWay = rollingKinds.has(status.kind) ? nodes.filter((node) => node.standing === 'half-way') : [];
+    const halfWay = texts.advisesBringingBack ? nodes.filter((node) => node.standing === 'half-way') : [];
     if (halfWay.length === 0) return [];
     return [`To bring back ${halfWay.map(({ name }) => name).join(', ')}:  ${abort} --take-over`];
   }
@@ -178,6 +179,3 @@ function nextText(status: RunStatus, { resume, abort }: RunCommands): readonly s
     `To abort:   ${abort}${takeOverFlag}`,
   ];
 }
-
-/** Runs that take nodes out of service and back: a node that one of them left half-way is down or drained. */
-const rollingKinds: ReadonlySet<RunKind> = new Set(['upgrade', 'restart', 'restart-node', 'backup']);

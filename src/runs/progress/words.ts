@@ -1,4 +1,3 @@
-import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { counted } from '../../format/prose.js';
 import { isErlangPackage } from '../../ssh/packages/erlang-packages.js';
@@ -82,20 +81,6 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   release: 'releasing the lock',
   guest: 'securing the guest user',
 };
-
-/** `rolling-upgrade of prod to 4.0.9-1`, `… to 4.2.5 with Erlang 27`, `… to Erlang 27`. */
-export function runTitle(run: {
-  kind: RunKind;
-  cluster: string;
-  target?: string | undefined;
-  erlang?: string | undefined;
-}): string {
-  const command = `${commandOf[run.kind] ?? run.kind}${run.kind === 'upgrade-all-at-once' ? ' --all-at-once' : ''}`;
-  const goal = [run.target, commandOf[run.kind] === commandOf.upgrade && run.erlang && `Erlang ${run.erlang}`]
-    .filter(Boolean)
-    .join(' with ');
-  return `${command} of ${run.cluster}${goal && ` to ${goal}`}`;
-}
 
 /** `rabbitmq-server 4.0.5-5 → 4.0.9-1, Erlang 1:25.2.3 → 1:27.3 (31 packages), new: libfoo 1.2`; Erlang's many packages as one. */
 export function changesText(changes: readonly PackageChange[]): string {

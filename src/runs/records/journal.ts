@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { homeDirectory } from '../../account.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
-import { commandOf, isUpgrade, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
+import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { membershipStates, type NodeState, nodeStates } from '../../cluster/runs/state-name.js';
 import { CheckFailed, DataError, FileError } from '../../errors.js';
@@ -139,18 +139,22 @@ function writeAtomically(file: string, text: string): void {
  */
 export function unfinishedRun(
   state: string,
-  kind: RunKind,
+  { kind, supersededBy, isResumable = () => true }: RecordedKind,
   { cluster, members }: { readonly cluster: string; readonly members: readonly string[] },
 ): RecordedRun | undefined {
-  // A stop supersedes an unfinished start, and vice versa. So do the two kinds of upgrade.
-  const isSameKind = ({ options }: Plan) =>
-    options.kind === kind || [mayBeStopped, isUpgrade].some((isOfGroup) => isOfGroup(kind) && isOfGroup(options.kind));
-  const last = runsOf(state, cluster, members).findLast(({ plan }) => isSameKind(plan) && !isDataRestore(plan));
+  const isSameKind = ({ options }: Plan) => options.kind === kind || options.kind === supersededBy;
+  const last = runsOf(state, cluster, members).findLast(({ plan }) => isSameKind(plan) && isResumable(plan));
   return last?.plan.options.kind === kind && !isFinished(last) ? last : undefined;
 }
 
-/** A data restore has no lock and no turn to resume: repeating the command detects the finished work. */
-export const isDataRestore = ({ options }: Plan): boolean => options.restores?.includes('data') === true;
+/** How to find the unfinished run of an operation among the journals. */
+export interface RecordedKind<P extends Plan = Plan> {
+  readonly kind: RunKind;
+  /** A later run of this other kind also ends an unfinished one. */
+  readonly supersededBy?: RunKind;
+  /** False for a run that `resume` cannot continue. */
+  readonly isResumable?: (plan: P) => boolean;
+}
 
 /** Runs of this cluster, oldest first. */
 export function runsOf(state: string, cluster: string, members: readonly string[]): readonly RecordedRun[] {

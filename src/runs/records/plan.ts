@@ -1,6 +1,5 @@
 import type { Baseline } from '../../checks/survey/baseline.js';
 import type { FaultTolerance } from '../../checks/survey/queue-copies.js';
-import type { RestoredStart } from '../../checks/survey/start-order.js';
 import type { MovedData, NodeProgress } from '../../checks/survey/survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
@@ -70,28 +69,12 @@ export interface Plan {
   /** For stop-cluster and start-cluster: `members` holds only the configured nodes, and there may be more. */
   readonly membersUnknown?: true;
   readonly baseline?: Baseline;
-  readonly sharded?: ShardLayout;
-  readonly move?: PlannedMove;
-  /** For replace-node: the streams with a replica on the leaving node, as `VHOST\0NAME`. */
-  readonly streams?: readonly string[];
-  /** For repair-node: the quorum queues and streams that get a replica on the node, as `VHOST\0NAME`. */
-  readonly replicas?: readonly string[];
-  /** For start-cluster: the nodes wait for each other, so they start in parallel. */
-  readonly together?: boolean;
-  /** For start-cluster after `restore --data`. */
-  readonly restored?: RestoredStart;
   /** The steps of a run without node turns. For create-cluster: those that remain after all nodes have joined. */
   readonly toDo?: readonly ClusterState[];
   /** For membership changes: the resulting members and fault tolerance. */
   readonly afterwards?: FaultTolerance;
-  /** Number of quorum queues and streams without a replica on the joining node. */
-  readonly replicasMissing?: number;
-  /** For migrate-queues: the confirmed work, as JSON text that keeps large numbers exact. */
-  readonly task?: string;
   /** For an upgrade in several hops. */
   readonly way?: Way;
-  /** With --put: the inode and time of the local file. A hash would let a reader of the plan guess its passwords. */
-  readonly putStamp?: string;
   /** Extra lines shown before the confirmation prompt. */
   readonly details?: readonly string[];
 }
@@ -111,37 +94,3 @@ export const startsNewVersion = (now: InstalledPackages, node: NodePlan): boolea
 /** True if all work in the plan is already done. */
 export const nothingToDo = ({ nodes, toDo = [] }: Plan): boolean =>
   toDo.length === 0 && nodes.every(({ standing }) => standing === 'done');
-
-/** The messages that `move-messages` found. It moves no more than these. */
-export interface PlannedMove {
-  readonly messages: number;
-  /** With --to-origin, one for each origin and reason. */
-  readonly targets: readonly { readonly queue: string; readonly reason?: string; readonly messages: number }[];
-  /** With --to-origin: the messages that were read and cannot return, by cause. */
-  readonly staying?: readonly { readonly cause: string; readonly messages: number }[];
-  /** The mean size of a body; absent if it is unknown. */
-  readonly meanBytes?: number;
-}
-
-/** The objects that a run creates or deletes. A deletion stores them, so that `abort` can create them again. */
-export interface ShardLayout {
-  readonly vhost: string;
-  readonly name: string;
-  /** An `ExchangeDefinition` as JSON text; absent if the run leaves the exchange as it is. */
-  readonly exchange?: string;
-  readonly shards: readonly Shard[];
-  readonly bindings: readonly ShardBinding[];
-}
-
-export interface Shard {
-  readonly name: string;
-  readonly node: string;
-  /** A `QueueDefinition` as JSON text. */
-  readonly definition: string;
-}
-
-export interface ShardBinding {
-  readonly shard: string;
-  /** The routing key, which is the shard's share of the hash ring. */
-  readonly weight: string;
-}

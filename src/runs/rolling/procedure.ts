@@ -6,10 +6,7 @@ import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { Hook } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { localHost } from '../../ssh/local.js';
-import { withErlangText } from '../../ssh/packages/erlang-packages.js';
-import { hasTarget } from '../../ssh/packages/package-manager.js';
 import type { Engine } from '../engine/engine.js';
-import { runJob } from '../engine/job.js';
 import { hasReachedPhase, inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import {
   type NodeContext,
@@ -21,19 +18,17 @@ import {
   turnRunner,
 } from '../engine/node-turn.js';
 import type { NodeStatusInput, Procedure } from '../engine/procedure.js';
-import { makePlan, rollingUpgradeChecks } from '../preflight/preflight.js';
+import { makePlan } from '../preflight/preflight.js';
 import type { NodeStatus } from '../progress/status-text.js';
-import { packagesText } from '../progress/words.js';
 import type { NodePlan } from '../records/plan.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
-import { holdPackages, saveInitialDefinitions, stageAgain, stagePackages } from '../steps/before-nodes.js';
+import { saveInitialDefinitions } from '../steps/before-nodes.js';
 import { drain, moveLeaders, revive, verifyDrain } from '../steps/drain.js';
 import { awaitMirrors, awaitQuorum } from '../steps/replicas.js';
-import { passTrial } from '../trial/upgrade-trial.js';
 import { backup } from './backup-step.js';
 import { awaitCatchup, awaitRejoin, gate, soak } from './health-gates.js';
 import { planRollingRollback, rollbackCommands, rollingStateAfterAbort } from './rollback.js';
-import { awaitBoot, CameBackEmpty, checkBrokerDown, proveDown, start, stop } from './stop-and-start.js';
+import { awaitBoot, CameBackEmpty, proveDown, start, stop } from './stop-and-start.js';
 
 /** Detects a node's progress. */
 type Inspect = (context: NodeContext) => Promise<NodeFacts>;
@@ -88,51 +83,10 @@ async function runHook(context: NodeContext, hook: Hook | undefined): Promise<vo
     });
 }
 
-/** Installs exactly the staged packages while the broker is down. Journals the previous packages for a rollback. */
-export const install: Step = {
-  state: 'install',
-  applies: ({ engine }) => isUpgrade(engine.plan.options.kind),
-  // Can be true before the broker stops, if the package was installed without a restart.
-  isDone: (facts) => facts.onTarget,
-  perform: async (context) => {
-    const { member, plan, engine } = context;
-    const candidate = plan.candidate ?? '';
-    const { jobs } = await inspectNode(context);
-    const before = await member.packages.installed();
-    // An earlier attempt may have finished since the turn began, or between the two queries.
-    if (hasTarget(before, plan) && (await inspectNode(context)).onTarget) return;
-    engine.emit({
-      event: 'packages',
-      node: member.name,
-      when: 'before',
-      packages: before.packages,
-      changes: plan.changes,
-    });
-    // A machine that was rebooted meanwhile has started the broker again.
-    await runJob(
-      context,
-      'install',
-      member.packages.installArgv(candidate, plan.erlang),
-      checkBrokerDown,
-      jobs.install.state === 'running',
-    );
-    const after = await member.packages.installed();
-    engine.emit({ event: 'packages', node: member.name, when: 'after', packages: after.packages });
-    if (hasTarget(after, plan)) return;
-    const [found, wanted] =
-      after.version === candidate
-        ? [packagesText(after.packages), withErlangText(candidate, plan.erlang)]
-        : [after.version, candidate];
-    throw new CheckFailed(`the package manager reported success, but ${member.name} has ${found}, not ${wanted}`, {
-      node: member.name,
-    });
-  },
-};
-
-/** The steps for each node of an upgrade or a restart. */
+/** The steps for each node of a restart. */
 export const rollingTurn: Turn<NodeFacts> = {
   steps: [
-    ...[gate, hookBefore, awaitQuorum, awaitMirrors, moveLeaders, drain, verifyDrain, stop, proveDown, backup, install],
+    ...[gate, hookBefore, awaitQuorum, awaitMirrors, moveLeaders, drain, verifyDrain, stop, proveDown, backup],
     ...[start, awaitBoot, awaitRejoin, awaitCatchup, hookAfter, soak],
   ],
   look: inspectNode,
@@ -141,8 +95,6 @@ export const rollingTurn: Turn<NodeFacts> = {
   prepare: async (facts, contextIn) => {
     // The node rebooted while it was being drained, or was drained again since.
     if (facts.phase === 'replaced' && facts.drained) await revive(contextIn('await-boot'));
-    const isHalfWay = facts.phase !== 'untouched' && !facts.onTarget && facts.jobs.install.state !== 'running';
-    if (isHalfWay) await stageAgain(contextIn('install'));
   },
   stopped: (stop) => endStoppedTurn(stop, inspectNode),
 };
@@ -159,17 +111,11 @@ export async function endStoppedTurn(stop: TurnFailure<NodeFacts>, inspect: Insp
   return failedStart ? 'the node is stopped, with the package that was installed' : nodeConditions[state];
 }
 
-/** Upgrades or restarts nodes, one after the other. */
+/** Restarts nodes, one after the other. */
 export const rolling: Procedure = {
-  plan: (cluster, { members }, options) =>
-    makePlan(cluster, members, options, options.kind === 'upgrade' ? { checks: rollingUpgradeChecks } : {}),
+  plan: (cluster, { members }, options) => makePlan(cluster, members, options),
   inOrder: halfWayFirst,
-  before: async (engine) => {
-    await stagePackages(engine);
-    await passTrial(engine);
-    await saveInitialDefinitions(engine);
-    await holdPackages(engine);
-  },
+  before: saveInitialDefinitions,
   takeTurn: turnRunner(rollingTurn),
   after: runFinalSteps,
   nodeStatus: rollingStatus,

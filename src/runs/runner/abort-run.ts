@@ -1,25 +1,18 @@
 import { commandToType } from '../../advice.js';
 import { drainedNodes, viewFrom } from '../../checks/views.js';
-import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
+import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CliError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
 import { allowsUnreachedNode, type Engine, type RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
-import {
-  type Abort,
-  hasTurns,
-  type NodeAfterAbort,
-  type Procedure,
-  type Rollback,
-} from '../engine/procedure.js';
+import type { OperationSpec } from '../engine/operation-spec.js';
+import { type Abort, hasTurns, type NodeAfterAbort, type Procedure, type Rollback } from '../engine/procedure.js';
 import { isPlanMissing } from '../lock/run-lock.js';
-import { openRunNodes } from '../nodes/open-run-nodes.js';
 import { isMachineFailure } from '../nodes/unreachable.js';
 import { exitCodeOf } from '../records/event.js';
 import type { NodePlan, Plan } from '../records/plan.js';
 import { release } from '../steps/after-nodes.js';
 import { nothingChanged } from './changed-options.js';
 import { lockMachine } from './lock-machine.js';
-import { procedureOf } from './procedures.js';
 import { confirmPrograms, findResumableRun, notePrograms } from './resumable-run.js';
 
 /**
@@ -28,17 +21,17 @@ import { confirmPrograms, findResumableRun, notePrograms } from './resumable-run
  */
 export async function abortRun(
   console: RunConsole,
-  kind: RunKind,
+  spec: OperationSpec,
   takeOver: boolean,
   changed = nothingChanged,
   adopted?: Plan,
 ): Promise<number> {
-  const machineLock = await lockMachine(console, kind);
+  const machineLock = await lockMachine(console, spec);
   try {
-    const found = await findResumableRun(console, kind, takeOver, changed, adopted);
+    const found = await findResumableRun(console, spec, takeOver, changed, adopted);
     if (!(await confirmPrograms(console, found))) return exitCodeOf({ outcome: 'paused' }, false);
     const { run, plan } = found;
-    const engine = openEngine(console, run, plan, await openRunNodes(console.cluster, plan.options));
+    const engine = openEngine(console, spec, run, plan, await spec.nodes(console.cluster, plan.options));
     try {
       const abort = await planAbort(engine, takeOver);
       if (!(await console.confirm([...abort.lines, 'Abort this run?'].join('\n')))) {
@@ -62,7 +55,7 @@ export async function abortRun(
 }
 
 export async function planAbort(engine: Engine, takeOver: boolean): Promise<Abort> {
-  const procedure = procedureOf(engine.plan.options.kind);
+  const { procedure } = engine.spec;
   if (hasTurns(procedure)) return planNodeRollbacks(engine, procedure, takeOver);
   if (isPlanMissing(engine.plan)) return { lines: [], go: async () => ({ message: 'it had changed nothing' }) };
   return procedure.planAbort(engine);

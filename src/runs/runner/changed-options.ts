@@ -1,7 +1,8 @@
 import { withoutQueues } from '../../checks/survey/baseline.js';
 import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
 import type { Engine } from '../engine/engine.js';
-import { type OperationFlags, overridesOf, timeoutsOf } from '../options/operation-flags.js';
+import type { OperationSpec } from '../engine/operation-spec.js';
+import { type OperationFlags, overridesOf } from '../options/operation-flags.js';
 import type { RunEvent } from '../records/event.js';
 import type { Plan } from '../records/plan.js';
 
@@ -10,31 +11,17 @@ export type ChangedOptions = Pick<RunOptions, 'timeouts' | 'overrides'>;
 
 export const nothingChanged: ChangedOptions = { timeouts: {}, overrides: [] };
 
-/** Reads the changed options from the flags. Throws UsageError for an unknown state. */
-export const changedOptionsOf = (flags: Partial<OperationFlags>): ChangedOptions => ({
-  timeouts: timeoutsOf(flags['state-timeout'] ?? {}),
+/** Reads the changed options from the flags. */
+export const changedOptionsOf = (flags: OperationFlags): ChangedOptions => ({
+  timeouts: flags['state-timeout'] ?? {},
   overrides: overridesOf(flags),
 });
 
-/** Options that are fixed when a run is planned, with their defaults. */
-const fixedOptions: Partial<OperationFlags> = {
-  ...{ install: false, 'install-version': undefined, erlang: undefined, ram: false },
-  ...{ to: undefined, nodes: undefined, canary: undefined, soak: undefined, 'backup-dir': undefined },
-  ...{ 'cold-backup': false, 'hook-before': undefined, 'hook-after': undefined, 'hook-on': 'local' },
-  ...{ packages: 'auto', 'install-command': undefined, 'stage-command': undefined, 'stop-command': undefined },
-  ...{ 'start-command': undefined, 'version-command': undefined, 'commands-on': 'node', hold: false },
-  ...{ 'parallel-stage': 5, 'feature-flags': 'ask', khepri: false, 'sync-mirrors': false, 'with-replicas': false },
-  ...{ trial: false, 'skip-trial': false, 'all-at-once': false, 'drain-queues': false },
-  ...{ via: undefined, 'migrate-queues': false },
-  ...{ 'hook-stopped': undefined, reboot: false, 'if-needed': false, put: undefined },
-};
-
 /** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */
-export const fixedOptionsIn = (flags: Partial<OperationFlags>): readonly string[] =>
-  Object.entries(fixedOptions).flatMap(([name, defaultValue]) => {
-    const value = flags[name as keyof OperationFlags];
-    return value === undefined || value === defaultValue ? [] : [`--${name}`];
-  });
+export function ignoredOnResume({ resumeReads = [] }: OperationSpec, given: readonly string[]): readonly string[] {
+  const read = ['state-timeout', 'take-over', 'detailed-exit-codes', ...resumeReads];
+  return given.filter((name) => !read.includes(name) && !name.startsWith('allow-')).map((name) => `--${name}`);
+}
 
 /**
  * Applies the option changes of earlier `resume` calls (from the journal) and of this call to the plan. Drops from the

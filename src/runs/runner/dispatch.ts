@@ -1,10 +1,8 @@
 import { commandToType } from '../../advice.js';
 import { systemClock } from '../../clock.js';
-import type { Cluster, Node } from '../../cluster/cluster.js';
-import { memberNames } from '../../cluster/discovery.js';
-import { commandOf, type NodeKind, type RunKind, takesMembersOut } from '../../cluster/runs/run-kind.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { commandOf, type RunKind, titleOfKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { isFullName } from '../../config/addresses.js';
 import { CheckFailed } from '../../errors.js';
 import type { StreamColours } from '../../format/colours.js';
 import { shorten } from '../../format/prose.js';
@@ -12,20 +10,18 @@ import type { Result, Sink } from '../../format/result.js';
 import { visible, visibleLines } from '../../format/visible.js';
 import { hideInReport, hideSecrets } from '../../hide-secrets.js';
 import type { RunConsole } from '../engine/engine.js';
-import { readMachine } from '../install/machine.js';
-import { fullName } from '../nodes/open-run-nodes.js';
+import type { NodeOperationSpec, OperationSpec } from '../engine/operation-spec.js';
 import { reachThroughAnyMember } from '../nodes/reach-cluster.js';
-import { type NodeOperationFlags, nodeOptionsOf, parseNodeArguments } from '../options/node-arguments.js';
+import { parseNodeArguments } from '../options/node-arguments.js';
 import type { Action, OperationFlags } from '../options/operation-flags.js';
 import { historyColumns, historyRows, runReport, runReportJson, runReportText } from '../progress/history-text.js';
-import { openRunsOf, type RecordedRun, runsOf, stateDirectory, unfinishedRun } from '../records/journal.js';
-import { installsFirstNode, type Plan } from '../records/plan.js';
+import { openRunsOf, runsOf, stateDirectory } from '../records/journal.js';
+import type { Plan } from '../records/plan.js';
 import { abortRun } from './abort-run.js';
-import { changedOptionsOf, fixedOptionsIn } from './changed-options.js';
+import { changedOptionsOf, ignoredOnResume } from './changed-options.js';
 import { resumeRun } from './resume-run.js';
 import { showPlan, startRun } from './start-run.js';
 import { showStatus } from './status.js';
-import { currentUpgradeKind } from '../../operations/rolling-upgrade/upgrade-kind.js';
 
 /** The command input of an operation. */
 export interface OperationInput {
@@ -39,7 +35,8 @@ export interface OperationInput {
     readonly node: string | undefined;
     readonly 'take-over': boolean;
     readonly 'detailed-exit-codes': boolean;
-  } & Pick<Partial<OperationFlags>, 'state-timeout' | 'trial' | 'all-at-once' | 'drain-queues' | `allow-${string}`>;
+  } & Pick<OperationFlags, 'state-timeout' | 'trial' | `allow-${string}`>;
+  readonly givenOptions: readonly string[];
   readonly signal: AbortSignal;
   readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly interactive: boolean;
@@ -57,9 +54,9 @@ export interface OperationInput {
  * declare them.
  */
 export function withArguments(context: Omit<OperationInput, 'args'>, args: OperationInput['args']): OperationInput {
-  const { cluster, flags, signal, outputFormat, interactive, colour, screen, env } = context;
+  const { cluster, flags, givenOptions, signal, outputFormat, interactive, colour, screen, env } = context;
   return {
-    ...{ args, cluster, flags, signal, outputFormat, interactive, colour, screen, env },
+    ...{ args, cluster, flags, givenOptions, signal, outputFormat, interactive, colour, screen, env },
     confirm: (question) => context.confirm(question),
     readSecret: (prompt) => context.readSecret(prompt),
     note: (line) => context.note(line),
@@ -68,9 +65,15 @@ export function withArguments(context: Omit<OperationInput, 'args'>, args: Opera
 
 /**
  * Dispatches an operation's subcommand. The Result holds rows, a report, or a task that resolves to an exit code. Calls
- * `options` only to plan a run, and throws its errors. Without a lock, `resume` and `abort` take up the plan `adopted`.
+ * `options` only to plan a run, and throws its errors.
  */
-export function operation(kind: RunKind, input: OperationInput, options: () => RunOptions, adopted?: Plan): Result {
+export function operation(
+  spec: OperationSpec,
+  input: OperationInput,
+  options: () => RunOptions,
+  open: OpenWork = {},
+): Result {
+  const { kind } = spec;
   const { action = 'run', run } = input.args;
   if (action === 'history')
     return history(
@@ -81,36 +84,48 @@ export function operation(kind: RunKind, input: OperationInput, options: () => R
   return {
     kind: 'passed',
     verbatim: true,
-    start: (sink) => runAction(kind, action, input, consoleOf(kind, input, sink), options, adopted),
+    start: (sink) => runAction(spec, action, input, consoleOf(kind, input, sink), options, open),
   };
 }
 
+/** How `status`, `resume` and `abort` find their run, if the lock and the journals of the spec do not show it. */
+interface OpenWork {
+  /** The plan of unfinished work that has lost its lock. */
+  readonly adopted?: Plan | undefined;
+  /** For a command that has several specs. */
+  readonly findSpec?: (console: RunConsole) => Promise<OperationSpec>;
+}
+
 async function runAction(
-  commandKind: RunKind,
+  typedSpec: OperationSpec,
   action: Exclude<Action, 'history'>,
-  { flags, outputFormat, note }: OperationInput,
+  { flags, givenOptions, outputFormat, note }: OperationInput,
   console: RunConsole,
   options: () => RunOptions,
-  adopted: Plan | undefined,
+  { adopted, findSpec }: OpenWork,
 ): Promise<number> {
-  const unused = action === 'resume' || action === 'abort' ? fixedOptionsIn(flags) : [];
+  const unused = action === 'resume' || action === 'abort' ? ignoredOnResume(typedSpec, givenOptions) : [];
   if (unused.length > 0) note(`${action} keeps the options that the run began with, and ignores ${unused.join(', ')}`);
   const { cluster } = console;
-  if (takesMembersOut(commandKind))
+  if (typedSpec.takesMembersOut)
     await reachThroughAnyMember(cluster, () => openRunsOf(console.stateDirectory, cluster));
   const isNewRun = action === 'plan' || action === 'run';
-  const kind = commandKind === 'upgrade' && !isNewRun ? await currentUpgradeKind(console) : commandKind;
+  const spec = findSpec === undefined || isNewRun ? typedSpec : await findSpec(console);
+  for (const state of Object.keys(flags['state-timeout'] ?? {})) {
+    if (!spec.states.some((own) => own === state))
+      note(`--state-timeout: ${titleOfKind(spec.kind)} has no state ${state}`);
+  }
   switch (action) {
     case 'plan':
-      return showPlan(console, options(), outputFormat === 'json', flags.trial);
+      return showPlan(console, spec, options(), outputFormat === 'json', flags.trial);
     case 'run':
-      return startRun(console, options());
+      return startRun(console, spec, options());
     case 'resume':
-      return resumeRun(console, kind, flags['take-over'], changedOptionsOf(flags), adopted);
+      return resumeRun(console, spec, flags['take-over'], changedOptionsOf(flags), adopted);
     case 'abort':
-      return abortRun(console, kind, flags['take-over'], changedOptionsOf(flags), adopted);
+      return abortRun(console, spec, flags['take-over'], changedOptionsOf(flags), adopted);
     case 'status':
-      return showStatus(console, kind, outputFormat === 'json');
+      return showStatus(console, spec, outputFormat === 'json');
   }
 }
 
@@ -173,67 +188,29 @@ export function history(console: RunConsole, run: string | undefined, json: bool
 }
 
 /** The command input of a node operation. */
-export type NodeOperationInput = Omit<OperationInput, 'args'> & {
+export type NodeOperationInput<Flags = OperationFlags> = Omit<OperationInput, 'args'> & {
   readonly args: { readonly node: readonly string[] };
-  readonly flags: NodeOperationFlags;
+  readonly flags: Flags;
 };
 
 /** Runs an operation on the named nodes, or one of its subcommands. Throws UsageError for invalid arguments. */
-export function nodeOperation(kind: NodeKind, context: NodeOperationInput): Result {
-  const { action, nodes, run } = parseNodeArguments(kind, context.args.node);
-  const dispatch = (input: OperationInput) => operation(kind, input, () => nodeOptionsOf(kind, nodes, context.flags));
-  const input = withArguments(context, { action, run });
-  if (kind !== 'create-cluster' || action === 'history') return dispatch(input);
-  const known = context.cluster.nodes.map(({ name }) => name).filter(isFullName);
-  const [named] = nodes;
-  const installation = named === undefined ? unfinishedInstallation(context, known) : undefined;
-  const installs = named !== undefined && context.flags.install === true;
-  const first = installs ? fullName(named, known) : (named ?? installation?.plan.members[0]);
-  if (first === undefined) return dispatch(input);
+export function nodeOperation<Flags>(
+  spec: NodeOperationSpec<Plan, Flags>,
+  context: NodeOperationInput<NoInfer<Flags>>,
+): Result {
+  const { action, nodes, run } = parseNodeArguments(spec, context.args.node);
+  return operation(spec, withArguments(context, { action, run }), () => spec.options(context.flags, nodes));
+}
+
+/** Runs work that needs the console of an operation, but neither its lock nor its engine. */
+export function withRunConsole(
+  kind: RunKind,
+  input: OperationInput,
+  start: (console: RunConsole, json: boolean) => Promise<number>,
+): Result {
   return {
     kind: 'passed',
     verbatim: true,
-    start: async (sink) => {
-      const flags = { ...context.flags, node: context.flags.node ?? first };
-      const cluster = await clusterOfNode(context.cluster, first);
-      cluster.awaitsInstall = installs ? await needsInstall(await cluster.target()) : isAtFirstNode(installation);
-      const result = dispatch({ ...input, flags, cluster });
-      return result.kind === 'passed' ? result.start(sink) : 70;
-    },
+    start: (sink) => start(consoleOf(kind, input, sink), input.outputFormat === 'json'),
   };
-}
-
-function unfinishedInstallation({ env, cluster }: NodeOperationInput, members: readonly string[]) {
-  const recorded = unfinishedRun(stateDirectory(env), 'create-cluster', { cluster: cluster.name, members });
-  return recorded?.plan.options.install ? recorded : undefined;
-}
-
-/** True if the run installs the first node and has not finished it. */
-const isAtFirstNode = (recorded: RecordedRun | undefined): boolean =>
-  recorded !== undefined &&
-  installsFirstNode(recorded.plan) &&
-  !recorded.events.some(({ event }) => event === 'node-done');
-
-/** A first node with data stays as it is, and the others copy its setup. The plan reports the claim of another run. */
-async function needsInstall(node: Node): Promise<boolean> {
-  const { data, claim } = await readMachine({ name: node.name, node });
-  return data === undefined || claim !== undefined;
-}
-
-/** Returns the cluster of this node, even if it is the only member so far. Other named nodes are not included. */
-export async function clusterOfNode(cluster: Cluster, name: string): Promise<Cluster> {
-  const [node] = await cluster.named([name]);
-  if (node === undefined) return cluster;
-  const own: Cluster = {
-    ...{ name: cluster.name, nodes: [node], api: node.api },
-    target: async () => node,
-    answering: async () => node,
-    version: () => node.version(),
-    async members() {
-      return this.awaitsInstall ? [node] : cluster.named(await memberNames(node.api));
-    },
-    named: (names) => cluster.named(names),
-    close: () => cluster.close(),
-  };
-  return own;
 }

@@ -3,10 +3,8 @@ import { memberNamed } from '../../cluster/runs/member.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { hasTurns, type TakeTurn } from '../engine/procedure.js';
-import { runTextsOf } from '../progress/run-texts.js';
 import type { RunResult } from '../records/event.js';
 import type { NodePlan } from '../records/plan.js';
-import { procedureOf } from './procedures.js';
 
 /**
  * Executes a plan from the cluster's current state: initial steps, each node's turn, final steps. The lock must already
@@ -32,12 +30,12 @@ export async function execute(engine: Engine, resumed: boolean): Promise<RunResu
 
 async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>, resumed: boolean): Promise<RunResult> {
   try {
-    const { plan } = engine;
-    const procedure = procedureOf(plan.options.kind);
+    const { plan, spec } = engine;
+    const { procedure } = spec;
     if (!hasTurns(procedure)) {
       const words = await procedure.run(engine);
       await runClusterState(engine, 'release', () => engine.lock.release());
-      return { outcome: 'done', ...(words ?? runTextsOf(plan.options.kind).done(plan)) };
+      return { outcome: 'done', ...(words ?? spec.texts.done(plan)) };
     }
     const { inOrder, before, allNodes, takeTurn, after } = procedure;
     const nodes = resumed && inOrder !== undefined ? await inOrder(engine, progress) : plan.nodes;
@@ -52,7 +50,7 @@ async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>,
     await after(engine);
     const { closing } = engine;
     return {
-      ...{ outcome: 'done', ...runTextsOf(plan.options.kind).done(plan, closing) },
+      ...{ outcome: 'done', ...spec.texts.done(plan, closing) },
       ...(closing !== undefined && { afterwards: closing.afterwards }),
     };
   } catch (error) {

@@ -1,10 +1,9 @@
-import type { RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunConsole } from '../engine/engine.js';
+import type { OperationSpec } from '../engine/operation-spec.js';
 import { MachineLock } from '../lock/machine-lock.js';
-import { readClusterLock } from '../lock/read-lock.js';
 
 /** Locks the cluster against this user's other processes. Throws Locked, and errors from listing the members. */
-export async function lockMachine({ cluster, stateDirectory }: RunConsole, kind: RunKind): Promise<MachineLock> {
-  const { names } = await readClusterLock(cluster, kind);
+export async function lockMachine({ cluster, stateDirectory }: RunConsole, spec: OperationSpec): Promise<MachineLock> {
+  const { names } = await spec.lock.read(cluster);
   return new MachineLock(stateDirectory, cluster.name, names);
 }

@@ -4,29 +4,43 @@
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
+import type { RunKind } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { ClusterState } from '../../cluster/runs/state-name.js';
+import { Defect } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { type Engine, Paused, type RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
+import type { OperationSpec } from '../engine/operation-spec.js';
 import type { Abort, PlanResult } from '../engine/procedure.js';
 import { isPlanMissing } from '../lock/run-lock.js';
-import { openRunNodes } from '../nodes/open-run-nodes.js';
 import { blockersIn, planText } from '../progress/plan-text.js';
 import type { RunResult } from '../records/event.js';
 import { newRunId } from '../records/journal.js';
-import { nothingToDo } from '../records/plan.js';
-import type { NewPart } from '../../operations/upgrade-via/part-options.js';
+import { nothingToDo, type Plan } from '../records/plan.js';
 import { planAbort, rollBackAndRelease } from './abort-run.js';
 import type { ChangedOptions } from './changed-options.js';
-import { procedureOf } from './procedures.js';
 import { confirmPrograms, findResumableRun, notePrograms, type ResumableRun } from './resumable-run.js';
 import { continueRun } from './resume-run.js';
 import { runPlan } from './start-run.js';
 
+export interface NewPart {
+  readonly cluster: Cluster;
+  readonly options: RunOptions;
+  /** The state of the way, and the seconds for which it waits for blockers to pass. */
+  readonly state: ClusterState;
+  readonly timeout: number;
+  /** Compares the plan of the part with what the operator has confirmed. */
+  readonly compare?: (plan: Plan) => readonly Verdict[];
+}
+
+/** Checks, prints and executes a part without asking. Throws Locked, and the errors of its survey. */
 export async function startPart(whole: Engine, part: NewPart): Promise<RunResult> {
   const { cluster, options } = part;
-  const runNodes = await openRunNodes(cluster, options);
+  const spec = partSpec(whole.spec, options.kind);
+  const runNodes = await spec.nodes(cluster, options);
   const planned = await planWhenSettled(whole, part, async () => {
-    const found = await procedureOf(options.kind).plan(cluster, runNodes, options);
+    const found = await spec.procedure.plan(cluster, runNodes, options);
     return { ...found, verdicts: [...found.verdicts, ...(part.compare?.(found.plan) ?? [])] };
   });
   const { plan, verdicts } = planned;
@@ -45,9 +59,15 @@ export async function startPart(whole: Engine, part: NewPart): Promise<RunResult
   if (nothingToDo(plan)) return { outcome: 'nothing-to-do', message: 'it is already done' };
   await whole.lock.check();
   return whole.withConsole((console) => {
-    console.print(`\n${planText(plan, verdicts)}\n`);
-    return runPlan({ ...console, cluster }, newRunId(console.clock.now()), runNodes, planned);
+    console.print(`\n${planText(spec, plan, verdicts)}\n`);
+    return runPlan({ ...console, cluster }, spec, newRunId(console.clock.now()), runNodes, planned);
   });
+}
+
+function partSpec(whole: OperationSpec, kind: RunKind): OperationSpec {
+  const spec = whole.parts?.find((part) => part.kind === kind);
+  if (spec === undefined) throw new Defect(`${whole.kind} declares no part of the kind ${kind}`);
+  return spec;
 }
 
 const isBlocker = ({ level }: Verdict): boolean => level === 'blocker';
@@ -74,6 +94,7 @@ async function planWhenSettled(
   }
 }
 
+/** Continues the part that has the lock. One that died before it stored its plan ends as `aborted`. */
 export function resumePart(whole: Engine, held: LockRecord, cluster: Cluster): Promise<RunResult> {
   return whole.withConsole(async (lent) => {
     const console = { ...lent, cluster };
@@ -96,18 +117,18 @@ export async function planPartAbort(whole: Engine, held: LockRecord, cluster: Cl
 }
 
 /** The process has the lock of the whole, so it may take over the part, unless another process is working on that. */
-async function findPart({ plan }: Engine, console: RunConsole, held: LockRecord) {
+async function findPart({ plan, spec }: Engine, console: RunConsole, held: LockRecord) {
   const { timeouts, overrides } = plan.options;
   const changed: ChangedOptions = {
     timeouts,
     overrides: overrides.filter((one) => !plan.way?.overrides.includes(one)),
   };
-  return { ...(await findResumableRun(console, held.kind, true, changed)), changed };
+  return { ...(await findResumableRun(console, partSpec(spec, held.kind), true, changed)), changed };
 }
 
 async function abortOf(console: RunConsole, found: ResumableRun): Promise<Abort> {
-  const { run, plan } = found;
-  const engine = openEngine(console, run, plan, await openRunNodes(console.cluster, plan.options));
+  const { spec, run, plan } = found;
+  const engine = openEngine(console, spec, run, plan, await spec.nodes(console.cluster, plan.options));
   const abort = await planAbort(engine, false);
   const go = async () => {
     try {

@@ -1,18 +1,12 @@
 import { commandToType } from '../../advice.js';
-import { getGlobalParameter } from '../../api/parameters.js';
-import {
-  heartbeatIntervalMs,
-  isDeadHere,
-  type LockRecord,
-  lockRecordOf,
-  parametersOf,
-} from '../../cluster/runs/lock-record.js';
-import { commandOf, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
+import { heartbeatIntervalMs, isDeadHere, type LockRecord } from '../../cluster/runs/lock-record.js';
+import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, Interrupted, Locked } from '../../errors.js';
 import { visible } from '../../format/visible.js';
 import { hideSecrets } from '../../hide-secrets.js';
+import { quoteWords } from '../../ssh/quote.js';
 import type { Engine, RunConsole } from '../engine/engine.js';
-import { readClusterLock, readStoredPlan } from '../lock/read-lock.js';
+import type { OperationSpec } from '../engine/operation-spec.js';
 import { lockedBy } from '../lock/run-lock.js';
 import {
   newRunId,
@@ -23,11 +17,11 @@ import {
   withProgress,
 } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
-import { quoteWords } from '../../ssh/quote.js';
 import { nothingChanged, withChangedOptions } from './changed-options.js';
 import { claimWithLock, claimWithoutLock } from './status.js';
 
 export interface ResumableRun {
+  readonly spec: OperationSpec;
   readonly run: string;
   /** Includes the progress known to this machine. */
   readonly plan: Plan;
@@ -41,42 +35,39 @@ export interface ResumableRun {
  */
 export async function findResumableRun(
   console: RunConsole,
-  kind: RunKind,
+  spec: OperationSpec,
   takeOver: boolean,
   changed = nothingChanged,
   adopted?: Plan,
 ): Promise<ResumableRun> {
   const { cluster, stateDirectory } = console;
-  const { names, held } = await readClusterLock(cluster, kind);
+  const { names, held } = await spec.lock.read(cluster);
   const updatePlan = (plan: Plan, recorded: RecordedRun | undefined, lock: LockRecord | undefined) =>
     withChangedOptions(withProgress(plan, recorded, lock), recorded?.events ?? [], changed);
   if (held === undefined) {
-    if (adopted !== undefined) return { run: newRunId(console.clock.now()), plan: adopted };
-    const recorded = unfinishedRun(stateDirectory, kind, { cluster: cluster.name, members: names });
-    if (recorded === undefined) return throwNoRun(kind, noRunHint(kind));
-    if (!takeOver && (await claimWithoutLock(console, recorded)) === 'gone') throw missingLockError(recorded);
-    return { run: recorded.run, plan: updatePlan(recorded.plan, recorded, undefined) };
+    if (adopted !== undefined) return { spec, run: newRunId(console.clock.now()), plan: adopted };
+    const recorded = unfinishedRun(stateDirectory, spec, { cluster: cluster.name, members: names });
+    if (recorded === undefined)
+      return throwNoRun(spec.kind, spec.texts.noRun?.() ?? 'The history subcommand lists past runs.');
+    if (!takeOver && (await claimWithoutLock(console, spec, recorded)) === 'gone') throw missingLockError(recorded);
+    return { spec, run: recorded.run, plan: updatePlan(recorded.plan, recorded, undefined) };
   }
-  if (held.kind !== kind) throw lockedBy(held);
+  if (held.kind !== spec.kind) throw lockedBy(held);
   const recorded = recordedRuns(stateDirectory).find(({ run }) => run === held.run);
   if (!takeOver && claimWithLock(held, recorded) !== 'ours') throw lockedBy(held);
-  if (takeOver) await assertOwnerGone(console, held, names);
-  const plan = updatePlan(recorded?.plan ?? (await readStoredPlan(console.cluster, held)), recorded, held);
-  return { run: held.run, plan, ...(recorded === undefined && { programs: describePrograms(plan) }) };
+  if (takeOver) await assertOwnerGone(console, spec, held);
+  const plan = updatePlan(recorded?.plan ?? (await spec.lock.readPlan(console.cluster, held)), recorded, held);
+  return { spec, run: held.run, plan, ...(recorded === undefined && { programs: describePrograms(spec, plan) }) };
 }
 
-function describePrograms({ options, nodes }: Plan): readonly string[] {
-  const { hookBefore, hookAfter, hookStopped, reboot, commands } = options;
-  const written = [...new Set(nodes.flatMap(({ settings }) => settings?.path ?? []))];
+function describePrograms({ programs }: OperationSpec, plan: Plan): readonly string[] {
+  const { hookBefore, hookAfter, commands } = plan.options;
   const line = (option: string, argv: readonly string[] | undefined, where: string | undefined) =>
     argv ? [visible(`--${option}, on ${where === 'local' ? 'this machine' : 'the nodes'}: ${quoteWords(argv)}`)] : [];
   return [
     ...line('hook-before', hookBefore?.argv, hookBefore?.where),
     ...line('hook-after', hookAfter?.argv, hookAfter?.where),
-    ...line('hook-stopped', hookStopped?.argv, 'node'),
-    ...line('put', options.put === undefined ? undefined : [options.put], 'local'),
-    ...line('put', written.length === 0 ? undefined : written, 'node'),
-    ...line('reboot', reboot ? ['systemctl', 'reboot'] : undefined, 'node'),
+    ...(programs?.(plan) ?? []).flatMap(({ option, argv, where }) => line(option, argv, where)),
     ...(['stage', 'stop', 'install', 'start', 'version'] as const).flatMap((name) =>
       line(`${name}-command`, commands?.[name], commands?.where === 'node' ? 'node' : 'local'),
     ),
@@ -103,14 +94,6 @@ export function notePrograms(engine: Engine, { programs = [] }: ResumableRun): v
   for (const line of programs) engine.emit({ event: 'note', message: `the stored plan has ${line}` });
 }
 
-/** The hint when there is no run to resume. A new run detects the work already done. */
-const noRunHint = (kind: RunKind): string =>
-  mayBeStopped(kind)
-    ? `While a cluster is stopped, only the machine that started a run has a record of it. Start a new run: ${commandToType(kind)}`
-    : kind === 'restore'
-      ? 'To continue an interrupted restore with --data, repeat the command instead of using resume. The history subcommand lists past runs.'
-      : 'The history subcommand lists past runs.';
-
 /** The local journal is stale: the cluster may have changed a lot since that run. */
 function missingLockError({ run, plan }: RecordedRun): CheckFailed {
   return new CheckFailed(`the lock of run ${run} is gone from the cluster`, {
@@ -121,17 +104,14 @@ function missingLockError({ run, plan }: RecordedRun): CheckFailed {
 /** Throws Locked if the owner's heartbeat counter still increases. This is independent of clock differences. */
 async function assertOwnerGone(
   { cluster, clock, signal }: RunConsole,
+  spec: OperationSpec,
   held: LockRecord,
-  names: readonly string[],
 ): Promise<void> {
   if (held.paused || isDeadHere(held)) return;
   await clock.sleep(heartbeatIntervalMs * 2.5, signal).catch((error: unknown) => {
     throw signal.aborted ? new Interrupted('interrupted: nothing was changed', { cause: error }) : error;
   });
-  const now =
-    held.kind === 'upgrade-all-at-once'
-      ? (await readClusterLock(cluster, held.kind)).held
-      : lockRecordOf(await getGlobalParameter(cluster.api, parametersOf(held.kind).lock), names);
+  const { held: now } = await spec.lock.read(cluster);
   if (now === undefined || now.beat === held.beat) return;
   throw new Locked(`run ${held.run} is still active: ${held.owner.user} on ${held.owner.host} is running it`, {
     hint: 'Stop that process first (it pauses at a resumable point), then take over.',

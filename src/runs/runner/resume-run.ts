@@ -1,10 +1,10 @@
 import { commandToType } from '../../advice.js';
-import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
+import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CheckFailed } from '../../errors.js';
 import type { RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
+import type { OperationSpec } from '../engine/operation-spec.js';
 import { isPlanMissing } from '../lock/run-lock.js';
-import { openRunNodes } from '../nodes/open-run-nodes.js';
 import { exitCodeOf, type RunResult } from '../records/event.js';
 import type { Plan } from '../records/plan.js';
 import { type ChangedOptions, journalChangedOptions, nothingChanged } from './changed-options.js';
@@ -19,14 +19,14 @@ import { confirmPrograms, findResumableRun, notePrograms, type ResumableRun } fr
  */
 export async function resumeRun(
   console: RunConsole,
-  kind: RunKind,
+  spec: OperationSpec,
   takeOver: boolean,
   changed = nothingChanged,
   adopted?: Plan,
 ): Promise<number> {
-  const machineLock = await lockMachine(console, kind);
+  const machineLock = await lockMachine(console, spec);
   try {
-    const found = await findResumableRun(console, kind, takeOver, changed, adopted);
+    const found = await findResumableRun(console, spec, takeOver, changed, adopted);
     assertPlanStored(found, takeOver);
     return exitCodeOf(await continueRun(console, found, changed), console.detailedExitCodes);
   } finally {
@@ -43,8 +43,8 @@ export async function continueRun(
   // Scripts resume without --yes.
   if (console.person && !(await confirmPrograms(console, found)))
     return { outcome: 'paused', message: 'the programs of the stored plan were not allowed' };
-  const { run, plan } = found;
-  const engine = openEngine(console, run, plan, await openRunNodes(console.cluster, plan.options));
+  const { spec, run, plan } = found;
+  const engine = openEngine(console, spec, run, plan, await spec.nodes(console.cluster, plan.options));
   try {
     await engine.lock.take(plan);
     notePrograms(engine, found);

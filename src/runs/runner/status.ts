@@ -1,33 +1,25 @@
 import { commandToType } from '../../advice.js';
-import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
 import { drainedNodes, viewFrom } from '../../checks/views.js';
 import { heartbeatIntervalMs, isDead, isDeadHere, type LockRecord, thisOwner } from '../../cluster/runs/lock-record.js';
 import { type Member, memberNamed } from '../../cluster/runs/member.js';
-import { commandOf, mayBeStopped, type RunKind } from '../../cluster/runs/run-kind.js';
+import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CliError } from '../../errors.js';
 import type { RunConsole } from '../engine/engine.js';
+import type { OperationSpec } from '../engine/operation-spec.js';
 import { hasTurns } from '../engine/procedure.js';
-import { readClusterLock, readStoredPlan } from '../lock/read-lock.js';
+import { readClusterLock } from '../lock/read-lock.js';
 import { isPlanMissing, lockedBy } from '../lock/run-lock.js';
-import { openRunNodes } from '../nodes/open-run-nodes.js';
-import {
-  type Claim,
-  type NodeStatus,
-  type RunStatus,
-  statusJson,
-  statusText,
-} from '../progress/status-text.js';
+import { type Claim, type NodeStatus, type RunStatus, statusJson, statusText } from '../progress/status-text.js';
 import { type RecordedRun, recordedRuns, unfinishedRun } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
-import { procedureOf } from './procedures.js';
 
 /**
  * Prints the status of this cluster's run, regardless of its owner, from the journal, the lock and the nodes. Changes
  * nothing. Resolves to 0.
  */
-export async function showStatus(console: RunConsole, kind: RunKind, json: boolean): Promise<number> {
-  const { status, other } = await statusOf(console, kind);
-  const procedure = procedureOf(kind);
+export async function showStatus(console: RunConsole, spec: OperationSpec, json: boolean): Promise<number> {
+  const { status, other } = await statusOf(console, spec);
+  const { procedure } = spec;
   const open = status !== undefined || hasTurns(procedure) ? undefined : await procedure.withoutRun?.(console.cluster);
   if (json) console.printJson(status === undefined ? { version: 1, run: null, ...open } : statusJson(status));
   else if (open?.details?.length) console.print(`${open.details.join('\n')}\n`);
@@ -35,46 +27,48 @@ export async function showStatus(console: RunConsole, kind: RunKind, json: boole
     console.print(
       `${lockedBy(other).message}\nIts status: ${commandToType(commandOf[other.kind] ?? other.kind, ['status'])}\n`,
     );
-  else if (status === undefined) console.print(`No ${commandOf[kind]} of ${console.cluster.name} is in progress.\n`);
-  else console.print(`${statusText(status, console.look.commands)}\n`);
+  else if (status === undefined)
+    console.print(`No ${commandOf[spec.kind]} of ${console.cluster.name} is in progress.\n`);
+  else console.print(`${statusText(status, console.look.commands, spec.texts)}\n`);
   return 0;
 }
 
 /** Returns the status of the run of this kind, or the lock record if a run of another kind holds the lock. */
 async function statusOf(
   console: RunConsole,
-  kind: RunKind,
+  spec: OperationSpec,
 ): Promise<{ readonly status?: RunStatus; readonly other?: LockRecord }> {
   const { cluster, stateDirectory } = console;
-  const { names, held } = await readClusterLock(cluster, kind);
-  if (held !== undefined && held.kind !== kind) return { other: held };
+  const { names, held } = await spec.lock.read(cluster);
+  if (held !== undefined && held.kind !== spec.kind) return { other: held };
   const recorded =
     held === undefined
-      ? unfinishedRun(stateDirectory, kind, { cluster: cluster.name, members: names })
+      ? unfinishedRun(stateDirectory, spec, { cluster: cluster.name, members: names })
       : recordedRuns(stateDirectory).find(({ run }) => run === held.run);
   if (held !== undefined) {
-    const plan = recorded?.plan ?? (await readStoredPlan(console.cluster, held));
-    return { status: await buildStatus(console, plan, held, recorded, claimWithLock(held, recorded)) };
+    const plan = recorded?.plan ?? (await spec.lock.readPlan(console.cluster, held));
+    return { status: await buildStatus(console, spec, plan, held, recorded, claimWithLock(held, recorded)) };
   }
   if (recorded === undefined) return {};
-  const claim = await claimWithoutLock(console, recorded);
-  return { status: await buildStatus(console, recorded.plan, undefined, recorded, claim) };
+  const claim = await claimWithoutLock(console, spec, recorded);
+  return { status: await buildStatus(console, spec, recorded.plan, undefined, recorded, claim) };
 }
 
 async function buildStatus(
   console: RunConsole,
+  spec: OperationSpec,
   plan: Plan,
   held: LockRecord | undefined,
   recorded: RecordedRun | undefined,
   claim: Claim,
 ): Promise<RunStatus> {
   const { cluster } = console;
-  const procedure = procedureOf(plan.options.kind);
+  const { procedure } = spec;
   const summary = summariseRun(console, plan, held, recorded, claim);
   if (!hasTurns(procedure)) {
     if (claim === 'gone' && procedure.withoutRun)
       return { ...summary, nodes: [], ...(await procedure.withoutRun(cluster)) };
-    const part = plan.way === undefined ? undefined : await statusOfPart(console, summary.run);
+    const part = spec.parts === undefined ? undefined : await statusOfPart(console, spec, summary.run);
     return {
       ...summary,
       nodes: [],
@@ -82,7 +76,7 @@ async function buildStatus(
       ...(part !== undefined && { part }),
     };
   }
-  const runNodes = await openRunNodes(cluster, plan.options);
+  const runNodes = await spec.nodes(cluster, plan.options);
   const { drained, seenBy } = await firstAnswer(runNodes.members, async (member) => {
     const views = await viewFrom(member);
     return { drained: await drainedNodes(member, views), seenBy: views };
@@ -101,9 +95,10 @@ async function buildStatus(
   return { ...summary, nodes: await Promise.all(nodes), hasLocalCommands };
 }
 
-async function statusOfPart(console: RunConsole, whole: string): Promise<RunStatus | undefined> {
-  const { held } = await readClusterLock(console.cluster, 'upgrade');
-  return held?.partOf?.run === whole ? (await statusOf(console, held.kind)).status : undefined;
+async function statusOfPart(console: RunConsole, spec: OperationSpec, whole: string): Promise<RunStatus | undefined> {
+  const { held } = await readClusterLock(console.cluster);
+  const part = spec.parts?.find(({ kind }) => kind === held?.kind);
+  return part && held?.partOf?.run === whole ? (await statusOf(console, part)).status : undefined;
 }
 
 function summariseRun(
@@ -153,12 +148,14 @@ export const claimWithLock = (held: LockRecord, recorded: RecordedRun | undefine
   isOwnRun(held, recorded) ? 'ours' : 'take-over';
 
 /** Returns the claim on a run that is unfinished locally but has no cluster lock. Throws if opening the cluster fails. */
-export async function claimWithoutLock(console: RunConsole, recorded: RecordedRun): Promise<Claim> {
-  const { kind } = recorded.plan.options;
+export async function claimWithoutLock(
+  console: RunConsole,
+  spec: OperationSpec,
+  recorded: RecordedRun,
+): Promise<Claim> {
   if (console.cluster.awaitsInstall) return 'ours';
-  // A stopped cluster cannot show a lock. Instead, each machine has a stop record, which starting the cluster removes.
-  if (kind === 'stop-cluster') return (await isRecordGone(console, recorded)) ? 'gone' : 'ours';
-  return mayBeStopped(kind) || wasReleasingLock(recorded) ? 'ours' : 'gone';
+  const isOpen = (await spec.lock.isOpenWithoutLock?.(console.cluster, recorded)) ?? wasReleasingLock(recorded);
+  return isOpen ? 'ours' : 'gone';
 }
 
 /** True if the run's last process ran on this machine, as this user or with a local journal, and has ended. */
@@ -172,18 +169,4 @@ function isOwnRun({ owner, paused }: LockRecord, recorded: RecordedRun | undefin
 function wasReleasingLock({ events }: RecordedRun): boolean {
   const last = events.findLast(({ event }) => event === 'state');
   return last?.event === 'state' && (last.state === 'release' || last.state === 'guest');
-}
-
-/** True if every machine answers and none still has the record of this stop. */
-async function isRecordGone({ cluster }: RunConsole, { run, plan, events }: RecordedRun): Promise<boolean> {
-  const hasWrittenRecord = events.some((event) => event.event === 'state-done' && event.state === 'remember');
-  if (!hasWrittenRecord) return false;
-  const { members } = await openRunNodes(cluster, plan.options);
-  try {
-    const machines = await Promise.all(members.map(readStoppedMachine));
-    return machines.every(({ record }) => record?.run !== run);
-  } catch (error) {
-    if (!(error instanceof CliError)) throw error;
-    return false;
-  }
 }

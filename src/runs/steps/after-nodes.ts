@@ -7,8 +7,7 @@ import { khepriObstacle } from '../../checks/preflight/khepri.js';
 import { computeFaultTolerance, listAllCopies, replicasMissingOn } from '../../checks/survey/queue-copies.js';
 import { viewFrom } from '../../checks/views.js';
 import { type Member, memberNamed, type QueryableMember } from '../../cluster/runs/member.js';
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import { changesMachines, type RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { type CliError, TimedOut } from '../../errors.js';
 import { allowsUnreachedNode, type Engine, maySkipNode, runClusterState } from '../engine/engine.js';
 import { jobName } from '../engine/job.js';
@@ -17,13 +16,10 @@ import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
 import { isUnreachable } from '../nodes/unreachable.js';
 import type { NodePlan } from '../records/plan.js';
 import { dropDataCopy, findDataCopy, wantsDataCopy } from './data-copy.js';
-import { endRecord } from '../../operations/rolling-restart/restart-record.js';
 import { verify } from './verify.js';
 
-/** Runs the final steps after all nodes are done: feature flags, rebalancing, comparison with the baseline, release. */
+/** Runs the final steps after all nodes are done: rebalancing, comparison with the baseline, release. */
 export async function runFinalSteps(engine: Engine): Promise<void> {
-  if (isUpgrade(engine.plan.options.kind))
-    await runClusterState(engine, 'flags', (timeout) => enableFlags(engine, timeout));
   await runClusterState(engine, 'rebalance', (timeout) => rebalance(engine, timeout));
   await runClusterState(engine, 'verify', (timeout) => verify(engine, timeout));
   await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
@@ -71,36 +67,38 @@ const skipUnreachable: SkipOrThrow = (engine, _node, error) => {
   throw error;
 };
 
-/** Restores the package holds, clears the job units and releases the lock. */
+/** Cleans up on each machine, and releases the lock. */
 export async function release(engine: Engine, skipOrThrow = skipUnreachable): Promise<void> {
-  const { plan } = engine;
+  const { plan, spec } = engine;
+  const { releaseNode = clearJobs } = spec.procedure;
   // If another process has taken over this run, the packages must stay as they are.
   await engine.lock.check();
   await Promise.all(
     plan.nodes.map(async (node) => {
       const member = memberNamed(engine, node.name);
       if (member === undefined) return;
-      await cleanUpNode(engine, member, node).catch((error: unknown) => {
+      await releaseNode(engine, member, node).catch((error: unknown) => {
         const { message } = skipOrThrow(engine, node, error);
-        const holds =
-          plan.options.hookStopped === undefined
-            ? ''
-            : `\nRabbitMQ and Erlang may stay held there, until the next run with --hook-stopped. The holds are listed in /var/lib/rabbitctl/restarts/${node.name}/${engine.run}/held`;
-        engine.emit({ event: 'warning', node: node.name, message: `left as it is: ${message}${holds}` });
+        const text = [
+          `left as it is: ${message}`,
+          spec.texts.leftOnMachine?.(plan, engine.run, node.name) ?? [],
+        ].flat();
+        engine.emit({ event: 'warning', node: node.name, message: text.join('\n') });
       });
     }),
   );
   await engine.lock.release();
 }
 
-async function cleanUpNode(engine: Engine, member: Member, node: NodePlan): Promise<void> {
-  const { kind, hold } = engine.plan.options;
-  // A restore starts no jobs, and one of definitions needs no login to the machine.
-  if (kind === 'restore') return;
+/** After an upgrade: restores the hold of the package, and removes the rollback copy and the job units. */
+export async function releaseUpgradedNode(engine: Engine, member: Member, node: NodePlan): Promise<void> {
   // Renew existing holds too: dnf locks the exact installed version.
-  if (isUpgrade(kind) && node.machineOf === undefined) await member.packages.hold(node.held || hold);
-  if (changesMachines(engine.plan.options)) await endRecord(engine, member);
+  if (node.machineOf === undefined) await member.packages.hold(node.held || engine.plan.options.hold);
   await dropUnusedCopy(engine, member, node);
+  await clearJobs(engine, member, node);
+}
+
+export async function clearJobs(engine: Engine, member: Member, node: NodePlan): Promise<void> {
   await clearJobUnits(member, engine).catch((error: unknown) => {
     if (!engine.outsiders.includes(member)) throw error;
     // The machine of a former member may be permanently gone, or rebuilt.

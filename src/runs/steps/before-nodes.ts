@@ -7,7 +7,7 @@ import { asRecord } from '../../api/shapes.js';
 import { migrationParameterPrefix, runParameters } from '../../cluster/runs/lock-record.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { belongsToMigration, migrationKinds, temporaryPrefix } from '../../cluster/runs/migration-objects.js';
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
@@ -50,13 +50,15 @@ export async function holdPackages(engine: Engine): Promise<void> {
 }
 
 /** Exports the definitions, without rabbitctl's lock, to the run's directory and to the backup directory, if any. */
-export async function saveInitialDefinitions(engine: Engine): Promise<void> {
+export async function saveInitialDefinitions(
+  engine: Engine,
+  { backupDir }: Pick<RunOptions, 'backupDir'> = engine.plan.options,
+): Promise<void> {
   const file = engine.file('definitions.json');
   if (existsSync(file)) return;
   await runClusterState(engine, 'export', async (timeout) => {
     await writeDefinitions(engine, file, timeout);
-    const { backupDir, restores } = engine.plan.options;
-    if (backupDir === undefined || restores !== undefined) return;
+    if (backupDir === undefined) return;
     const copy = join(backupDir, `${engine.run}-definitions.json`);
     await writingFile(copy, async () => {
       makePrivateDirectory(backupDir);
@@ -92,7 +94,6 @@ export async function writeDefinitions(
 }
 
 function nodesToUpgrade({ plan, members }: Engine): readonly { readonly member: Member; readonly node: NodePlan }[] {
-  if (!isUpgrade(plan.options.kind)) return [];
   return plan.nodes.flatMap((node) => {
     const member = members.find(({ name }) => name === node.name);
     const sharesPackages = node.machineOf !== undefined && plan.options.packages !== 'command';

@@ -22,7 +22,6 @@ import type { NodePlan } from '../records/plan.js';
 import { withoutLock } from '../steps/before-nodes.js';
 import { definitionSteps } from './agent.js';
 import { notTried, toTrialVerdicts } from './judge.js';
-import { triesWhilePlanning } from '../../operations/rolling-restart/trial.js';
 import { explainInterruption, runTrial, type TrialRequest } from './run-trial.js';
 import { requirementsScript } from './sandbox-scripts.js';
 
@@ -30,7 +29,6 @@ type TrialScope = Pick<Engine, 'cluster' | 'members' | 'plan' | 'signal'>;
 
 /** The state `trial` of a run. Throws Paused if it finds a blocker. */
 export async function passTrial(engine: Engine): Promise<void> {
-  if (triesWhilePlanning(engine.plan.options)) return;
   // The export follows the trial, so its file shows that this run has passed.
   if (engine.plan.options.trial !== true || existsSync(engine.file('definitions.json'))) return;
   await runClusterState(engine, 'trial', async () => {
@@ -74,7 +72,7 @@ export async function missingTrialWarnings(
   { plan, members, signal }: Omit<TrialScope, 'cluster'>,
   preflight: readonly Verdict[],
 ): Promise<readonly Verdict[]> {
-  if (plan.options.trial !== true || triesWhilePlanning(plan.options)) return [];
+  if (plan.options.trial !== true) return [];
   const unreached = preflight.filter(({ check, level }) => check === 'reach' && level === 'blocker');
   const due = members
     .filter(({ name }) => plan.nodes.some((node) => node.name === name && node.standing !== 'done'))

@@ -6,6 +6,7 @@ import { newMemberVerdicts } from '../../../src/operations/restore/data-survey.j
 import { restoreProgressText } from '../../../src/operations/restore/restore-data.js';
 import { Journal, unfinishedRun } from '../../../src/runs/records/journal.js';
 import type { Plan } from '../../../src/runs/records/plan.js';
+import { specs } from '../specs.js';
 
 it('reports which nodes are restored, and that none may be started', () => {
   const text = restoreProgressText(
@@ -35,7 +36,7 @@ it.each([
   try {
     const plan = { cluster: 'lab', members: ['a'], nodes: [], options: { kind: 'restore', restores } };
     new Journal(state, 'one', plan as unknown as Plan).close();
-    expect(unfinishedRun(state, 'restore', { cluster: 'lab', members: ['a'] })?.run).toBe(expected);
+    expect(unfinishedRun(state, specs.restore, { cluster: 'lab', members: ['a'] })?.run).toBe(expected);
   } finally {
     rmSync(state, { recursive: true, force: true });
   }

@@ -1,7 +1,6 @@
 import { readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import type { StateName } from '../../../src/cluster/runs/state-name.js';
 import { runsTier } from '../../tiers.js';
 import { killedAtAnyStep } from '../simulation/killed-at-any-step.js';
@@ -9,6 +8,7 @@ import { crash, powerOff, powerOn } from '../simulation/machine.js';
 import { machineOf } from '../simulation/restart-work.js';
 import { endedOf, openScene, type Scene, statesOf } from '../simulation/scene.js';
 import { serves } from '../simulation/world.js';
+import type { AnyOptions } from '../specs.js';
 
 vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
 vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
@@ -27,7 +27,7 @@ const [oldText, newText] = ['heartbeat = 60\n', 'heartbeat = 45\nmy_plugin.word 
 const patch = { hookStopped: { argv: ['apt-get', '-y', 'upgrade'], where: 'node' }, reboot: true } as const;
 
 /** Opens a restart that also rolls out `newText`, unless `puts` is false. */
-function openWith(options: Partial<RunOptions>, puts = true) {
+function openWith(options: Partial<AnyOptions>, puts = true) {
   const opened = openScene({ options: { kind: 'restart', overrides: [], ...options } });
   const file = join(opened.one.stateDirectory, '../50-limits.conf');
   writeFileSync(file, newText);
@@ -39,7 +39,7 @@ function openWith(options: Partial<RunOptions>, puts = true) {
 }
 
 let current: Scene | undefined;
-function open(options: Partial<RunOptions> = {}, puts = true) {
+function open(options: Partial<AnyOptions> = {}, puts = true) {
   const scene = openWith(options, puts);
   current = scene;
   return scene;
@@ -187,7 +187,7 @@ describe('a hook, a file and a reboot', () => {
 });
 
 describe('a file that fails on a node', () => {
-  const openRefusing = (options: Partial<RunOptions> = {}) => {
+  const openRefusing = (options: Partial<AnyOptions> = {}) => {
     const scene = open(options);
     scene.machine.refuses = 'heartbeat = 45';
     return scene;

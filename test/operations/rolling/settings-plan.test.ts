@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
-import { compareSettings, type SettingsOnNode } from '../../../src/operations/rolling-restart/settings-plan.js';
-import { defaultOperationFlags } from '../../../src/runs/options/operation-flags.js';
 import { restartOptionsOf } from '../../../src/operations/rolling-restart/options.js';
+import { compareSettings, type SettingsOnNode } from '../../../src/operations/rolling-restart/settings-plan.js';
 
 const nodeWith = (files: Readonly<Record<string, string>>, more: Partial<SettingsOnNode> = {}): SettingsOnNode => ({
   ...{ main: '/e/rabbitmq', more: '/e/conf.d/*.conf', advanced: '/e/advanced.config', links: [] },
@@ -75,7 +74,7 @@ it.each([
   expect(JSON.stringify(plans)).not.toContain('hunter');
 });
 
-const optionsOf = (flags: object) => restartOptionsOf({ ...defaultOperationFlags, 'skip-trial': false, ...flags });
+const optionsOf = (flags: object) => restartOptionsOf({ 'skip-trial': false, ...flags });
 
 it('a restart has a trial with --trial, and with --put unless --skip-trial is given', () => {
   const lines = [{}, { trial: true }, { put: 'a.conf' }, { put: 'a.conf', 'skip-trial': true }];

@@ -2,14 +2,16 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { CliError } from '../../../src/errors.js';
+import { currentUpgradeKind } from '../../../src/operations/upgrade-via/upgrade-specs.js';
+import type { RunConsole } from '../../../src/runs/engine/engine.js';
+import type { OperationSpec } from '../../../src/runs/engine/operation-spec.js';
+import type { RunEvent } from '../../../src/runs/records/event.js';
 import { abortRun } from '../../../src/runs/runner/abort-run.js';
 import type { ChangedOptions } from '../../../src/runs/runner/changed-options.js';
 import { resumeRun } from '../../../src/runs/runner/resume-run.js';
 import { showPlan, startRun } from '../../../src/runs/runner/start-run.js';
 import { showStatus } from '../../../src/runs/runner/status.js';
-import { currentUpgradeKind } from '../../../src/operations/rolling-upgrade/upgrade-kind.js';
-import type { RunConsole } from '../../../src/runs/engine/engine.js';
-import type { RunEvent } from '../../../src/runs/records/event.js';
+import { specs } from '../specs.js';
 import { type Fate, Killed, Life } from './life.js';
 import { setOwner } from './owner.js';
 import { simulatedCluster } from './simulated-cluster.js';
@@ -49,7 +51,10 @@ export function useTool(world: World, desk: Desk, action: Action, options: RunOp
   setOwner(owner);
   world.log(`${desk.host}: ${action} ${JSON.stringify(fate)}`);
   const printed: string[] = [];
-  const console = { ...consoleAt(world, desk, life), print: (text: string) => void printed.push(text) };
+  const console = {
+    ...consoleAt(world, desk, life, specs[options.kind]),
+    print: (text: string) => void printed.push(text),
+  };
   const ending = ended(world, desk, action, act(console, action, options, fate.changed), life);
   return { life, ending: ending.then((end) => ({ ...end, printed: printed.join('') })) };
 }
@@ -60,14 +65,14 @@ async function act(
   options: RunOptions,
   changed?: ChangedOptions,
 ): Promise<number> {
-  if (action === 'run') return startRun(console, options);
-  if (action === 'plan') return showPlan(console, options, false);
+  if (action === 'run') return startRun(console, specs[options.kind], options);
+  if (action === 'plan') return showPlan(console, specs[options.kind], options, false);
   const kind = options.kind === 'upgrade-via' ? await currentUpgradeKind(console) : options.kind;
-  if (action === 'status') return showStatus(console, kind, false);
+  if (action === 'status') return showStatus(console, specs[kind], false);
   const takeOver = action.endsWith('--take-over');
   return action.startsWith('resume')
-    ? resumeRun(console, kind, takeOver, changed)
-    : abortRun(console, kind, takeOver, changed);
+    ? resumeRun(console, specs[kind], takeOver, changed)
+    : abortRun(console, specs[kind], takeOver, changed);
 }
 
 async function ended(
@@ -97,10 +102,11 @@ async function ended(
   }
 }
 
-function consoleAt(world: World, desk: Desk, life: Life): RunConsole {
+function consoleAt(world: World, desk: Desk, life: Life, spec: OperationSpec): RunConsole {
   const commands = { resume: 'resume', abort: 'abort', status: 'status' };
   const write = (text: string) => {
     logEvent(world, desk, text);
+    checkDeclared(world, spec);
     life.onEvent(text);
   };
   const look = { colour: false, visible: (text: string) => text, shorten: (text: string) => text, commands };
@@ -114,6 +120,15 @@ function consoleAt(world: World, desk: Desk, life: Life): RunConsole {
     printJson: () => {},
     detailedExitCodes: false,
   };
+}
+
+/** Every simulated run tests its spec: messages list only the declared states, and an advised override must exist. */
+function checkDeclared(world: World, { kind, states, overrides }: OperationSpec): void {
+  const event = world.events.at(-1);
+  if (event?.event === 'state' && !states.includes(event.state))
+    world.violated(`${kind} does not declare the state ${event.state}`);
+  if (event?.event === 'verdict' && event.level === 'blocker' && event.override && !(event.override in overrides))
+    world.violated(`${kind} does not declare the override ${event.override}`);
 }
 
 function logEvent(world: World, { host }: Desk, text: string): void {

@@ -8,8 +8,8 @@ import {
 } from '../../../src/operations/rolling-restart/put-settings.js';
 import { identityScript } from '../../../src/operations/rolling-restart/reboot-check.js';
 import { changesScript } from '../../../src/operations/rolling-restart/restart-reasons.js';
-import { settingsScript } from '../../../src/operations/rolling-restart/settings-plan.js';
 import { endScript, prepareScript, readScript } from '../../../src/operations/rolling-restart/restart-record.js';
+import { settingsScript } from '../../../src/operations/rolling-restart/settings-plan.js';
 import { printSections } from '../../../src/runs/trial/broker-setup.js';
 import { later, powerOff, powerOn } from './machine.js';
 import type { Program } from './programs.js';

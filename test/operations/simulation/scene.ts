@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { isUpgrade } from '../../../src/cluster/runs/run-kind.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import type { RunEvent } from '../../../src/runs/records/event.js';
+import type { AnyOptions } from '../specs.js';
 import type { Fate } from './life.js';
 import { type Action, type Desk, type Ending, leaveDeadLocks, useTool } from './operator.js';
 import { makeQueues } from './queues.js';
@@ -21,7 +22,7 @@ export interface Scene {
   /** Invokes rabbitctl and advances time until it exits. */
   use(action: Action, fate?: Fate, desk?: Desk): Promise<Ending>;
   /** The same, with different options. */
-  useWith(action: Action, options: Partial<RunOptions>, fate?: Fate): Promise<Ending>;
+  useWith(action: Action, options: Partial<AnyOptions>, fate?: Fate): Promise<Ending>;
   sleep(seconds: number): Promise<void>;
   end(): void;
 }
@@ -29,7 +30,7 @@ export interface Scene {
 export interface SceneOptions {
   readonly size?: number;
   readonly shape?: WorldShape;
-  readonly options?: Partial<RunOptions>;
+  readonly options?: Partial<AnyOptions>;
 }
 
 export const patch: WorldShape = { old: '4.0.5-1', new: '4.0.9-1', khepri: false };

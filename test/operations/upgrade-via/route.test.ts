@@ -4,9 +4,9 @@ import type { Cluster } from '../../../src/cluster/cluster.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { CheckFailed } from '../../../src/errors.js';
+import { type UpgradeFlags, upgradeOptionsOf } from '../../../src/operations/rolling-upgrade/options.js';
 import { forecastHops } from '../../../src/operations/upgrade-via/forecast.js';
 import { versionsBetween } from '../../../src/operations/upgrade-via/route.js';
-import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../../../src/runs/options/operation-flags.js';
 import type { InstalledPackages, Package } from '../../../src/ssh/packages/package-manager.js';
 
 const installed = {
@@ -40,15 +40,14 @@ it.each([
   expect(versionsBetween(running, to, offered)).toEqual(between);
 });
 
-const optionsOf = (flags: Partial<OperationFlags>) =>
-  runOptionsOf('upgrade', { ...defaultOperationFlags, to: '4.3.6', ...flags });
+const optionsOf = (flags: Partial<UpgradeFlags>) => upgradeOptionsOf({ to: '4.3.6', ...flags });
 
 it('--migrate-queues alone makes a way with one hop', () => {
   expect(optionsOf({ 'migrate-queues': true })).toMatchObject({ kind: 'upgrade-via', via: [], migrateQueues: true });
   expect(optionsOf({ via: 'auto' })).toMatchObject({ migrateQueues: false, khepri: false });
 });
 
-it.each<[Partial<OperationFlags>, string]>([
+it.each<[Partial<UpgradeFlags>, string]>([
   [{ to: undefined, erlang: '27' }, 'needs --to'],
   [{ nodes: ['mq1'] }, '--nodes'],
   [{ 'all-at-once': true }, '--all-at-once'],

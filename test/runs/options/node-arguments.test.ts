@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest';
 import { UsageError } from '../../../src/errors.js';
-import { nodeOptionsOf, parseNodeArguments, validateNodeInput } from '../../../src/runs/options/node-arguments.js';
+import { createClusterSpec } from '../../../src/operations/create-cluster/spec.js';
+import { drainNodeSpec } from '../../../src/operations/drain-node/spec.js';
+import { parseNodeArguments, validateNodeInput } from '../../../src/runs/options/node-arguments.js';
 
-const asked = (...words: readonly string[]) => parseNodeArguments('drain-node', words);
+const asked = (...words: readonly string[]) => parseNodeArguments(drainNodeSpec, words);
 
 it.each([
   [['rabbit@mq2'], { action: 'run', nodes: ['rabbit@mq2'], run: undefined }],
@@ -23,15 +25,15 @@ it.each([[[]], [['plan']], [['mq1', 'mq2']], [['status', 'mq2']], [['history', '
 );
 
 it('rejects an unknown state before any request', () => {
-  expect(() => validateNodeInput('drain-node', ['mq2'], { 'state-timeout': { drian: 5 } })).toThrow(
+  expect(() => validateNodeInput(drainNodeSpec, ['mq2'], { 'state-timeout': { drian: 5 } })).toThrow(
     'unknown state drian',
   );
   // Read-only subcommands do not need it.
-  validateNodeInput('drain-node', ['status'], { 'state-timeout': { drian: 5 } });
+  validateNodeInput(drainNodeSpec, ['status'], { 'state-timeout': { drian: 5 } });
 });
 
 it('uses the run defaults for omitted options', () => {
-  expect(nodeOptionsOf('drain-node', ['mq2'], { 'allow-unavailable-queues': true })).toMatchObject({
+  expect(drainNodeSpec.options({ 'allow-unavailable-queues': true }, ['mq2'])).toMatchObject({
     kind: 'drain-node',
     nodes: ['mq2'],
     soak: 0,
@@ -41,9 +43,9 @@ it('uses the run defaults for omitted options', () => {
 });
 
 it('create-cluster needs at least two nodes', () => {
-  expect(parseNodeArguments('create-cluster', ['plan', 'mq1', 'mq2', 'mq3'])).toEqual({
+  expect(parseNodeArguments(createClusterSpec, ['plan', 'mq1', 'mq2', 'mq3'])).toEqual({
     ...{ action: 'plan', nodes: ['mq1', 'mq2', 'mq3'], run: undefined },
   });
-  expect(() => parseNodeArguments('create-cluster', ['mq1'])).toThrow('missing node names');
-  expect(nodeOptionsOf('create-cluster', ['mq1', 'mq2'], { name: 'prod' })).toMatchObject({ clusterName: 'prod' });
+  expect(() => parseNodeArguments(createClusterSpec, ['mq1'])).toThrow('missing node names');
+  expect(createClusterSpec.options({ name: 'prod' }, ['mq1', 'mq2'])).toMatchObject({ clusterName: 'prod' });
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { readStoppedMachine } from '../../../src/checks/survey/stopped-machine.js';
 import type { Survey } from '../../../src/checks/survey/survey.js';
-import { defaultOperationFlags, runOptionsOf } from '../../../src/runs/options/operation-flags.js';
+import { upgradeOptionsOf } from '../../../src/operations/rolling-upgrade/options.js';
 import { allAtOnceChecks, rollingUpgradeChecks } from '../../../src/runs/preflight/preflight.js';
 import { type Facts, member, survey, three, upgradeTo, verdictLines } from '../../checks/preflight/surveys.js';
 
@@ -61,9 +61,7 @@ it.each([
 it.each([{ nodes: ['mq1'] }, { canary: 1 }, { soak: 5 }, { 'all-at-once': false, 'drain-queues': true }])(
   'refuses %j',
   (flags) => {
-    expect(() =>
-      runOptionsOf('upgrade', { ...defaultOperationFlags, to: '4.0.9', 'all-at-once': true, ...flags }),
-    ).toThrow('--all-at-once');
+    expect(() => upgradeOptionsOf({ to: '4.0.9', 'all-at-once': true, ...flags })).toThrow('--all-at-once');
   },
 );
 

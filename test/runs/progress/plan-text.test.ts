@@ -3,6 +3,7 @@ import type { Verdict } from '../../../src/checks/preflight/verdict.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { planJson, planText } from '../../../src/runs/progress/plan-text.js';
 import type { NodePlan, Plan } from '../../../src/runs/records/plan.js';
+import { specs } from '../../operations/specs.js';
 
 const options: RunOptions = {
   ...{ kind: 'upgrade', target: '4.0.9', soak: 0, parallelStage: 5, timeouts: {}, packages: 'auto', hold: false },
@@ -35,7 +36,7 @@ const fine: readonly Verdict[] = [
 ];
 
 it('shows the node order, a one-sentence summary and the final steps', () => {
-  expect(planText(plan, fine)).toBe(`rolling-upgrade of prod to 4.0.9: 3 nodes, one at a time
+  expect(planText(specs[plan.options.kind], plan, fine)).toBe(`rolling-upgrade of prod to 4.0.9: 3 nodes, one at a time
 
   1.  rabbit@mq2  4.0.9  4.0.9-1            already done
   2.  rabbit@mq1  4.0.5  4.0.5-5 → 4.0.9-1  0 leaders
@@ -71,7 +72,7 @@ it('lists blockers first, with their overrides, and merges identical ones', () =
     },
     { check: 'ssh', level: 'blocker', node: 'rabbit@mq3', message: 'not reached' },
   ];
-  const text = planText(plan, verdicts);
+  const text = planText(specs[plan.options.kind], plan, verdicts);
   expect(text.slice(text.indexOf('3 blockers'))).toBe(`3 blockers: nothing is changed while a blocker remains
   ✗ path: 4.0 → 4.3 is not supported
       Go 4.0 → 4.2 → 4.3.
@@ -93,7 +94,7 @@ it('a restart does not mention packages', () => {
   const some = { ...plan, options: { ...rest, kind: 'restart' as const, canary: 1, soak: 60 } };
   const nodes = [{ ...node('rabbit@mq1'), changes: [] }].map(({ candidate: _, ...rest }) => rest);
   expect(
-    planText({ ...some, nodes }, []),
+    planText(specs[some.options.kind], { ...some, nodes }, []),
   ).toBe(`rolling-restart of prod: 1 node, one at a time; 2 other members not affected
 
   1.  rabbit@mq1  4.0.5  3 leaders
@@ -108,7 +109,7 @@ set_vm_memory_high_watermark and set_disk_free_limit.
 it('nodes with other packages are named', () => {
   const erlang = { name: 'erlang-base', from: '1:26', to: '1:27' };
   const nodes = [node('rabbit@mq1'), node('rabbit@mq2', { changes: [...changes, erlang] })];
-  expect(planText({ ...plan, nodes }, [])).toContain(
+  expect(planText(specs.upgrade, { ...plan, nodes }, [])).toContain(
     'rabbit@mq1: rabbitmq-server 4.0.5-5 → 4.0.9-1\nrabbit@mq2: rabbitmq-server 4.0.5-5 → 4.0.9-1, Erlang 1:26 → 1:27\n',
   );
 });

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { upgradeTexts } from '../../../src/operations/rolling-upgrade/texts.js';
 import { type RunStatus, statusJson, statusText } from '../../../src/runs/progress/status-text.js';
 import { commands } from './look.js';
 import { noon } from './recorded-run.js';
@@ -24,7 +25,7 @@ const status: RunStatus = {
 };
 
 it('shows the owner, the current step, each node, and how to resume or roll back', () => {
-  expect(statusText(status, commands)).toBe(`rolling-upgrade of prod to 4.0.9, run 20261125-120000-3f2a
+  expect(statusText(status, commands, upgradeTexts)).toBe(`rolling-upgrade of prod to 4.0.9, run 20261125-120000-3f2a
   started 2026-11-25 12:00:00 by deploy on bastion (process 4711), last heartbeat 12 min 34 s ago
   paused, in await-boot of rabbit@mq2: timed out after 900 s: the node does not answer
     See its log.
@@ -43,12 +44,14 @@ To abort:   ${commands.abort}`);
 
 it('says that local custom commands belong on this machine', () => {
   const local = { ...status, hasLocalCommands: true };
-  expect(statusText(local, commands)).toContain('run your own commands here, and any others as root on its machine:');
+  expect(statusText(local, commands, upgradeTexts)).toContain(
+    'run your own commands here, and any others as root on its machine:',
+  );
   expect(statusJson(local)).toEqual(statusJson(status));
 });
 
 it('suggests no commands for an active run', () => {
-  const text = statusText({ ...status, standing: 'at-work', nodes: [] }, commands);
+  const text = statusText({ ...status, standing: 'at-work', nodes: [] }, commands, upgradeTexts);
   expect(text).toContain('running, in await-boot of rabbit@mq2\n');
   expect(text).not.toContain('rabbitctl');
 });

@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { RunEvent } from '../../../src/runs/records/event.js';
 import { Journal, recordedRuns, unfinishedRun } from '../../../src/runs/records/journal.js';
 import type { Plan } from '../../../src/runs/records/plan.js';
+import { specs } from '../../operations/specs.js';
 
 let state = '';
 beforeEach(() => {
@@ -71,20 +72,20 @@ it('finds the latest unfinished run of the same kind and cluster, even if the cl
   record('20261125-120001-aaaa', plan, paused, note('killed'));
   record('20261125-120003-aaaa', planOf('restart', plan.members), paused);
   record('20261125-120004-aaaa', planOf('upgrade', ['rabbit@elsewhere']), paused);
-  expect(unfinishedRun(state, 'upgrade', here)?.run).toBe('20261125-120001-aaaa');
-  expect(unfinishedRun(state, 'restart', here)?.run).toBe('20261125-120003-aaaa');
+  expect(unfinishedRun(state, specs.upgrade, here)?.run).toBe('20261125-120001-aaaa');
+  expect(unfinishedRun(state, specs.restart, here)?.run).toBe('20261125-120003-aaaa');
 });
 
 it('a later finished run closes an unfinished one', () => {
   record('20261125-120000-aaaa', plan, note('killed'));
   record('20261125-120001-aaaa', planOf('restart', plan.members), done);
-  expect(unfinishedRun(state, 'upgrade', here)?.run).toBe('20261125-120000-aaaa');
+  expect(unfinishedRun(state, specs.upgrade, here)?.run).toBe('20261125-120000-aaaa');
   record('20261125-120002-aaaa', plan, paused, done);
-  expect(unfinishedRun(state, 'upgrade', here)).toBeUndefined();
+  expect(unfinishedRun(state, specs.upgrade, here)).toBeUndefined();
 });
 
 it('finds no run if nothing was recorded', () => {
-  expect(unfinishedRun(join(state, 'never'), 'upgrade', here)).toBeUndefined();
+  expect(unfinishedRun(join(state, 'never'), specs.upgrade, here)).toBeUndefined();
 });
 
 it('suggests resume after a write error, because the same command would be refused', () => {

@@ -1,7 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
 import { CheckFailed, Locked } from '../../../src/errors.js';
-import { leftoverHoldWarnings } from '../../../src/runs/runner/start-run.js';
+import { leftoverHoldWarnings } from '../../../src/operations/rolling-upgrade/leftover-holds.js';
 import { recordedRuns } from '../../../src/runs/records/journal.js';
 import { useTool } from '../../operations/simulation/operator.js';
 import { openScene, type Scene, type SceneOptions } from '../../operations/simulation/scene.js';

@@ -1,0 +1,13 @@
+import { counted } from '../../format/prose.js';
+import type { RunTexts } from '../../runs/progress/run-texts.js';
+import { rollingTexts, turnText } from '../../runs/rolling/texts.js';
+
+export const backupTexts: RunTexts = {
+  ...rollingTexts,
+  course: (options) =>
+    `First the definitions and configuration of all nodes are copied. Then each node in turn: ${turnText(options)} Finally, leaders are rebalanced and the cluster is compared with its current state.`,
+  question: ({ nodes, cluster }) =>
+    `Stop ${counted(nodes.length, 'node')} of ${cluster}, one by one, and copy the data?`,
+  nothing: () => 'every node has already been copied',
+  done: ({ options }) => ({ message: `the backup is in ${options.backupDir}` }),
+};

@@ -1,0 +1,32 @@
+import { allowing, nodeOverrides } from '../../cluster/runs/run-options.js';
+import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
+import { clusterLock } from '../../runs/lock/lock-kind.js';
+import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
+import { oneNode } from '../../runs/options/node-arguments.js';
+import { runOptionsOf } from '../../runs/options/operation-flags.js';
+import { drainNode } from './procedure.js';
+import { drainTexts } from './texts.js';
+
+export const drainNodeSpec: NodeOperationSpec = {
+  kind: 'drain-node',
+  options: (flags, nodes) => runOptionsOf('drain-node', { ...flags, nodes }),
+  states: [
+    'gate',
+    'await-quorum',
+    'await-mirrors',
+    'move-leaders',
+    'drain',
+    'verify-drain',
+    'start',
+    'await-boot',
+    'verify',
+    'release',
+  ],
+  overrides: { ...allowing('unavailable-queues', 'low-capacity'), ...nodeOverrides },
+  lock: clusterLock,
+  nodes: openAllMembers,
+  texts: drainTexts,
+  procedure: drainNode,
+  takesMembersOut: true,
+  nodeArguments: oneNode,
+};

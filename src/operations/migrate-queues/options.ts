@@ -1,0 +1,38 @@
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import type { Plan } from '../../runs/records/plan.js';
+
+export interface MigrationRunOptions extends RunOptions {
+  /** The selected queues, or how a migration to a new virtual host ends. */
+  readonly migration?: Readonly<Partial<Record<'vhost' | 'pattern' | 'policy' | 'into', string | undefined>>> & {
+    readonly drop?: readonly string[] | undefined;
+    readonly 'skip-federation'?: boolean | undefined;
+    readonly mirrored?: boolean | undefined;
+    readonly end?: 'finish' | 'return' | undefined;
+  };
+}
+
+export interface MigrationRunPlan extends Plan {
+  readonly options: MigrationRunOptions;
+  /** The confirmed work, as JSON text that keeps large numbers exact. */
+  readonly task?: string;
+}
+
+/** The options of a subcommand, and how it ends a migration to a new virtual host. */
+export type MigrationFlags = OperationFlags & NonNullable<MigrationRunOptions['migration']>;
+
+export function migrationOptionsOf(flags: MigrationFlags): MigrationRunOptions {
+  const { vhost, pattern, policy, into, drop, end } = flags;
+  return {
+    ...runOptionsOf('migrate-queues', flags),
+    migration: {
+      vhost,
+      pattern,
+      policy,
+      into,
+      drop,
+      end,
+      ...(flags['skip-federation'] && { 'skip-federation': true }),
+    },
+  };
+}

@@ -1,0 +1,23 @@
+import { allowing } from '../../cluster/runs/run-options.js';
+import { migrationStates } from '../../cluster/runs/state-name.js';
+import type { OperationSpec } from '../../runs/engine/operation-spec.js';
+import { clusterLock } from '../../runs/lock/lock-kind.js';
+import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
+import { type MigrationFlags, type MigrationRunPlan, migrationOptionsOf } from './options.js';
+import { migrateQueues } from './procedure.js';
+import { migrationTexts } from './texts.js';
+
+export const migrateQueuesSpec: OperationSpec<MigrationRunPlan, MigrationFlags> = {
+  kind: 'migrate-queues',
+  options: migrationOptionsOf,
+  states: [...migrationStates, 'verify', 'release'],
+  overrides: {
+    ...allowing('missing-messages', 'small-disk'),
+    'low-capacity': 'continue even if the messages may not fit into memory',
+  },
+  lock: clusterLock,
+  nodes: openAllMembers,
+  texts: migrationTexts,
+  procedure: migrateQueues,
+  resumeReads: ['vhost'],
+};

@@ -1,0 +1,22 @@
+import { allowing, nodeOverrides } from '../../cluster/runs/run-options.js';
+import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
+import { clusterLock } from '../../runs/lock/lock-kind.js';
+import { leaveStates } from '../../runs/membership/leave-steps.js';
+import { openChangingMembers } from '../../runs/nodes/open-run-nodes.js';
+import { oneNode } from '../../runs/options/node-arguments.js';
+import { runOptionsOf } from '../../runs/options/operation-flags.js';
+import { removeNode } from './procedure.js';
+import { removalTexts } from './texts.js';
+
+export const removeNodeSpec: NodeOperationSpec = {
+  kind: 'remove-node',
+  options: (flags, nodes) => runOptionsOf('remove-node', { ...flags, nodes }),
+  states: ['export', ...leaveStates, 'verify', 'release'],
+  overrides: { ...nodeOverrides, ...allowing('queue-loss', 'unreached-node') },
+  lock: clusterLock,
+  nodes: openChangingMembers,
+  texts: removalTexts,
+  procedure: removeNode,
+  takesMembersOut: true,
+  nodeArguments: oneNode,
+};

@@ -1,0 +1,12 @@
+import { leavingNodeText } from '../../runs/progress/membership-text.js';
+import { nodeNames, type RunTexts } from '../../runs/progress/run-texts.js';
+
+export const removalTexts: RunTexts = {
+  subject: nodeNames,
+  nodeProgress: leavingNodeText,
+  course: () =>
+    'Replicas of queues and streams are removed from the node. It is drained and stopped, leaves the cluster and is reset; a dead node is forgotten by the others. Finally, no other node may still refer to it.',
+  question: (plan) => `Remove ${nodeNames(plan)} from ${plan.cluster}, and delete all data on the node?`,
+  nothing: (plan) => `${nodeNames(plan)} is not a member of ${plan.cluster}`,
+  done: (plan) => ({ message: `${nodeNames(plan)} is no longer a member, and no other node refers to it` }),
+};

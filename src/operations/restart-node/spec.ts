@@ -1,0 +1,15 @@
+import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
+import { oneNode } from '../../runs/options/node-arguments.js';
+import { runOptionsOf } from '../../runs/options/operation-flags.js';
+import { rolling } from '../../runs/rolling/procedure.js';
+import { rollingSpec } from '../../runs/rolling/rolling-spec.js';
+import { restartNodeTexts } from './texts.js';
+
+export const restartNodeSpec: NodeOperationSpec = {
+  ...rollingSpec,
+  kind: 'restart-node',
+  options: (flags, nodes) => runOptionsOf('restart-node', { ...flags, nodes }),
+  texts: restartNodeTexts,
+  procedure: rolling,
+  nodeArguments: oneNode,
+};

@@ -1,0 +1,39 @@
+import { resolve } from 'node:path';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { UsageError } from '../../errors.js';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import type { Plan } from '../../runs/records/plan.js';
+
+/** A part of a backup. */
+export type RestorePart = 'definitions' | 'configuration' | 'data';
+
+export type RestoreFlags = OperationFlags & Partial<Readonly<Record<RestorePart, boolean>>>;
+
+export interface RestoreOptions extends RunOptions {
+  /** The parts to restore from `backupDir`. */
+  readonly restores?: readonly RestorePart[];
+}
+
+export interface RestorePlan extends Plan {
+  readonly options: RestoreOptions;
+}
+
+const restoreParts: readonly RestorePart[] = ['definitions', 'configuration', 'data'];
+
+/** Builds the run options of a restore. Throws UsageError for invalid combinations. */
+export function restoreOptionsOf(flags: RestoreFlags, [directory = '']: readonly string[]): RestoreOptions {
+  const restores = restoreParts.filter((part) => flags[part] === true);
+  if (restores.length === 0) {
+    throw new UsageError('specify what to restore', {
+      hint: 'Use --definitions and --configuration on a running cluster, or --data when all nodes are stopped.',
+    });
+  }
+  if (restores.includes('data') && (restores.length > 1 || flags.nodes !== undefined))
+    throw new UsageError('--data must be used alone: it restores all nodes while they are stopped');
+  if (flags.nodes !== undefined && !restores.includes('configuration'))
+    throw new UsageError('--nodes needs --configuration: definitions apply to the whole cluster');
+  return { ...runOptionsOf('restore', flags), backupDir: resolve(directory), restores };
+}
+
+/** A data restore has no lock and no turn to resume: repeating the command detects the finished work. */
+export const isDataRestore = ({ options }: RestorePlan): boolean => options.restores?.includes('data') === true;

@@ -1,0 +1,23 @@
+import { counted } from '../../format/prose.js';
+import { leadersText, nodesToDo, type RunTexts } from '../../runs/progress/run-texts.js';
+import { endText, rollingTexts, turnText } from '../../runs/rolling/texts.js';
+import type { RestartOptions, RestartPlan } from './options.js';
+
+export const restartTexts: RunTexts<RestartPlan> = {
+  ...rollingTexts,
+  course: (options) =>
+    `Each node in turn: ${turnText(options, workWhileDown(options))} ${endText(options)} A restart resets limits from set_vm_memory_high_watermark and set_disk_free_limit.`,
+  question: (plan) =>
+    `${plan.options.reboot ? 'Reboot' : 'Restart'} ${counted(nodesToDo(plan), 'node')} of ${plan.cluster}, one by one?`,
+  nodeProgress: (node, { options }) =>
+    node.standing === 'done' && options.ifNeeded ? 'nothing has changed' : leadersText(node),
+  leftOnMachine: ({ options }, run, node) =>
+    options.hookStopped &&
+    `RabbitMQ and Erlang may stay held there, until the next run with --hook-stopped. The holds are listed in /var/lib/rabbitctl/restarts/${node}/${run}/held`,
+};
+
+const workWhileDown = (options: RestartOptions): readonly string[] => [
+  ...(options.hookStopped === undefined ? [] : ['your hook (RabbitMQ and Erlang are held)']),
+  ...(options.put === undefined ? [] : ['given the file']),
+  ...(options.reboot ? ['rebooted'] : []),
+];

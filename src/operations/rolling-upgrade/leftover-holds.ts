@@ -1,0 +1,21 @@
+import { commandOnMachine } from '../../advice.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import { unfinishedRun } from '../../runs/records/journal.js';
+import type { Plan } from '../../runs/records/plan.js';
+
+/**
+ * Warns if the local journal has an unfinished upgrade whose lock is gone but whose package holds remain. A restart
+ * releases the holds of earlier restarts itself.
+ */
+export function leftoverHoldWarnings(stateDirectory: string, plan: Plan): readonly Verdict[] {
+  const { cluster, members, nodes } = plan;
+  const before =
+    unfinishedRun(stateDirectory, { kind: 'upgrade', supersededBy: 'upgrade-all-at-once' }, { cluster, members }) ??
+    unfinishedRun(stateDirectory, { kind: 'upgrade-all-at-once', supersededBy: 'upgrade' }, { cluster, members });
+  if (before === undefined || before.plan.options.hold) return [];
+  const wasFree = new Set(before.plan.nodes.filter(({ held }) => !held).map(({ name }) => name));
+  const names = nodes.filter(({ name, held }) => held && wasFree.has(name)).map(({ name }) => name);
+  if (names.length === 0) return [];
+  const message = `run ${before.run} never finished and left rabbitmq-server held on ${names.join(', ')}. This run leaves it held, too. Release the hold ${commandOnMachine('each of these machines', ['apt-mark', 'unhold', 'rabbitmq-server'])}, or ${commandOnMachine('machines with dnf', ['dnf', 'versionlock', 'delete', 'rabbitmq-server'])}`;
+  return [{ check: 'lock', level: 'warning', message }];
+}

@@ -1,0 +1,104 @@
+import { commandToType } from '../../advice.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { UsageError } from '../../errors.js';
+import { checkErlang, definedFields, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import type { CommandTemplates } from '../../ssh/packages/command.js';
+import { rabbitVersion } from '../../ssh/packages/package-manager.js';
+
+export interface UpgradeFlags extends OperationFlags {
+  readonly to?: string | undefined;
+  readonly erlang?: string | undefined;
+  readonly via?: RunOptions['via'];
+  readonly 'migrate-queues'?: boolean;
+  readonly 'all-at-once'?: boolean;
+  readonly 'drain-queues'?: boolean;
+  readonly packages?: RunOptions['packages'];
+  readonly 'install-command'?: readonly string[] | undefined;
+  readonly 'stage-command'?: readonly string[] | undefined;
+  readonly hold?: boolean;
+  readonly 'parallel-stage'?: number | undefined;
+  readonly 'feature-flags'?: RunOptions['featureFlags'];
+  readonly khepri?: boolean;
+}
+
+/** The kind of upgrade that a command line asks for. `--migrate-queues` alone makes a way with one hop. */
+export function upgradeKindOf(flags: UpgradeFlags): UpgradeKind {
+  if (flags.via !== undefined || flags['migrate-queues']) return 'upgrade-via';
+  return flags['all-at-once'] ? 'upgrade-all-at-once' : 'upgrade';
+}
+
+export type UpgradeKind = 'upgrade' | 'upgrade-all-at-once' | 'upgrade-via';
+
+/** Builds the options of any kind of upgrade. Throws UsageError for invalid combinations. */
+export function upgradeOptionsOf(flags: UpgradeFlags): RunOptions {
+  if (flags.to === undefined && flags.erlang === undefined) {
+    throw new UsageError('missing target version', {
+      hint: `Specify it with --to: ${commandToType('rolling-upgrade', [], { to: '4.0.9' })}`,
+    });
+  }
+  checkAllAtOnce(flags);
+  checkErlang(flags);
+  const via = viaOf(flags);
+  const commands = upgradeCommandsOf(flags);
+  return {
+    ...runOptionsOf(upgradeKindOf(flags), flags),
+    ...definedFields({ target: flags.to, erlang: flags.erlang, commands }),
+    ...definedFields({ packages: flags.packages, parallelStage: flags['parallel-stage'] }),
+    ...(via !== undefined && { via, migrateQueues: flags['migrate-queues'] === true }),
+    ...(flags['drain-queues'] === true && { drainQueues: true }),
+    ...(flags['skip-trial'] === false && { trial: true }),
+    hold: flags.hold ?? false,
+    featureFlags: featureFlagsOf(flags),
+    khepri: flags.khepri ?? false,
+  };
+}
+
+function upgradeCommandsOf(flags: UpgradeFlags): CommandTemplates | undefined {
+  const { 'install-command': install, 'stop-command': stop, 'start-command': start } = flags;
+  const { 'version-command': version, 'stage-command': stage, 'commands-on': where = 'node' } = flags;
+  if (flags.packages !== 'command') {
+    if (install ?? stop ?? start ?? version ?? stage) throw new UsageError('custom commands need --packages command');
+    return undefined;
+  }
+  if (stop && start && version && install) return { stop, start, version, install, ...definedFields({ stage }), where };
+  throw new UsageError(
+    '--packages command needs --install-command, --stop-command, --start-command and --version-command',
+  );
+}
+
+/** Enabling a flag cannot be undone, so --yes does not do it in a run that only upgrades Erlang. */
+function featureFlagsOf({ to, erlang, 'feature-flags': choice }: UpgradeFlags): RunOptions['featureFlags'] {
+  return choice === 'ask' && to === undefined && erlang !== undefined ? 'leave' : (choice ?? 'ask');
+}
+
+function viaOf(flags: UpgradeFlags): RunOptions['via'] {
+  const via = flags.via ?? (flags['migrate-queues'] ? [] : undefined);
+  if (via === undefined) return undefined;
+  const option = flags.via === undefined ? '--migrate-queues' : '--via';
+  if (!flags.to) throw new UsageError(`${option} needs --to, the version at the end of the way`);
+  const conflicts = [
+    flags.nodes !== undefined && '--nodes: all nodes must finish a hop before the next step',
+    flags['all-at-once'] && '--all-at-once: run one such upgrade for each hop',
+    flags['feature-flags'] === 'leave' && '--feature-flags leave: each hop needs the flags of the version before it',
+  ];
+  const conflict = conflicts.find(Boolean);
+  if (conflict) throw new UsageError(`${option} cannot be used with ${conflict}`);
+  const versions = [...(via === 'auto' ? [] : via), flags.to].map(rabbitVersion);
+  if (versions.slice(1).some((version, index) => compareVersions(versions[index] ?? '', version) >= 0))
+    throw new UsageError('--via takes versions in rising order, all below that of --to');
+  if (via === 'auto' && flags.packages === 'command') {
+    throw new UsageError('--via auto needs apt or dnf to list the versions', {
+      hint: 'With --packages command, name them: --via 3.13.7,4.2.5',
+    });
+  }
+  return via;
+}
+
+function checkAllAtOnce(flags: UpgradeFlags): void {
+  if (flags['drain-queues'] && !flags['all-at-once']) throw new UsageError('--drain-queues needs --all-at-once');
+  const perNode = (['nodes', 'canary', 'soak'] as const).find((name) => flags[name] !== undefined);
+  if (flags['all-at-once'] && perNode !== undefined) {
+    throw new UsageError(`--${perNode} cannot be used with --all-at-once, which upgrades all nodes together`);
+  }
+}

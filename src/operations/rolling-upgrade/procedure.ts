@@ -1,0 +1,65 @@
+import { runClusterState } from '../../runs/engine/engine.js';
+import { turnRunner } from '../../runs/engine/node-turn.js';
+import type { Procedure } from '../../runs/engine/procedure.js';
+import { makePlan, rollingUpgradeChecks } from '../../runs/preflight/preflight.js';
+import { backup } from '../../runs/rolling/backup-step.js';
+import { awaitCatchup, awaitRejoin, gate, soak } from '../../runs/rolling/health-gates.js';
+import { hookAfter, hookBefore, rolling, rollingTurn } from '../../runs/rolling/procedure.js';
+import { awaitBoot, proveDown, start, stop } from '../../runs/rolling/stop-and-start.js';
+import { enableFlags, releaseUpgradedNode, runFinalSteps } from '../../runs/steps/after-nodes.js';
+import { holdPackages, saveInitialDefinitions, stageAgain, stagePackages } from '../../runs/steps/before-nodes.js';
+import { drain, moveLeaders, verifyDrain } from '../../runs/steps/drain.js';
+import { awaitMirrors, awaitQuorum } from '../../runs/steps/replicas.js';
+import { passTrial } from '../../runs/trial/upgrade-trial.js';
+import { install } from './install.js';
+import { leftoverHoldWarnings } from './leftover-holds.js';
+
+/** Upgrades the nodes one after the other, while the cluster serves. */
+export const rollingUpgrade: Procedure = {
+  ...rolling,
+  plan: (cluster, { members }, options) => makePlan(cluster, members, options, { checks: rollingUpgradeChecks }),
+  checkEarlierRuns: async ({ stateDirectory }, plan) => leftoverHoldWarnings(stateDirectory, plan),
+  before: async (engine) => {
+    await stagePackages(engine);
+    await passTrial(engine);
+    await saveInitialDefinitions(engine);
+    await holdPackages(engine);
+  },
+  takeTurn: turnRunner({
+    ...rollingTurn,
+    steps: [
+      // The cluster must be able to do without the node.
+      gate,
+      hookBefore,
+      awaitQuorum,
+      awaitMirrors,
+      // The node leaves service.
+      moveLeaders,
+      drain,
+      verifyDrain,
+      stop,
+      proveDown,
+      // It gets the new version.
+      backup,
+      install,
+      // It must be a full member again before the next node leaves.
+      start,
+      awaitBoot,
+      awaitRejoin,
+      awaitCatchup,
+      hookAfter,
+      soak,
+    ],
+    prepare: async (facts, contextIn) => {
+      await rollingTurn.prepare?.(facts, contextIn);
+      const isHalfWay = facts.phase !== 'untouched' && !facts.onTarget && facts.jobs.install.state !== 'running';
+      if (isHalfWay) await stageAgain(contextIn('install'));
+    },
+  }),
+  after: async (engine) => {
+    await runClusterState(engine, 'flags', (timeout) => enableFlags(engine, timeout));
+    // Rebalances the leaders, verifies the cluster and releases the lock.
+    await runFinalSteps(engine);
+  },
+  releaseNode: releaseUpgradedNode,
+};

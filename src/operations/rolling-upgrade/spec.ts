@@ -1,0 +1,33 @@
+import { allowing } from '../../cluster/runs/run-options.js';
+import type { OperationSpec } from '../../runs/engine/operation-spec.js';
+import { clusterLock } from '../../runs/lock/lock-kind.js';
+import { readParentLock } from '../../runs/lock/read-lock.js';
+import type { Plan } from '../../runs/records/plan.js';
+import { rollingSpec } from '../../runs/rolling/rolling-spec.js';
+import { type UpgradeFlags, upgradeOptionsOf } from './options.js';
+import { rollingUpgrade } from './procedure.js';
+import { upgradeTexts } from './texts.js';
+
+export const rollingUpgradeSpec: OperationSpec<Plan, UpgradeFlags> = {
+  ...rollingSpec,
+  kind: 'upgrade',
+  options: upgradeOptionsOf,
+  states: ['stage', 'trial', 'install', 'flags', ...rollingSpec.states],
+  overrides: {
+    ...rollingSpec.overrides,
+    ...allowing(
+      'unsupported-path',
+      'flags-off',
+      'config-blockers',
+      'deprecated-features',
+      'failed-trial',
+      'no-way-back',
+      'ram-nodes',
+    ),
+  },
+  lock: { ...clusterLock, readRival: readParentLock },
+  texts: upgradeTexts,
+  procedure: rollingUpgrade,
+  upgradesPackages: true,
+  supersededBy: 'upgrade-all-at-once',
+};

@@ -1,0 +1,37 @@
+import { isErlangOnly, type RunOptions } from '../../cluster/runs/run-options.js';
+import { counted } from '../../format/prose.js';
+import { leadersText, nodesToDo, type RunTexts, runningVersionText } from '../../runs/progress/run-texts.js';
+import type { NodePlan, Plan } from '../../runs/records/plan.js';
+import { endText, rollingTexts, turnText } from '../../runs/rolling/texts.js';
+import { erlangIn } from '../../ssh/packages/erlang-packages.js';
+
+export const upgradeTexts: RunTexts = {
+  ...rollingTexts,
+  nodeVersions: versionsText,
+  nodeProgress: (node) => `${node.standing === 'half-way' ? 'installed, not yet restarted, ' : ''}${leadersText(node)}`,
+  course: (options) => `Each node in turn: ${turnText(options, ['upgraded'])} ${upgradeEndText(options)}`,
+  question: (plan) => `Upgrade ${counted(nodesToDo(plan), 'node')} of ${plan.cluster}, one by one?`,
+  nothing: () => 'every node has the target version and was started after its installation',
+};
+
+/** `4.0.5  4.0.5-5 → 4.0.9-1`: the running version and the package change. */
+function versionsText(node: NodePlan, { options }: Plan): string {
+  const { installed, candidate, standing, packages, erlang } = node;
+  const runningVersion = runningVersionText(node);
+  if (isErlangOnly(options)) {
+    const change = standing === 'to-do' ? ` → ${erlangIn(erlang) ?? '?'}` : '';
+    return `${runningVersion}  Erlang ${erlangIn(packages) ?? '?'}${change}`;
+  }
+  return standing === 'to-do'
+    ? `${runningVersion}  ${installed || '?'} → ${candidate ?? '?'}`
+    : `${runningVersion}  ${installed}`;
+}
+
+export function upgradeEndText(options: RunOptions): string {
+  const flags = {
+    ask: 'disabled feature flags are listed, and enabled if you confirm',
+    enable: 'disabled feature flags are enabled',
+    leave: 'feature flags are left as they are',
+  }[options.featureFlags];
+  return endText(options, [flags + (options.khepri ? ', khepri_db too' : '')]);
+}

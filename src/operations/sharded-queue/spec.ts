@@ -1,0 +1,29 @@
+import type { OperationSpec } from '../../runs/engine/operation-spec.js';
+import { clusterLock } from '../../runs/lock/lock-kind.js';
+import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
+import { declareShardedQueue } from './declare.js';
+import { deleteShardedQueue } from './delete.js';
+import { declarationOptionsOf, deletionOptionsOf, type ShardingFlags, type ShardingPlan } from './options.js';
+import { declarationTexts, deletionTexts } from './texts.js';
+
+export const declareShardedQueueSpec: OperationSpec<ShardingPlan, ShardingFlags> = {
+  kind: 'declare-sharded-queue',
+  options: declarationOptionsOf,
+  states: ['declare-shards', 'declare-exchange', 'bind-shards', 'delete-shards', 'release'],
+  overrides: {},
+  lock: clusterLock,
+  nodes: openAllMembers,
+  texts: declarationTexts,
+  procedure: declareShardedQueue,
+};
+
+export const deleteShardedQueueSpec: OperationSpec<ShardingPlan, ShardingFlags> = {
+  kind: 'delete-sharded-queue',
+  options: deletionOptionsOf,
+  states: ['delete-exchange', 'await-empty-shards', 'delete-shards', 'release'],
+  overrides: { 'message-loss': 'delete the shards even if they hold messages' },
+  lock: clusterLock,
+  nodes: openAllMembers,
+  texts: deletionTexts,
+  procedure: deleteShardedQueue,
+};

@@ -1,0 +1,21 @@
+import { nodeOverrides } from '../../cluster/runs/run-options.js';
+import type { OperationSpec } from '../../runs/engine/operation-spec.js';
+import { openMachines } from '../../runs/nodes/open-run-nodes.js';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import type { Plan } from '../../runs/records/plan.js';
+import { stopLock } from './lock.js';
+import { stopCluster } from './procedure.js';
+import { stopTexts } from './texts.js';
+
+export const stopClusterSpec: OperationSpec<Plan, OperationFlags> = {
+  kind: 'stop-cluster',
+  options: (flags) => runOptionsOf('stop-cluster', flags),
+  states: ['export', 'remember', 'gate', 'stop', 'prove-down', 'start', 'verify', 'release'],
+  overrides: nodeOverrides,
+  lock: stopLock,
+  nodes: openMachines,
+  texts: stopTexts,
+  procedure: stopCluster,
+  takesMembersOut: true,
+  supersededBy: 'start-cluster',
+};

@@ -1,0 +1,26 @@
+import type { OperationSpec } from '../../runs/engine/operation-spec.js';
+import { parentLock } from '../../runs/lock/lock-kind.js';
+import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
+import type { Plan } from '../../runs/records/plan.js';
+import { migrateQueuesSpec } from '../migrate-queues/spec.js';
+import { type UpgradeFlags, upgradeOptionsOf } from '../rolling-upgrade/options.js';
+import { rollingUpgradeSpec } from '../rolling-upgrade/spec.js';
+import { upgradeVia } from './procedure.js';
+import { upgradeViaTexts } from './texts.js';
+
+export const upgradeViaSpec: OperationSpec<Plan, UpgradeFlags> = {
+  kind: 'upgrade-via',
+  options: upgradeOptionsOf,
+  states: ['hop', 'shovel-plugin', 'migrate', 'policies', ...rollingUpgradeSpec.states, ...migrateQueuesSpec.states],
+  overrides: {
+    ...rollingUpgradeSpec.overrides,
+    'missing-messages':
+      'with --migrate-queues: continue even if messages expire, or exceed a length limit, while they move',
+  },
+  lock: parentLock,
+  nodes: openAllMembers,
+  texts: upgradeViaTexts,
+  procedure: upgradeVia,
+  takesMembersOut: true,
+  parts: [rollingUpgradeSpec, migrateQueuesSpec],
+};

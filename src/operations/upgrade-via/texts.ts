@@ -1,0 +1,16 @@
+import { counted } from '../../format/prose.js';
+import type { RunTexts } from '../../runs/progress/run-texts.js';
+import { turnText } from '../../runs/rolling/texts.js';
+import { upgradeTexts } from '../rolling-upgrade/texts.js';
+
+export const upgradeViaTexts: RunTexts = {
+  ...upgradeTexts,
+  course: (options) =>
+    `Each hop is a run of its own. It checks the cluster again${options.trial ? ' and tries its version in isolation' : ''}, and a new blocker pauses the upgrade before the hop changes a node. Each node in turn: ${turnText(options, ['upgraded'])} Your confirmation covers all steps.`,
+  question: ({ cluster, options, way }) => {
+    const outages = way?.steps.filter(({ state }) => state === 'migrate').length ?? 0;
+    const closing =
+      outages === 0 ? '' : ` The clients of ${counted(outages, 'virtual host')} will be kept out for a while.`;
+    return `Take ${counted(way?.steps.length ?? 0, 'step')} to upgrade ${cluster} to ${options.target}?${closing}`;
+  },
+};

@@ -1,0 +1,28 @@
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import type { RunConsole } from '../../runs/engine/engine.js';
+import { readParentLock } from '../../runs/lock/read-lock.js';
+import { runsOf } from '../../runs/records/journal.js';
+import type { UpgradeKind } from '../rolling-upgrade/options.js';
+import { rollingUpgradeSpec } from '../rolling-upgrade/spec.js';
+import { lockAroundOutage } from '../upgrade-all-at-once/lock.js';
+import { allAtOnceSpec } from '../upgrade-all-at-once/spec.js';
+import { upgradeViaSpec } from './spec.js';
+
+/** The three kinds of run that `rolling-upgrade` starts. */
+export const upgradeSpecs = {
+  upgrade: rollingUpgradeSpec,
+  'upgrade-all-at-once': allAtOnceSpec,
+  'upgrade-via': upgradeViaSpec,
+};
+
+/** Returns the kind of upgrade that `status`, `resume` and `abort` refer to. Throws the errors of `readClusterLock`. */
+export async function currentUpgradeKind({ cluster, stateDirectory }: RunConsole): Promise<UpgradeKind> {
+  const { names, held } = await lockAroundOutage.read(cluster);
+  if (held !== undefined && isUpgrade(held.kind) && held.partOf === undefined) return held.kind;
+  if ((await readParentLock(cluster)) !== undefined) return 'upgrade-via';
+  if (held !== undefined) return 'upgrade';
+  const kinds = runsOf(stateDirectory, cluster.name, names).flatMap(({ plan: { options } }) =>
+    options.partOf === undefined ? options.kind : 'upgrade-via',
+  );
+  return kinds.findLast((kind): kind is UpgradeKind => isUpgrade(kind) || kind === 'upgrade-via') ?? 'upgrade';
+}

@@ -1,0 +1,51 @@
+import type { Cluster } from '../../cluster/cluster.js';
+import type { RunNodes } from '../../cluster/runs/member.js';
+import type { DeclaredOverrides, RunOptions } from '../../cluster/runs/run-options.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
+import type { LockKind } from '../lock/lock-kind.js';
+import type { NodeCount } from '../options/node-arguments.js';
+import type { OperationFlags } from '../options/operation-flags.js';
+import type { RunTexts } from '../progress/run-texts.js';
+import type { RecordedKind } from '../records/journal.js';
+import type { Plan } from '../records/plan.js';
+import type { ClusterProcedure, Procedure } from './procedure.js';
+
+/**
+ * All that an operation declares. The runner, the engine, the lock and the progress output read this, and know no
+ * operation by name. `P` is its plan, with its own options. `Flags` are the options of its command.
+ */
+export interface OperationSpec<P extends Plan = Plan, Flags = never> extends RecordedKind<P> {
+  /** Builds the options of a new run. `names` are the nodes, queue or directory on the command line. Throws UsageError. */
+  readonly options: (flags: Flags, names: readonly string[]) => P['options'];
+  /** The options that `resume` and `abort` read, besides overrides and time limits. They name all others as ignored. */
+  readonly resumeReads?: readonly string[];
+  /** The states of a run and of its abort. */
+  readonly states: readonly StateName[];
+  /** The blockers that an operator may override, each with the help text of its `--allow-…` option. */
+  readonly overrides: DeclaredOverrides;
+  readonly lock: LockKind;
+  /** Opens the nodes of a run. Only asks for the members, and throws if that fails. */
+  readonly nodes: (cluster: Cluster, options: RunOptions) => Promise<RunNodes>;
+  readonly texts: RunTexts<P>;
+  readonly procedure: Procedure<P> | ClusterProcedure<P>;
+  /** Members are drained or stopped, so requests fail over even if the user has named a node. */
+  readonly takesMembersOut?: true;
+  /** A node is done only if it runs the planned packages. */
+  readonly upgradesPackages?: true;
+  /** What a plan runs or writes, besides the shared hooks and commands. A user who takes the run over must allow it. */
+  readonly programs?: (plan: P) => readonly PlannedProgram[];
+  /** The operations that this one starts as runs of their own. */
+  readonly parts?: readonly OperationSpec[];
+}
+
+export interface PlannedProgram {
+  readonly option: string;
+  /** Undefined if the plan does not use the option. */
+  readonly argv: readonly string[] | undefined;
+  readonly where: 'local' | 'node' | undefined;
+}
+
+/** An operation on the nodes that its command line names. */
+export interface NodeOperationSpec<P extends Plan = Plan, Flags = OperationFlags> extends OperationSpec<P, Flags> {
+  readonly nodeArguments: NodeCount;
+}

@@ -1,0 +1,20 @@
+import type { Cluster } from '../../cluster/cluster.js';
+import { memberNames } from '../../cluster/discovery.js';
+
+/** Returns the cluster of this node, even if it is the only member so far. Other named nodes are not included. */
+export async function clusterOfNode(cluster: Cluster, name: string): Promise<Cluster> {
+  const [node] = await cluster.named([name]);
+  if (node === undefined) return cluster;
+  const own: Cluster = {
+    ...{ name: cluster.name, nodes: [node], api: node.api },
+    target: async () => node,
+    answering: async () => node,
+    version: () => node.version(),
+    async members() {
+      return this.awaitsInstall ? [node] : cluster.named(await memberNames(node.api));
+    },
+    named: (names) => cluster.named(names),
+    close: () => cluster.close(),
+  };
+  return own;
+}

@@ -1,0 +1,18 @@
+import { allowing, nodeOverrides } from '../../cluster/runs/run-options.js';
+import type { OperationSpec } from '../engine/operation-spec.js';
+import { clusterLock } from '../lock/lock-kind.js';
+import { openAllMembers } from '../nodes/open-run-nodes.js';
+import { rollingTurn } from './procedure.js';
+
+/** What the operations that restart nodes one by one have in common. */
+export const rollingSpec = {
+  states: ['export', ...rollingTurn.steps.map(({ state }) => state), 'rebalance', 'verify', 'release'],
+  overrides: {
+    'unavailable-queues': 'continue even if queues with one or two replicas are temporarily unavailable',
+    ...allowing('unsupported-erlang', 'low-capacity', 'small-disk', 'node-cleanup'),
+    ...nodeOverrides,
+  },
+  lock: clusterLock,
+  nodes: openAllMembers,
+  takesMembersOut: true,
+} as const satisfies Partial<OperationSpec>;
