@@ -42,8 +42,8 @@ it.each<[string, UpgradeFlags, string]>([
   ['own commands for apt', { ...upgrade, 'stop-command': ['s'] }, 'need --packages command'],
   ['half of the commands', { ...upgrade, ...own, 'version-command': undefined }, 'and --version-command'],
 ])('refuses %s', (_, asked, expected) => {
-  expect(() => upgradeOptionsOf(asked)).toThrow(UsageError);
-  expect(() => upgradeOptionsOf(asked)).toThrow(expected);
+  expect(() => checkOptions(specs.upgrade, 'run', asked, () => upgradeOptionsOf(asked))).toThrow(UsageError);
+  expect(() => checkOptions(specs.upgrade, 'run', asked, () => upgradeOptionsOf(asked))).toThrow(expected);
 });
 
 it('a restart with custom commands needs all three, but no package manager', () => {
