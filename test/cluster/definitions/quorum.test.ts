@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Policy } from '../../../src/api/policies.js';
 import type { Queue } from '../../../src/api/queues.js';
 import { convertVhost, policyMismatches } from '../../../src/cluster/definitions/quorum/convert.js';
-import { currentPolicy, withDefaults } from '../../../src/cluster/definitions/quorum/policies.js';
+import { currentPolicy, noLimit, withDefaults } from '../../../src/cluster/definitions/quorum/policies.js';
 import { convertSettings } from '../../../src/cluster/definitions/quorum/settings.js';
 import { between, seeded } from '../../properties.js';
 
@@ -58,7 +58,7 @@ it('trusts the broker for a pattern that only it can evaluate, and blocks withou
   expect(queues.map(({ outcome }) => outcome)).toEqual(['converted', 'blocked']);
 });
 
-it('for any policies, converted queues keep their limit and no other queue changes', () => {
+it('for any policies, converted and later queues keep their limit and no other queue changes', () => {
   const anyPolicy = fc
     .tuple(between(0, 4), fc.constantFrom('', '^a', 'b', 'c$', '^ab'), between(0, 3))
     .map(([priority, pattern, kind]) => {
@@ -96,6 +96,15 @@ it('for any policies, converted queues keep their limit and no other queue chang
         { version, selects: (name) => !skipped.includes(name) },
       );
       const all = [...policies, ...result.copies];
+      for (const name of version === '3.13.7' && !result.leavesDurableClassic && result.queues.length > 0
+        ? ['a2', 'ab2', '2b', '2c', '2']
+        : []) {
+        const definition = currentPolicy(policies, { name, type: 'classic' }, version).policy?.definition ?? {};
+        const later = currentPolicy(all, { name, type: 'quorum' }, version).policy?.definition ?? {};
+        expect({ ...noLimit, ...later }['max-length'], `later queue ${name}`).toBe(
+          { ...noLimit, ...definition }['max-length'],
+        );
+      }
       for (const queue of queues) {
         const before = currentPolicy(policies, queue, version).policy;
         const meanwhile = currentPolicy(all, queue, version);
@@ -114,4 +123,15 @@ it('for any policies, converted queues keep their limit and no other queue chang
     },
   );
   fc.assert(property, seeded(300));
+});
+
+it('excludes existing quorum queues from a copy, or reports that later queues lack the policy', () => {
+  const beside = (count: number) =>
+    convert(
+      '3.13.7',
+      [{ name: 'orders' }, ...Array.from({ length: count }, (_, at) => ({ name: `orders.${at}`, type: 'quorum' }))],
+      [ha],
+    );
+  expect(beside(1)).toMatchObject({ copies: [{ pattern: '^(?!(?:orders\\.0)$)orders' }], notInherited: [] });
+  expect(beside(3000)).toMatchObject({ copies: [{ pattern: '^(?:orders)$' }], notInherited: [{ name: 'ha' }] });
 });

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { printJson } from '../../../api/json.js';
 import type { Policy, PolicyKind } from '../../../api/policies.js';
 import type { Queue } from '../../../api/queues.js';
+import { planLaterQueues } from './later-queues.js';
 import {
   candidatesFor,
   currentPolicy,
@@ -77,6 +78,8 @@ export interface VhostConversion {
    */
   readonly copies: readonly PolicyCopy[];
   readonly switchedOff: readonly SwitchedOffPolicy[];
+  /** The policies whose keys a quorum queue does not get if it is declared after the conversion. */
+  readonly notInherited: readonly FullPolicy[];
   /** True if a queue stays classic to which a default queue type would apply. */
   readonly leavesDurableClassic: boolean;
 }
@@ -108,6 +111,15 @@ export function convertVhost(objects: VhostObjects, options: ConversionOptions):
       .map(({ name, definition }) => ({ kind, name, keys: foreignKeys(definition, version) })),
   });
   const [user, operator] = [plan('policies'), plan('operator-policies')];
+  const leavesDurableClassic = objects.queues.filter(isDurableClassic).length > converted.length;
+  const existing = [...bystanders, ...converted.map(({ queue }) => ({ name: queue.name, type: 'quorum' }))];
+  const planLater = (kind: PolicyKind, copies: readonly PolicyCopy[]) =>
+    planLaterQueues(copies, { kind, policies: policies[kind], bystanders: existing, version }, options);
+  // Only a complete conversion makes later queues quorum queues.
+  const later =
+    leavesDurableClassic || converted.length === 0
+      ? []
+      : [planLater('policies', user.copies), planLater('operator-policies', operator.copies)];
   return {
     queues: drafts.map(({ queue }) => {
       if (queue.outcome !== 'converted') return queue;
@@ -118,9 +130,10 @@ export function convertVhost(objects: VhostObjects, options: ConversionOptions):
         changes: [...queue.changes, ...changesByType(queue.arguments, after.definition, version)],
       };
     }),
-    copies: [...user.copies, ...operator.copies],
+    copies: [...user.copies, ...operator.copies, ...later.flatMap(({ copies }) => copies)],
+    notInherited: later.flatMap(({ notInherited }) => notInherited),
     switchedOff: [...user.switchedOff, ...operator.switchedOff],
-    leavesDurableClassic: objects.queues.filter(isDurableClassic).length > converted.length,
+    leavesDurableClassic,
   };
 }
 

@@ -70,13 +70,13 @@ export function planCopies(needs: readonly PolicyNeed[], context: PolicyContext)
       ...needs.filter(({ queue }) => !candidates.has(queue)).map(({ queue }) => asQuorum(queue)),
     ];
     const outranks = new Set(needs.filter((need) => comesLater(need, original)).map(({ queue }) => queue));
-    const keepsPattern =
-      original !== undefined &&
-      !isIndividual &&
-      (applyTo === 'quorum_queues' || priority < original.priority) &&
-      !others.some((queue) => !outranks.has(queue.name) && wouldCapture(draft, queue, policies, version));
+    const isShared =
+      original !== undefined && !isIndividual && (applyTo === 'quorum_queues' || priority < original.priority);
+    const protectedQueues = others.filter(({ name }) => !outranks.has(name));
+    const pattern = isShared ? patternWithout(protectedQueues, draft, policies, version) : undefined;
     const queues = [...candidates.keys()];
-    for (const part of keepsPattern ? [{ pattern: draft.pattern, queues }] : exactPatterns(queues)) {
+    const isUsable = pattern === draft.pattern || queues.every((queue) => patternMatches(pattern ?? '', queue));
+    for (const part of pattern !== undefined && isUsable ? [{ pattern, queues }] : exactPatterns(queues)) {
       const name = freeName(`${original?.name ?? 'arguments'}-quorum`, [...context.policies, ...copies]);
       const copy = { ...draft, ...part, name, kind, ...(original && { original: original.name }) };
       copies.push(copy);
@@ -124,6 +124,34 @@ function wouldCapture(copy: FullPolicy, queue: PolicyUser, policies: readonly Fu
   );
 }
 
+/**
+ * Returns the pattern of a copy, without the queues that it would take from another policy or from none. Queues that are
+ * declared later still match it. Undefined if it would be too long, or too complex to evaluate.
+ */
+export function patternWithout(
+  queues: readonly PolicyUser[],
+  copy: FullPolicy,
+  policies: readonly FullPolicy[],
+  version: string,
+): string | undefined {
+  const names = queues.filter((queue) => wouldCapture(copy, queue, policies, version)).map(({ name }) => name);
+  if (names.length === 0) return copy.pattern;
+  const pattern = `^(?!${anyOf(names.toSorted())}${afterExclusions(copy.pattern)}`;
+  const fits = Buffer.byteLength(pattern) + names.length <= namesPerPattern * 255;
+  return fits && names.every((name) => patternMatches(pattern, name) === false) ? pattern : undefined;
+}
+
+const afterExclusions = (pattern: string): string =>
+  /^(\^|\.\*)[^|]*$/.test(pattern) ? `$)${pattern.replace(/^\^/, '')}` : `$).*?(?:${pattern})`;
+
+/** Whether a policy has the pattern of `original`, apart from excluded names. */
+export const hasPatternOf = (original: FullPolicy, { pattern }: FullPolicy): boolean =>
+  pattern === original.pattern ||
+  (pattern.startsWith('^(?!(?:') && pattern.endsWith(afterExclusions(original.pattern)));
+
+const anyOf = (names: readonly string[]): string =>
+  `(?:${names.map((name) => name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|')})`;
+
 /** A compiled pattern may have 64 KiB, which is enough for this many names of 255 bytes. */
 const namesPerPattern = 100;
 
@@ -131,7 +159,7 @@ const namesPerPattern = 100;
 export function exactPatterns(names: readonly string[]): readonly Pick<PolicyCopy, 'pattern' | 'queues'>[] {
   return Array.from({ length: Math.ceil(names.length / namesPerPattern) }, (_, index) => {
     const queues = names.slice(index * namesPerPattern, (index + 1) * namesPerPattern);
-    return { pattern: `^(?:${queues.map((name) => name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|')})$`, queues };
+    return { pattern: `^${anyOf(queues)}$`, queues };
   });
 }
 
