@@ -29,7 +29,7 @@ export function setAdviceRoute(newRoute: AdviceRoute = emptyRoute): void {
 export const usernameOrigin = (): string | undefined => route.userFrom;
 
 /** Options by long name: `{ node: 'rabbit@mq1', to: '4.0.9', 'take-over': true }`. Undefined and false values are omitted. */
-export type AdviceOptions = Readonly<Record<string, string | boolean | undefined>>;
+export type AdviceOptions = Readonly<Record<string, string | readonly string[] | boolean | undefined>>;
 
 /**
  * Builds a ready-to-run command line: `commandToType('forget_cluster_node', ['rabbit@mq3'], { node: 'rabbit@mq1' })`
@@ -43,7 +43,7 @@ export function commandToType(command: string, words: readonly string[] = [], op
   const optionArgs = Object.entries(others).flatMap(([name, value]) => {
     if (value === undefined || value === false) return [];
     if (value === true) return [`--${name}`];
-    return value.startsWith('-') ? [`--${name}=${value}`] : [`--${name}`, value];
+    return [value].flat().flatMap((one) => (one.startsWith('-') ? [`--${name}=${one}`] : [`--${name}`, one]));
   });
   return quoteWords([
     ...[
@@ -77,3 +77,9 @@ export const commandHere = (argv: readonly string[]): string => quoteWords(argv)
 /** Builds a command line for the cluster of another config file, without the options of this invocation. */
 export const commandForConfig = (config: string, command: string): string =>
   quoteWords(['rabbitctl', '--config', config, command]);
+
+/** Returns two indented lines that give every node a setting. Its own file in conf.d overrides rabbitmq.conf. */
+export function settingCommands(key: string, value: string): string {
+  const file = `90-${key.split('.').at(-1)}.conf`;
+  return `  ${quoteWords(['echo', `${key} = ${value}`])} > ${file}\n  ${commandToType('rolling-restart', [], { put: file })}`;
+}

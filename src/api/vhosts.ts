@@ -97,3 +97,9 @@ export async function checkVhost(api: ManagementApi, vhost: string): Promise<voi
     if (!visibleVhosts.some(({ name }) => name === vhost)) throw error;
   }
 }
+
+/** Returns undefined if the virtual host has no default. Some versions then send the string "undefined". */
+export function defaultQueueTypeOf(vhost: Vhost): string | undefined {
+  const type = String(vhost.metadata?.default_queue_type ?? vhost.default_queue_type ?? '');
+  return type === 'undefined' || type === '' ? undefined : type.replace(/^rabbit_(.*)_queue$/, '$1');
+}

@@ -176,7 +176,7 @@ export async function checkFeatureFlags(snapshot: Snapshot): Promise<Outcome> {
 }
 
 const khepriCaveat =
-  'khepri_db moves all metadata to Khepri. This cannot be undone, and deletes the waiting messages of the delayed-message plugin.';
+  'khepri_db moves all metadata to Khepri. This cannot be undone, and deletes the waiting messages of the delayed-message plugin and the retained messages of MQTT.';
 
 /** Returns the commands that enable the flags. Experimental flags (khepri_db before 4.2) need --experimental. */
 export function enableFlagsText(flags: readonly FeatureFlag[]): string {

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { commandToType } from '../advice.js';
 import { exportDefinitions } from '../api/definitions.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { oneOf, option, parsedOption, rabbitctlOnly, text } from '../cli/flags/input.js';
+import { oneOf, option, parsedOption, rabbitctlOnly, repeatedOption, text } from '../cli/flags/input.js';
 import { selectionFlags, someOf } from '../cli/flags/queues.js';
 import { decodeBase64Output, redirectToFile, writeFileAtomically } from '../cli/support/definitions-file.js';
 import type { Transformation } from '../cluster/definitions/transform.js';
@@ -38,11 +38,18 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
     transform: someOf('transformations to apply in this order', transformations),
     'target-version': rabbitctlOnly(
       parsedOption(
-        "with --transform: the version that will import the file; default: the cluster's, at least 4.0.0",
+        "with --transform or --boot-file: the version that will import the file; default: the cluster's, for --transform at least 4.0.0",
         parseVersion,
       ),
     ),
     drop: selectionFlags.drop,
+    'boot-file': rabbitctlOnly(
+      option('write a corrected copy of this file, which the node imports at boot; needs SSH'),
+    ),
+    'default-queue-type': repeatedOption(
+      'with --boot-file: VHOST=TYPE, the default queue type to write',
+      parseQueueType,
+    ),
   };
   static override examples = [
     'rabbitctl export_definitions backup.json',
@@ -55,7 +62,12 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
     const { transform, format, drop, output, 'only-vhost': only, 'target-version': version } = this.flags;
     if (output !== undefined && format === 'erlang' && this.args.file === '-')
       throw new UsageError('--output cannot be combined with --format erlang', { hint: 'Omit one of them.' });
-    if (transform === undefined && (drop ?? version) !== undefined)
+    const isBootFile = this.flags['boot-file'] !== undefined;
+    if (isBootFile && (transform ?? drop ?? only ?? this.#ignoredVhost) !== undefined)
+      throw new UsageError('--boot-file cannot be combined with --transform, --drop, --only-vhost or -p');
+    if (!isBootFile && this.flags['default-queue-type'].length > 0)
+      throw new UsageError('--default-queue-type needs --boot-file');
+    if (!isBootFile && transform === undefined && (drop ?? version) !== undefined)
       throw new UsageError('--target-version and --drop need --transform');
     if (this.#ownOption !== undefined && format === 'erlang')
       throw new UsageError(`${this.#ownOption} needs --format json`);
@@ -72,6 +84,7 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
 
   /** The given option for which rabbitctl rewrites the export. */
   get #ownOption(): string | undefined {
+    if (this.flags['boot-file'] !== undefined) return '--boot-file';
     if (this.flags.transform !== undefined) return '--transform';
     return this.flags['only-vhost'] === undefined ? undefined : '--only-vhost';
   }
@@ -109,7 +122,13 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
     }
     if (flags.format === 'erlang') throw new NotOverHttp('HTTP exports JSON only');
     let chunks = exportDefinitions(cluster.api, undefined, { signal });
-    if (this.#ownOption !== undefined) {
+    if (flags['boot-file'] !== undefined) {
+      const { correctedBootFile } = await import('../cluster/definitions/boot/correct.js');
+      chunks = correctedBootFile(cluster, await cluster.target(), flags['boot-file'], {
+        targetVersion: flags['target-version'],
+        queueTypes: new Map(flags['default-queue-type']),
+      });
+    } else if (this.#ownOption !== undefined) {
       const { transformExport } = await import('../cluster/definitions/transform.js');
       chunks = transformExport(chunks, {
         names: flags.transform ?? [],
@@ -142,4 +161,10 @@ function parseFormat(word: string): 'json' | 'erlang' {
 function parseVersion(word: string, name: string): string {
   if (/^\d+\.\d+(\.\d+)?$/.test(plainVersion(word))) return plainVersion(word);
   throw new UsageError(`--${name} takes a version such as 4.2.0, not "${word}"`);
+}
+
+function parseQueueType(word: string, name: string): readonly [string, string] {
+  const [, vhost, type] = /^(.+)=(classic|quorum|stream)$/s.exec(word) ?? [];
+  if (vhost !== undefined && type !== undefined) return [vhost, type];
+  throw new UsageError(`--${name} takes a virtual host and a type, such as shop=quorum, not "${word}"`);
 }

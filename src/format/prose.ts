@@ -34,7 +34,7 @@ function unbreakableParts(line: string): readonly string[] {
 
 /** The lines of src/advice.ts, and other text that messages offer for copying. */
 const commandStart =
-  /\brabbitctl (?!is |has |does |can|could |needs )|\b[Oo]n (the machine of \S+|[\w.-]+): |(?<=^|: )(rabbitmq\S+|sudo|ssh\S*|chmod|systemctl|USER) /;
+  /\brabbitctl (?!is |has |does |can|could |needs )|\b[Oo]n (the machine of \S+|[\w.-]+): |(?<=^|: )(rabbitmq\S+|sudo|ssh\S*|chmod|echo|systemctl|USER) /;
 
 /** Columns that a line takes on a terminal. Colours take none. */
 export const printedWidth = (line: string): number => displayWidth(line.replace(/\x1b\[[\d;]*m/g, ''));

@@ -199,3 +199,13 @@ it.each<[string, boolean, Record<string, RoutingExchange>, Queue['arguments']?]>
     { level: 'ok' },
   ]);
 });
+
+it('warns first of clients that will be refused, with the commands', () => {
+  const settings = [{ node: 'rabbit@mq1', relaxedCheck: false }];
+  const globalPrefetch = { logged: ['rabbit@mq1'], unread: [] };
+  const { verdicts } = planned({}, { nodes: [node], settings, globalPrefetch }, { policy: 'ha' });
+  expect(verdicts[0]?.message).toMatch(/error 540.*global_qos = false' > (\S+)\n.*rolling-restart --put \1$/s);
+  expect(verdicts[1]?.message).toMatch(
+    /will get error 406.*redeclaration = true' > (\S+)\n.*rolling-restart --put \1$/s,
+  );
+});

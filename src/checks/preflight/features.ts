@@ -1,4 +1,4 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, settingCommands } from '../../advice.js';
 import type { FeatureFlag } from '../../api/feature-flags.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../cluster/definitions/mirroring-policies.js';
@@ -23,7 +23,7 @@ import {
   sourceVersion,
   targetVersion,
 } from '../survey/survey.js';
-import { settingsOf } from '../tables/config-settings.js';
+import { permitKey, permitOf, settingsOf } from '../tables/config-settings.js';
 import { entersSpan } from '../tables/upgrade-path.js';
 import { deniedSince, flagsRequiredBefore, unreportedFeatures } from '../tables/version-requirements.js';
 import {
@@ -99,6 +99,7 @@ export const deprecatedFeatures: Check = async (survey, options) => {
   const hidden = [...new Set([...unreported, ...unreportedFeatures(to)])].filter((name) => {
     const denial = deniedSince[name];
     if (denial === undefined || name === 'ram_node_type' || !entersSpan(denial, from, to)) return false;
+    if (name === 'global_qos' && allNodesSet(name, false, survey)) return false;
     return counts(name) && !isPermitted(name, survey) && !reported.some(({ names }) => names?.includes(name));
   });
   const found = await Promise.all([
@@ -124,6 +125,7 @@ async function reportedFinding(
       message: `${name} is in use, and ${to} allows it only while ${permitKey(name)} is true`,
     };
   }
+  if (name === 'global_qos') return prefetchWarning(to, 'global_qos is in use');
   if (denial.debianPermitsSince !== undefined && (await allGetDebianPackage(survey, denial.debianPermitsSince))) {
     return {
       level: 'warning',
@@ -137,7 +139,7 @@ async function reportedFinding(
   return denied(
     name,
     to,
-    `${remedy(name)}. List the features in use: ${commandToType('list_deprecated_features', [], { used: true })}`,
+    `${remedy(name)}\nList the features in use: ${commandToType('list_deprecated_features', [], { used: true })}`,
   );
 }
 
@@ -149,7 +151,7 @@ const denied = (name: string, to: string, detail: string): RunFinding => ({
 const remedy = (name: string): string =>
   name === 'classic_queue_mirroring'
     ? migrationAdvice()
-    : `Stop using it${deniedSince[name]?.gone ? '' : `, or set ${permitKey(name)} = true on every node first`}`;
+    : `Stop using it${deniedSince[name]?.gone ? '' : `, or set ${permitKey(name)} = true on every node first:\n${settingCommands(permitKey(name), 'true')}`}`;
 
 /** The broker reports mirroring as used while a policy has ha-mode, even if that policy applies to no queue. */
 async function mirroringRemedy({ member, overview }: MemberSurvey): Promise<string> {
@@ -180,7 +182,17 @@ async function searchFor(
     const logged = logs.found.filter(({ name }) => name === feature);
     const where = logged.map(({ node, day }) => (day === undefined ? node : `${node} on ${day}`)).join(', ');
     const users = defined.get(feature);
-    if (users !== undefined) found.push(denied(feature, to, users));
+    if (feature === 'global_qos')
+      found.push(
+        prefetchWarning(
+          to,
+          logged.length > 0
+            ? `global_qos is in use, as logged by ${where}`
+            : 'the broker cannot tell whether clients use global_qos',
+        ),
+      );
+    else if (users !== undefined)
+      found.push(denied(feature, to, `${users}\nTo permit it:\n${settingCommands(permitKey(feature), 'true')}`));
     else if (logged.some(({ isRecent }) => isRecent))
       found.push(denied(feature, to, `Logged by ${where}. ${remedy(feature)}`));
     else if (logged.length === 0) unknown.push(feature);
@@ -203,16 +215,14 @@ async function searchLog({ member, name, view, probe }: MemberSurvey) {
   return logged.map((feature) => ({ ...feature, node: name }));
 }
 
-const permitKey = (feature: string): string => `deprecated_features.permit.${feature}`;
+export const isPermitted = (feature: string, survey: Survey): boolean => allNodesSet(feature, true, survey);
 
-const isPermitted = (feature: string, { members }: Survey): boolean =>
-  members.every(({ files }) => {
-    const settings = files === undefined ? [] : settingsOf(files);
-    // The map in advanced.config replaces all keys of rabbitmq.conf.
-    const map = settings.findLast(({ name }) => name === 'rabbit.permit_deprecated_features');
-    if (map !== undefined) return map.value.replaceAll("'", '').split(/[{},]/).includes(`${feature}=>true`);
-    return settings.some(({ name, value }) => name === permitKey(feature) && value === 'true');
-  });
+const allNodesSet = (feature: string, permit: boolean, { members }: Survey): boolean =>
+  members.every(({ files }) => files !== undefined && permitOf(settingsOf(files), feature) === permit);
+
+/** A broker that denies global_qos refuses no client. With a permit, quorum queues refuse such consumers. */
+const prefetchWarning = (to: string, evidence: string): RunFinding =>
+  warning(`${evidence}. ${to} applies a global prefetch to each consumer instead of the channel; clients keep working`);
 
 /** Debian and Team RabbitMQ use the same version numbers, so only the maintainer identifies the build. */
 async function allGetDebianPackage({ members }: Survey, since: string): Promise<boolean> {

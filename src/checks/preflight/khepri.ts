@@ -1,10 +1,12 @@
-import { getOverview } from '../../api/overview.js';
+import { getFullOverview, getOverview } from '../../api/overview.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import type { NamedNode } from '../node-queries.js';
+import { CheckFailed } from '../../errors.js';
+import { counted } from '../../format/prose.js';
+import { askEach, type NamedNode } from '../node-queries.js';
 import { hasKhepri, pendingMembers, targetVersion } from '../survey/survey.js';
 import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';
 
-/** With --khepri: checks that the migration to Khepri is safe on the target version. No option overrides it. */
+/** With --khepri: checks that the migration to Khepri is safe on the target version. */
 export const khepri: Check = async (survey, options) => {
   const to = targetVersion(survey, options);
   if (!options.khepri || to === undefined || hasKhepri(survey)) return [];
@@ -17,7 +19,7 @@ export const khepri: Check = async (survey, options) => {
     return report('warning', '--khepri has no effect, because no node needs the upgrade');
   return toVerdicts(
     'khepri',
-    [],
+    await retainedLoss(members),
     'khepri_db can be enabled after the upgrade',
     members.length === survey.members.length,
   );
@@ -38,3 +40,38 @@ export async function khepriObstacle(members: readonly NamedNode[], version: str
   }
   return undefined;
 }
+
+/**
+ * Returns a blocker if nodes hold retained MQTT messages, or cannot count them. khepri_db deletes their files with
+ * Mnesia's (rabbit_khepri.erl), and a node serves them from the open file until it stops.
+ */
+export async function retainedLoss(members: readonly NamedNode[]): Promise<readonly RunFinding[]> {
+  const { found } = await askEach(
+    members,
+    async (member) => {
+      const count = await countRetained(member);
+      return count === 0 ? [] : [`${member.name} has ${counted(count, 'retained message')}`];
+    },
+    ({ name }, error) => `${name} has an unknown number (${error.message})`,
+  );
+  if (found.length === 0) return [];
+  const message = `enabling khepri_db deletes MQTT's retained messages: ${found.join(', ')}\nThey are gone after each node's next start. Publish them again after that start, not before.`;
+  return [{ level: 'blocker', message }];
+}
+
+async function countRetained({ node }: NamedNode): Promise<number> {
+  // Without statistics, the overview has no listeners.
+  const { listeners } = await getFullOverview(node.api);
+  if (listeners?.some(({ protocol }) => protocol?.includes('mqtt')) === false) return 0;
+  const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', countExpression], {
+    quiet: true,
+    deadline: 120_000,
+  });
+  const [count] = /^\d+$/m.exec(stdout) ?? [];
+  if (code === 0 && count !== undefined) return Number(count);
+  throw new CheckFailed(`rabbitmqctl eval failed with code ${code}: ${stderr.trim().split('\n')[0]}`);
+}
+
+/** The plugin's other store, ETS, writes its file when the node stops, and loses nothing. */
+const countExpression =
+  'lists:sum([dets:info(T, size) || T <- dets:all(), F <- [dets:info(T, filename)], F =/= undefined, string:find(F, "/mqtt_retained_") =/= nomatch]).';

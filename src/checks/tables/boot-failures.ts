@@ -105,6 +105,19 @@ const bootFailures: readonly (readonly [RegExp, string])[] = [
     /required feature flag not enabled|disabled_required_feature_flag|failed_to_initialize_feature_flags_registry/i,
     'feature flags that this version requires are disabled',
   ],
+  [
+    /Applying definitions from file at '(.+)'\n(?:(?!.*(?:Applying definitions|Ready to start client)).*\n){0,50}?.*"ha-.*not recognised policy settings/,
+    'it imports $1 at boot (load_definitions), and RabbitMQ 4 refuses the ha-* keys of its policies; correct that file on every node',
+  ],
+  [
+    /Applying definitions from file at '(.+)'\n(?:(?=.*(?:[Ii]mport|\[(?:error|warning|debug)\])).*\n){0,50}?.*BOOT FAILED/,
+    'it imports $1 at boot (load_definitions), and refuses its content; correct that file on every node',
+  ],
+  [/local definition file '(.+?)' does not exist/, 'it imports $1 at boot (load_definitions), and cannot read it'],
+  [
+    /Error during startup:[\s\S]{0,2000}not recognised policy settings/,
+    'it refuses a policy in the definitions that it imports at boot; correct the file of load_definitions on every node',
+  ],
   [/missing_dependencies/, 'a plugin needs another plugin or an Erlang application that is missing'],
   [/eaddrinuse/i, 'a port is already in use'],
   [

@@ -95,3 +95,17 @@ export function partitionHandlingOf(settings: readonly Setting[]): {
   const term = lastOf('rabbit.cluster_partition_handling');
   return { term, mode: term ?? lastOf('cluster_partition_handling') ?? 'ignore' };
 }
+
+export const permitKey = (feature: string): string => `deprecated_features.permit.${feature}`;
+
+/** Returns whether the settings permit a deprecated feature; undefined if they leave that to the version. */
+export function permitOf(settings: readonly Setting[], feature: string): boolean | undefined {
+  // The map in advanced.config replaces all keys of rabbitmq.conf.
+  const map = settings.findLast(({ name }) => name === 'rabbit.permit_deprecated_features');
+  const entries = map?.value.replaceAll("'", '').split(/[{},]/);
+  return [true, false].find(
+    (permit) =>
+      entries?.includes(`${feature}=>${permit}`) ??
+      settings.some(({ name, value }) => name === permitKey(feature) && value === String(permit)),
+  );
+}

@@ -12,6 +12,7 @@ export default class MigrateQueuesPlan extends BaseCommand<typeof MigrateQueuesP
     tag: 'administrator',
     lines: [
       httpTo('every node', 'administrator'),
+      'optional: SSH to every node, with sudo, to read its log and the definitions that it imports at boot',
       'before 3.10.13: SSH to every node, with sudo, to read its settings; otherwise that check is skipped',
       'with --measure: the plugin rabbitmq_shovel',
     ],

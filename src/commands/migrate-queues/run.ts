@@ -16,6 +16,7 @@ export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRu
     tag: 'administrator',
     lines: [
       httpTo('every node', 'administrator'),
+      'optional: SSH to every node, with sudo, to read its log and the definitions that it imports at boot',
       'the plugin rabbitmq_shovel; for a new virtual host, rabbitmq_federation too',
     ],
   };

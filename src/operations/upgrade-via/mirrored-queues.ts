@@ -26,6 +26,8 @@ export interface MirroringPlan {
   readonly verdicts: readonly Verdict[];
   /** The objects that these steps replace, or that the verdicts report. */
   readonly covers: ObjectFilter;
+  /** The default queue types that these steps set, by virtual host. */
+  readonly queueTypes?: ReadonlyMap<string, string>;
 }
 
 /** `from` is the last version with mirrored queues on the way; undefined if the way does not cross to 4.x. */
@@ -71,6 +73,7 @@ export async function planMirroredQueues(
       ...policies.flatMap(lossWarning),
     ],
     covers,
+    queueTypes: new Map(migrations.flatMap(({ step, defaultQueueType: type }) => (type ? [[step.vhost, type]] : []))),
   };
 }
 
@@ -90,7 +93,7 @@ function mirroringBlocker(policies: readonly MirroringPolicy[]): Verdict {
 
 async function planVhost(cluster: Cluster, runNodes: RunNodes, options: RunOptions, from: string) {
   const { plan, verdicts } = await planRun(cluster, runNodes, options);
-  const { vhost, queues, predictedSeconds } = parseMigration(plan.task);
+  const { vhost, queues, predictedSeconds, defaultQueueType } = parseMigration(plan.task);
   const outage = `Outage: all clients of ${vhost} are kept out for about ${duration(predictedSeconds ?? 0)}, with today's backlog.`;
   const details = [...(queues.length > 0 ? [outage] : []), ...(plan.details ?? [])];
   const step: MigrationStep = {
@@ -104,8 +107,9 @@ async function planVhost(cluster: Cluster, runNodes: RunNodes, options: RunOptio
   const ownRun = `\n--pattern, --drop and --into belong to a migration of its own, before this upgrade: ${commandToType('migrate-queues plan', [], { vhost })}`;
   const withOwnRun = (verdict: Verdict) =>
     /--(pattern|drop|into)\b/.test(verdict.message) ? { ...verdict, message: verdict.message + ownRun } : verdict;
-  // Earlier steps enable the plugin and the feature flags.
-  return { step, verdicts: verdicts.filter(({ check }) => check !== 'plugins' && check !== 'flags').map(withOwnRun) };
+  // Earlier steps enable the plugin and the feature flags. The boot definitions are checked once for the whole way.
+  const own = verdicts.filter(({ check }) => !['plugins', 'flags', 'boot-definitions'].includes(check));
+  return { step, defaultQueueType, verdicts: own.map(withOwnRun) };
 }
 
 function policiesStep(policies: readonly MirroringPolicy[], from: string): PoliciesStep {

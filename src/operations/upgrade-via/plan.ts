@@ -1,9 +1,11 @@
+import { commandToType } from '../../advice.js';
+import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';
 import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
-import { khepri, khepriObstacle } from '../../checks/preflight/khepri.js';
+import { khepri, khepriObstacle, retainedLoss } from '../../checks/preflight/khepri.js';
 import { config, ramNodes } from '../../checks/preflight/settings.js';
-import { answeringMembers, type Check, type Verdict } from '../../checks/preflight/verdict.js';
+import { answeringMembers, type Check, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import { packages, path } from '../../checks/preflight/versions.js';
 import { hasKhepri, runningVersions, type Survey, sourceVersion, targetVersion } from '../../checks/survey/survey.js';
 import { flagsRequiredBefore } from '../../checks/tables/version-requirements.js';
@@ -18,6 +20,7 @@ import { changesText } from '../../runs/progress/words.js';
 import { nothingToDo } from '../../runs/records/plan.js';
 import { type FlagsStep, type Hop, stepTitle, type WayStep } from '../../runs/records/way.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { affectsClients } from '../migrate-queues/plan/migration-plan.js';
 import { erlangReach, forecastHops, type HopForecast, majorOf } from './forecast.js';
 import { planMirroredQueues } from './mirrored-queues.js';
 import { hopOptions } from './part-options.js';
@@ -39,7 +42,13 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
   const later = (survey: Survey): Survey => ({ ...survey, isGoneByThen: mirroring.covers });
 
   const convertsFirst = hops[0] === intoFour && mirroring.steps.length > 0;
-  const checks = firstHopChecks(flagsFirst, convertsFirst);
+  const convertsLater = !convertsFirst && mirroring.steps.length > 0;
+  const inTime = (verdict: Verdict) => (convertsLater ? afterHop(verdict, intoFour?.from ?? '') : verdict);
+  const checks = {
+    ...firstHopChecks(flagsFirst, convertsFirst),
+    // Nodes that boot before the conversion need today's queue types.
+    'boot-definitions': convertsLater ? bootDefinitions : () => [],
+  };
   const firstHop = await makePlan(cluster, members, first.options, { checks });
   const ofHops = forecasts.map(async (forecast, index) => {
     const own = index === 0 ? { declarations } : laterHopChecks;
@@ -50,13 +59,22 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
         : verdict,
     );
   });
+  const ofMirroring = applyOverrides(mirroring.verdicts, options).map(inTime);
   const verdicts = [
+    ...ofMirroring.filter(affectsClients),
     ...(await Promise.all(ofHops)).flat(),
     ...(await preflight(later(directly(today, last.survey)), last.options, {
-      ...{ 'deprecated-features': deprecatedFeatures, 'ram-nodes': ramNodes },
+      'deprecated-features': async (survey, own) =>
+        (
+          await deprecatedFeatures(survey, own)
+        ).map((verdict) =>
+          isBefore(hops[0]?.from ?? '', '3.13.0') && intoFour ? afterHop(verdict, intoFour.from) : verdict,
+        ),
+      'ram-nodes': ramNodes,
       khepri: () => khepriForTarget(today, hops, options),
+      'boot-definitions': async (survey, own) => (await bootDefinitions(survey, own, mirroring.queueTypes)).map(inTime),
     })),
-    ...applyOverrides(mirroring.verdicts, options),
+    ...ofMirroring.filter((verdict) => !affectsClients(verdict)),
   ];
 
   const isThere = hops.length === 1 && nothingToDo(firstHop.plan);
@@ -75,6 +93,14 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
   };
   const triesFirst = convertsFirst || flagsFirst?.flags.includes('khepri_db') === true;
   return { plan, verdicts: withoutContradiction(verdicts), firstHop: firstHop.plan, triesFirst };
+}
+
+/** Versions before 3.13 do not know the permits, and a hop would apply corrected boot definitions too early. */
+function afterHop(verdict: Verdict, version: string): Verdict {
+  if (!/--boot-file|echo 'deprecated_features/.test(verdict.message)) return verdict;
+  const [problem, ...remedy] = verdict.message.split('\n');
+  const first = `Upgrade to ${version} before you type the commands below: ${commandToType('rolling-upgrade', [], { to: version, via: 'auto' })}`;
+  return { ...verdict, message: [problem, first, ...remedy].join('\n') };
 }
 
 const isBefore = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
@@ -171,12 +197,14 @@ async function khepriForTarget(today: Survey, hops: readonly Hop[], options: Run
   if (hop === undefined || hasKhepri(today)) return [];
   const blocker = (message: string): Verdict => ({ check: 'khepri', level: 'blocker', message });
   if (options.khepri && hop !== hops[0]) return [];
-  const obstacle = await khepriObstacle(
-    answeringMembers(today.members).map(({ member }) => member),
-    hop.from,
-  );
+  const members = answeringMembers(today.members).map(({ member }) => member);
+  const obstacle = await khepriObstacle(members, hop.from);
   const missing = `${hop.to} keeps metadata only in Khepri, and khepri_db is off. Add --khepri to enable it on ${hop.from}. That cannot be undone`;
-  return [...(options.khepri ? [] : [blocker(missing)]), ...(obstacle === undefined ? [] : [blocker(obstacle)])];
+  return [
+    ...(options.khepri ? [] : [blocker(missing)]),
+    ...(obstacle === undefined ? [] : [blocker(obstacle)]),
+    ...toVerdicts('khepri', await retainedLoss(members), ''),
+  ];
 }
 
 function erlangJump({ survey, erlang }: HopForecast): readonly Verdict[] {

@@ -13,23 +13,31 @@ const logs = (lines: string) => ({ tools: { 'rabbitmq-server': { code: 0, stdout
 test('says what the broker cannot detect, as a warning if the target denies it', async () => {
   expect(await linesOf({}, '4.2.9')).toEqual([expect.stringMatching(/^ok: .*cannot detect global_qos/)]);
   expect(await linesOf(logs(''))).toEqual([
+    expect.stringMatching(/^warning: the broker cannot tell whether clients use global_qos.*keep working$/),
     expect.stringMatching(/^warning: the broker cannot tell .*deprecated_features\.permit\.amqp_address_v1/),
   ]);
-  expect((await linesOf({}))[0]).toMatch(/^warning rabbit@mq1: its log was not searched/);
+  expect((await linesOf({}))[1]).toMatch(/^warning rabbit@mq1: its log was not searched/);
 });
 
 test('a recent log entry blocks, and an old one warns', async () => {
-  expect(await linesOf(logs('global_qos 2030-01-01\nglobal_qos 2030-01-10\namqp_address_v1 2030-01-09'))).toEqual([
-    expect.stringMatching(/^blocker: global_qos .*rabbit@mq1 on 2030-01-10/),
+  const log = [
+    'global_qos 2030-01-10',
+    'queue_master_locator 2030-01-01',
+    'queue_master_locator 2030-01-10',
+    'amqp_address_v1 2030-01-09',
+  ];
+  expect(await linesOf(logs(log.join('\n')))).toEqual([
+    expect.stringMatching(/^warning: global_qos is in use[^=]*clients keep working$/),
+    expect.stringMatching(/^blocker: queue_master_locator .*rabbit@mq1 on 2030-01-10.*rolling-restart --put/s),
     expect.stringMatching(/^warning: amqp_address_v1 was logged/),
-    expect.stringContaining('whether clients use queue_master_locator, amqp_filter_set_bug,'),
+    expect.stringContaining('whether clients use amqp_filter_set_bug,'),
   ]);
 });
 
 test.each([true, false])('reads the permission %s from advanced.config', async (permitted) => {
-  const terms = `[{rabbit, [{permit_deprecated_features, #{other=>true, global_qos => ${permitted}}}]}].`;
+  const terms = `[{rabbit, [{permit_deprecated_features, #{global_qos=>false, amqp_address_v1 => ${permitted}}}]}].`;
   const [line] = await linesOf({
-    ...logs('global_qos 2030-01-11'),
+    ...logs('amqp_address_v1 2030-01-11'),
     files: { ...permits('').files, 'advanced.config': terms },
   });
   expect(line).toMatch(permitted ? /^warning/ : /^blocker/);
@@ -47,7 +55,7 @@ test.each([
 test.each(Object.entries(deniedSince))('%s: denied from its version on, deprecated before', async (name, { since }) => {
   const judge = async (target: string) =>
     verdictLines(await deprecatedFeatures(three(uses(name)), upgradeTo(target)))[0];
-  expect(await judge(since)).toMatch(/^blocker: .*\[deprecated-features\]$/s);
+  expect(await judge(since)).toMatch(name === 'global_qos' ? /^warning/ : /^blocker: .*\[deprecated-features\]$/s);
   expect((await judge(since))?.includes('rabbitctl migrate-queues plan')).toBe(name === 'classic_queue_mirroring');
   expect(await judge('3.13.7')).toBe(`warning: ${name} is in use but deprecated: a later version will remove it`);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { flags } from '../../../src/checks/preflight/features.js';
-import { khepri } from '../../../src/checks/preflight/khepri.js';
+import { khepri, retainedLoss } from '../../../src/checks/preflight/khepri.js';
 import { NotPermitted } from '../../../src/errors.js';
 import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
@@ -78,4 +78,13 @@ test('never advises enabling Khepri on 3.13', async () => {
   const [verdict] = await judge('3.13.7', '4.3.6', flag('khepri_db', 'disabled', 'experimental'));
   expect(verdict).toContain('Upgrade to 4.2 first');
   expect(verdict).not.toContain('enable_feature_flag');
+});
+
+test.each([
+  [{ code: 0, stdout: '0\n' }, []],
+  [{ code: 0, stdout: '2\n' }, ['rabbit@mq3 has 2 retained messages']],
+  [{ code: 70 }, ['rabbit@mq3 has an unknown number']],
+])('retained messages that the nodes count as %j', async (answer, texts) => {
+  const found = await retainedLoss(three({ tools: { eval: answer } }).members.map(({ member }) => member));
+  expect(found).toEqual(texts.map((text) => ({ level: 'blocker', message: expect.stringContaining(text) })));
 });

@@ -64,3 +64,17 @@ it('keeps a reason during the next attempt, and forgets it after a successful bo
   expect(reasonInLog(followedBy('Logging: switching to configured handler(s)'))).toContain('node_type');
   expect(reasonInLog(followedBy('Server startup complete; 3 plugins started.'))).toBeUndefined();
 });
+
+it('names the file of a failed import, and not one that was imported', () => {
+  const applying = (file: string) =>
+    `[info] Applying definitions from file at '${file}'\n[info] Importing sequentially 1 policies...\n`;
+  const failing = (error: string, between = '') =>
+    reasonInLog(
+      `${applying('/d/1')}${applying('/d/2')}${between}[error] \n[error] BOOT FAILED\n[error] Error during startup: ${error}`,
+    );
+  expect(failing('[{<<\\"ha-mode\\">>,<<\\"all\\">>}] are not recognised policy settings')).toMatch(
+    /imports \/d\/2 .*ha-\*/,
+  );
+  expect(failing('no_such_user')).toMatch(/imports \/d\/2 .*refuses its content/);
+  expect(failing('eaddrinuse', '[info] Ready to start client connection listeners\n')).toMatch(/^a port/);
+});

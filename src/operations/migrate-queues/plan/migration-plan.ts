@@ -1,9 +1,10 @@
 import type { Verdict } from '../../../checks/preflight/verdict.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import type { Override } from '../../../cluster/runs/run-options.js';
+import { loggedPrefetchVerdicts, nextBootVerdicts } from './client-checks.js';
 import { canMeasure, clusterVerdicts } from './cluster-checks.js';
 import { measureSpeed, referenceSpeed, type Speed } from './speed.js';
-import { type MigrationSurvey, takeMigrationSurvey } from './survey.js';
+import { type MigrationSurvey, takeMigrationSurvey, withMachineFacts } from './survey.js';
 import { vhostVerdicts } from './vhost-checks.js';
 import { planVhost, type Selection, type VhostPlan } from './vhost-plan.js';
 import { exchangeShovelWarning } from './window-checks.js';
@@ -31,7 +32,7 @@ export async function planMigration(
   selection: Selection,
   { measure, overrides }: PlanOptions = {},
 ): Promise<MigrationPlan> {
-  const survey = await takeMigrationSurvey(cluster, selection.vhost);
+  const survey = await withMachineFacts(cluster, await takeMigrationSurvey(cluster, selection.vhost));
   const speed = measure && canMeasure(survey) ? await measureSpeed(cluster.api, measure.signal) : referenceSpeed;
   const plan = planFromSurvey(survey, selection, speed, overrides);
   if (measure === undefined || speed.source === 'measured') return plan;
@@ -51,20 +52,16 @@ export function planFromSurvey(
     .map((vhost) => ({ vhost, plan: planVhost(survey, vhost, selection, speed) }))
     .filter(({ plan }) => selection.vhost !== undefined || plan.queues.length > 0);
   const withWork = planned.filter(({ plan }) => plan.queues.some(({ outcome }) => outcome !== 'stays'));
+  const plans = withWork.map(({ plan }) => plan);
   const found = [
-    ...(withWork.length === 0
-      ? []
-      : clusterVerdicts(
-          survey,
-          withWork.map(({ plan }) => plan),
-          selection,
-        )),
+    ...(plans.length === 0 ? [] : [...loggedPrefetchVerdicts(survey), ...clusterVerdicts(survey, plans, selection)]),
     ...withWork.flatMap(({ vhost, plan }) => vhostVerdicts(survey, vhost, plan)),
     ...withWork.flatMap(({ vhost, plan }) => (plan.into === undefined ? exchangeShovelWarning(vhost) : [])),
+    ...(plans.length === 0 ? [] : nextBootVerdicts(survey, plans)),
     ...unknownPolicy(survey, selection),
   ];
   const failed = new Set(found.filter(({ level }) => level !== 'ok').map(({ check }) => check));
-  const verdicts = found
+  const verdicts = [...found.filter(affectsClients), ...found.filter((verdict) => !affectsClients(verdict))]
     .filter(({ check, level }) => level !== 'ok' || !failed.has(check))
     .map(
       (verdict): Verdict =>
@@ -72,6 +69,9 @@ export function planFromSurvey(
     );
   return { survey, selection, speed, vhosts: planned.map(({ plan }) => plan), verdicts };
 }
+
+/** These verdicts of a migration stand first, because they foretell an outage. */
+export const affectsClients = ({ check, level }: Verdict): boolean => check === 'clients' && level !== 'ok';
 
 /** A misspelt name must not look like a finished migration. */
 function unknownPolicy({ vhosts }: MigrationSurvey, { policy }: Selection): readonly Verdict[] {

@@ -58,7 +58,7 @@ export function migrationJson(plan: MigrationPlan): object {
     rabbitmq: survey.version,
     blocked: isBlocked(plan),
     speed,
-    vhosts,
+    vhosts: vhosts.map(({ notInherited: _, ...vhost }) => vhost),
     verdicts,
   };
 }
@@ -161,11 +161,11 @@ function queueLines(queues: readonly PlannedQueue[]): readonly string[] {
 const kindNames = { policies: 'policy', 'operator-policies': 'operator policy' } as const;
 
 const copyLines = ({ kind, name, pattern, priority, definition, queues }: PolicyCopy): readonly string[] => [
-  `new ${kindNames[kind]} ${name} for ${counted(queues.length, 'queue')}: priority ${priority}, pattern ${pattern}`,
+  `new ${kindNames[kind]} ${name} for ${queues.length === 0 ? 'later queues' : counted(queues.length, 'queue')}: priority ${priority}, pattern ${pattern}`,
   `  ${printJson(definition)}${definition === noLimit ? ', which only keeps lower policies away' : ''}`,
 ];
 
-function clientLines({ declaration, outcome, way, advice }: ClientAdvice): readonly string[] {
+function clientLines({ declaration, outcome, advice }: ClientAdvice): readonly string[] {
   const how = {
     passive: 'passively, or not at all',
     quorum: 'with x-queue-type=quorum',
@@ -178,7 +178,7 @@ function clientLines({ declaration, outcome, way, advice }: ClientAdvice): reado
     refused: 'refused (406)',
     unknown: 'depends on a setting that could not be read',
   }[outcome];
-  return [`${how}: ${result}`, ...(advice === undefined ? [] : [`  Their way: ${way}. ${advice}`])];
+  return [`${how}: ${result}`, ...(advice === undefined ? [] : [`  ${advice}`])];
 }
 
 /** Says which figures the prediction uses. */

@@ -16,12 +16,20 @@ import { listVhostPermissions, type Permission } from '../../../api/permissions.
 import { listPolicies } from '../../../api/policies.js';
 import { listEveryQueue, listQueues, type Queue } from '../../../api/queues.js';
 import { whoAmI } from '../../../api/users.js';
-import { checkVhost, listVhosts, type Vhost } from '../../../api/vhosts.js';
+import { checkVhost, defaultQueueTypeOf, listVhosts, type Vhost } from '../../../api/vhosts.js';
+import { loggedFeatures } from '../../../checks/features.js';
 import { environmentOf } from '../../../checks/listeners.js';
 import { askEach } from '../../../checks/node-queries.js';
-import { settingsOfTerms } from '../../../checks/tables/config-settings.js';
+import {
+  type BootSettings,
+  type BootSurvey,
+  bootSettingsOf,
+  surveyBootDefinitions,
+} from '../../../checks/survey/boot-definitions.js';
+import { permitOf, settingsOfTerms } from '../../../checks/tables/config-settings.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import type { VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
+import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
 import { figuresByTool } from '../../../cluster/status/node-figures.js';
 import { collectItems } from '../../../items.js';
 import { dropsWhileKeptOut, entersAs } from './link-uris.js';
@@ -41,6 +49,9 @@ export interface MigrationSurvey {
   /** All virtual hosts of the cluster. */
   readonly vhostNames: readonly string[];
   readonly vhosts: readonly VhostSurvey[];
+  readonly boot?: BootSurvey;
+  /** The nodes that permit global prefetch and have logged its use, each with the day. */
+  readonly globalPrefetch?: { readonly logged: readonly string[]; readonly unread: BootSurvey['unread'] };
 }
 
 /** A running node's settings, or the `problem` that hid them. */
@@ -50,6 +61,8 @@ export interface NodeSettings {
   /** The backends that grant access without the permissions of RabbitMQ's own database. */
   readonly externalAuthorisation?: readonly string[];
   readonly relaxedCheck?: boolean;
+  readonly permitsGlobalQos?: boolean | undefined;
+  readonly boot?: BootSettings;
   /** The running applications that have settings. Unlike the statistics, they include a plugin that was just enabled. */
   readonly applications?: readonly string[];
 }
@@ -110,8 +123,40 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
   };
 }
 
+/** Adds the facts that need SSH. A machine that cannot be read is listed as unread. */
+export async function withMachineFacts(cluster: Cluster, survey: MigrationSurvey): Promise<MigrationSurvey> {
+  const { version, settings, nodes } = survey;
+  const members = (await cluster.members()).flatMap((node) =>
+    settings.filter((own) => own.node === node.name).map((own) => ({ ...own, name: node.name, node })),
+  );
+  // Older versions do not log the use of deprecated features.
+  const logging = members.filter(
+    ({ permitsGlobalQos }) => isAtLeast(version, '3.13.0') && (permitsGlobalQos ?? !isAtLeast(version, '4.3.0')),
+  );
+  const logs = await askEach(logging, async (member) => {
+    const files = nodes.find(({ name }) => name === member.name)?.log_files ?? [`/var/log/rabbitmq/${member.name}.log`];
+    return (await loggedFeatures(member, 'rabbitmq-server', files))
+      .filter(({ name }) => name === 'global_qos')
+      .map(({ day }) => (day === undefined ? member.name : `${member.name} on ${day}`));
+  });
+  const { files, unread } = await surveyBootDefinitions(
+    members.flatMap(({ name, node, boot }) => (boot === undefined ? [] : [{ name, node, boot }])),
+  );
+  const unknown = settings
+    .filter(({ boot }) => boot === undefined)
+    .map(({ node }) => ({ node, reason: 'its settings are unknown, so it may import definitions at each start' }));
+  return {
+    ...survey,
+    boot: { files, unread: [...unread, ...unknown] },
+    globalPrefetch: {
+      logged: logs.found,
+      unread: logs.unchecked.map(({ node, error }) => ({ node: node.name, reason: error.message })),
+    },
+  };
+}
+
 const nodeColumns = [
-  ...['name', 'running', 'being_drained', 'partitions', 'enabled_plugins', 'applications'],
+  ...['name', 'running', 'being_drained', 'partitions', 'enabled_plugins', 'applications', 'log_files'],
   ...['mem_used', 'mem_limit', 'mem_alarm', 'disk_free', 'disk_free_limit', 'disk_free_alarm'],
 ];
 
@@ -125,9 +170,7 @@ async function surveyVhost(api: ManagementApi, vhost: Vhost, hasStatistics: bool
     hasStatistics ? collectItems(consumerItems(api, name)) : [],
     readRoutes(api, name),
   ]);
-  const type = String(vhost.metadata?.default_queue_type ?? vhost.default_queue_type);
-  // Some versions send the string "undefined" if the virtual host has no default.
-  const defaultQueueType = type === 'undefined' ? undefined : type;
+  const defaultQueueType = defaultQueueTypeOf(vhost);
   return { name, defaultQueueType, queues, policies, operatorPolicies, permissions, consumers, routes };
 }
 
@@ -200,6 +243,8 @@ export function parseSettings(node: string, environment: string): NodeSettings {
     node,
     externalAuthorisation: backends.filter((backend) => !backend.startsWith('rabbit_auth_backend_internal')),
     relaxedCheck: read('rabbit.quorum_relaxed_checks_on_redeclaration') === 'true',
+    permitsGlobalQos: permitOf(settings, 'global_qos'),
+    boot: bootSettingsOf(settings),
     applications: [...new Set(settings.map(({ name }) => name.replace(/\..*/, '')))],
   };
 }

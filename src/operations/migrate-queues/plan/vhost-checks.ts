@@ -13,6 +13,7 @@ import {
   isAtLeast,
 } from '../../../cluster/definitions/quorum/settings.js';
 import { duration } from '../../../format/time-text.js';
+import { clientFindings } from './client-checks.js';
 import { about, finding } from './findings.js';
 import { limitOf } from './record.js';
 import { routeFindings } from './route-checks.js';
@@ -37,7 +38,7 @@ export function vhostVerdicts(survey: MigrationSurvey, vhost: VhostSurvey, plan:
     ),
     ...toVerdicts('routing', routeFindings(vhost, plan, survey.version), 'messages keep their routes'),
     ...toVerdicts('access', access(survey, vhost, plan), 'rabbitctl has the access that it needs'),
-    ...toVerdicts('clients', clients(vhost, plan), 'clients need no change', survey.hasStatistics),
+    ...toVerdicts('clients', clientFindings(survey, vhost, plan), 'clients need no change', survey.hasStatistics),
   ];
   return verdicts.map((verdict) => ({ ...verdict, message: `in ${vhost.name}, ${verdict.message}` }));
 }
@@ -54,7 +55,7 @@ export function changeSubject({ source, key, value }: Change): string {
   return `${label} ${key}=${printJson(value)}`;
 }
 
-function conversion({ version }: MigrationSurvey, { queues }: VhostPlan): readonly RunFinding[] {
+function conversion({ version }: MigrationSurvey, { queues, notInherited }: VhostPlan): readonly RunFinding[] {
   const groups = new Map<string, { change: Change; queues: { name: string }[] }>();
   for (const queue of queues) {
     for (const change of queue.changes.filter(({ effect }) => effect === 'blocks' || effect === 'differs')) {
@@ -71,6 +72,12 @@ function conversion({ version }: MigrationSurvey, { queues }: VhostPlan): readon
   const staying = queues.filter(({ outcome, mirrored }) => outcome === 'stays' && mirrored);
   return [
     ...changes,
+    ...about(
+      'warning',
+      notInherited,
+      'queues that clients declare later are quorum queues, and will not get the keys of these policies',
+      'Give them a policy with --apply-to quorum_queues.',
+    ),
     ...about('warning', staying, 'mirrored queues stay classic, and will have no replicas on RabbitMQ 4'),
     ...finding(
       !isAtLeast(version, '3.10.0'),
@@ -254,35 +261,6 @@ function access({ user, vhostNames }: MigrationSurvey, vhost: VhostSurvey, { int
       into !== undefined && vhostNames.includes(into),
       'blocker',
       `the queues cannot move to ${into}, which exists already: give --into a new name`,
-    ),
-  ];
-}
-
-function clients({ consumers, channels }: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
-  const names = new Set(convertedQueues(plan).map(({ name }) => name));
-  const affected = consumers.filter(({ queue }) => names.has(queue?.name ?? ''));
-  const global = new Set(
-    channels.filter((channel) => Number(channel.global_prefetch_count) > 0).map(({ name }) => name),
-  );
-  const queuesOf = (found: typeof affected) => found.map(({ queue = {} }) => queue);
-  const untyped = plan.clients.find(({ declaration }) => declaration === 'no type');
-  return [
-    ...about(
-      'blocker',
-      queuesOf(affected.filter((consumer) => global.has(consumer.channel_details?.name))),
-      'consumers use global prefetch, for which a quorum queue closes their connection',
-      'Change them to a prefetch for each consumer (global=false).',
-    ),
-    ...about(
-      'warning',
-      queuesOf(affected.filter(({ exclusive }) => exclusive)),
-      'consumers are exclusive, which quorum queues do not enforce',
-      'Use x-single-active-consumer instead.',
-    ),
-    ...finding(
-      untyped?.advice !== undefined,
-      'warning',
-      `clients that declare a converted queue without a type ${untyped?.outcome === 'unknown' ? 'may' : 'will'} get error 406\n${untyped?.advice}`,
     ),
   ];
 }

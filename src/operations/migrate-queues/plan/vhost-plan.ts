@@ -54,7 +54,7 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
   const pattern = new RegExp(selection.pattern ?? '');
   const selects = (name: string, policies: readonly string[], mirrored: boolean) =>
     pattern.test(name) && (policy === undefined || policies.includes(policy)) && (mirrored || !selection.mirrored);
-  const conversion = convertVhost(vhost, { version, drop, selects });
+  const { notInherited, ...conversion } = convertVhost(vhost, { version, drop, selects });
   const byName = new Map(vhost.queues.map((queue) => [queue.name, queue]));
   const queues = conversion.queues.map((queue) => {
     const { messages = null, message_bytes: bytes } = byName.get(queue.name) ?? {};
@@ -73,6 +73,7 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
   const [messages, bytes] = [totalOf(converted, 'messages'), totalOf(converted, 'bytes')];
   return {
     ...conversion,
+    notInherited: (setsDefaultQueueType ?? now.defaultQueueType) === 'quorum' ? notInherited : [],
     ...{ name: vhost.name, into, queues, messages, bytes, setsDefaultQueueType },
     clients: adviseClients({ ...now, defaultQueueType: setsDefaultQueueType ?? now.defaultQueueType }),
     federates: isNewVhost && !selection['skip-federation'] && federatesQuorumQueues(version),
@@ -110,7 +111,7 @@ export const bytesPerEntry = 512;
 /** The default of raft.wal_max_size_bytes. The log holds a second copy until it is flushed. */
 const writeAheadLogBytes = 512 * 2 ** 20;
 
-function hasRelaxedNodes({ settings }: MigrationSurvey): boolean | undefined {
+export function hasRelaxedNodes({ settings }: Pick<MigrationSurvey, 'settings'>): boolean | undefined {
   const values = settings.map(({ relaxedCheck }) => relaxedCheck);
   if (values.includes(false)) return false;
   return values.length === 0 || values.includes(undefined) ? undefined : true;

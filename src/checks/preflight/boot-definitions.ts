@@ -1,0 +1,196 @@
+// A node imports its definitions at every start, into the whole cluster. The import overwrites virtual hosts and
+// policies, and the node does not start if it refuses one object.
+
+import { posix } from 'node:path';
+import { commandHere, commandToType } from '../../advice.js';
+import { type Fields, objectKinds } from '../../api/definitions.js';
+import { asRecord } from '../../api/shapes.js';
+import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
+import { isCorrected } from '../../cluster/definitions/boot/correct.js';
+import { kindSpecs, listOf } from '../../cluster/definitions/document.js';
+import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
+import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
+import { findRefusals, type Refusal } from '../../cluster/definitions/refusals.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { joinNames } from '../finding.js';
+import {
+  type BootingNode,
+  type BootSurvey,
+  bootSettingsOf,
+  type SharedBootFile,
+  surveyBootDefinitions,
+} from '../survey/boot-definitions.js';
+import { pendingMembers, type Survey, sourceVersion, targetVersion } from '../survey/survey.js';
+import { settingsOf } from '../tables/config-settings.js';
+import { isPermitted } from './features.js';
+import { answeringMembers, notChecked, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
+
+/**
+ * Checks that the nodes can boot with their definitions, and that these keep the default queue types. `planned` has the
+ * types that a migration sets first. Reports nothing if no node imports definitions.
+ */
+export async function bootDefinitions(
+  survey: Survey,
+  options: RunOptions,
+  planned: ReadonlyMap<string, string> = new Map(),
+): Promise<readonly Verdict[]> {
+  const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
+  const [via] = answeringMembers(survey.members);
+  if (from === undefined || via === undefined) return [];
+  const nodes = pendingMembers(survey, options).flatMap(({ name, member, files }) =>
+    files === undefined ? [] : [{ name, node: member.node, boot: bootSettingsOf(settingsOf(files)) }],
+  );
+  const found = await surveyBootDefinitions(nodes);
+  const vhosts = found.files.length === 0 ? [] : await listVhosts(via.member.node.api);
+  const durable = survey.queues?.filter(({ durable }) => durable !== false);
+  const used = durable && new Set(durable.map((queue) => `${queue.vhost}\0${typeOfQueue(queue)}`));
+  const current = vhosts
+    .map((vhost) => [vhost.name ?? '', defaultQueueTypeOf(vhost) ?? nodes[0]?.boot.queueType ?? 'classic'] as const)
+    .filter(([name, type]) => used?.has(`${name}\0${type}`) ?? true);
+  const queues = new Set(survey.queues?.map(({ vhost, name }) => `${vhost}\0${name}`));
+  const verdicts = bootVerdicts(found, {
+    from,
+    to,
+    planned,
+    current: new Map(current),
+    hasQueue: ({ vhost, name }) => queues.has(`${vhost}\0${name}`),
+    permits: (feature) => isPermitted(feature, survey),
+  });
+  // Such a restart imports the file only if it has changed, which rabbitctl cannot tell.
+  const maySkip = to === undefined && nodes.every(({ boot }) => boot.skipsUnchanged);
+  return verdicts.map((one) => (maySkip && one.level === 'blocker' ? { ...one, level: 'warning' } : one));
+}
+
+/** The cluster as the next boot will find it. */
+export interface NextBoot {
+  readonly from: string;
+  /** The target of an upgrade. */
+  readonly to?: string | undefined;
+  /** By virtual host, the default queue types that clients need after a migration, and those that they need today. */
+  readonly planned: ReadonlyMap<string, string>;
+  readonly current?: ReadonlyMap<string, string>;
+  readonly hasQueue?: (queue: Fields) => boolean;
+  readonly permits?: (feature: string) => boolean;
+}
+
+/** Returns a blocker for each file that stops a node or changes a default queue type. */
+export function bootVerdicts({ files, unread }: BootSurvey, next: NextBoot): readonly Verdict[] {
+  const byHand =
+    'Check yourself that the definitions have the default queue types of the cluster, and no ha-mode for 4.x.';
+  const found = [
+    ...files.flatMap((file, index) =>
+      judgeFile(file, `corrected-${files.length > 1 ? `${index + 1}-` : ''}${posix.basename(file.path)}`, next),
+    ),
+    ...unread.map(({ node, reason }) => notChecked(`${reason}\n${byHand}`, node)),
+  ];
+  return toVerdicts(
+    'boot-definitions',
+    found,
+    files.length === 0 ? '' : 'the definitions that nodes import at boot fit',
+  );
+}
+
+function judgeFile(file: SharedBootFile, copy: string, next: NextBoot): readonly RunFinding[] {
+  const { path, document, nodes } = file;
+  const blockers = (message: string) =>
+    nodes.map(({ name }): RunFinding => ({ level: 'blocker', node: name, message }));
+  if (document === undefined) {
+    const message = `each start imports ${path}, which is not valid JSON. Correct or remove it`;
+    // The parser of older versions accepts some invalid JSON.
+    return isAtLeast(next.to ?? next.from, '4.0.0')
+      ? blockers(message)
+      : nodes.map(({ name }) => notChecked(message, name));
+  }
+  const changes = changedTypes(document, nodes, next);
+  const refusals = newRefusals(document, next);
+  if (changes.length + refusals.length === 0) return [];
+  const effects = [
+    ...(refusals.length > 0 ? [`keep ${next.to} from starting`] : []),
+    ...(changes.length > 0 ? ['make the broker refuse clients that declare queues without a type (406)'] : []),
+  ];
+  const types = new Map([...next.planned, ...changes.map(({ vhost, needed }) => [vhost, needed] as const)]);
+  const lines = [
+    `each start imports ${path}, which would ${effects.join(', and ')}`,
+    ...refusals.map((one) => `${joinNames(one.objects)}: ${one.problem}.${isCorrected(one) ? '' : ` ${one.remedy}`}`),
+    ...changes.map(
+      ({ vhost, needed, booted }) =>
+        `virtual host ${vhost}: the file sets the default queue type to ${booted}, and ${next.planned.has(vhost) ? 'the migration needs' : 'it is'} ${needed}.`,
+    ),
+    ...(changes.length > 0 || refusals.some(isCorrected) ? correctionLines(file, copy, types, next.to) : []),
+  ];
+  return blockers(lines.join('\n'));
+}
+
+function changedTypes(
+  document: Fields,
+  nodes: readonly BootingNode[],
+  { from, to = from, planned, current }: NextBoot,
+) {
+  return listOf(document, 'vhosts').flatMap((entry) => {
+    const vhost = String(entry.name);
+    const needed = planned.get(vhost) ?? current?.get(vhost);
+    // The relaxed check, for which a migration sets classic, does not work without a default.
+    const fitting = needed === 'classic' && !planned.has(vhost) ? [needed, 'none'] : [needed];
+    const booted = (planned.has(vhost) ? [to, from] : [to])
+      .flatMap((version) => nodes.flatMap(({ boot }) => typeAfterBoot(entry, version, boot.queueType) ?? []))
+      .find((type) => !fitting.includes(type));
+    return needed === undefined || booted === undefined ? [] : [{ vhost, needed, booted }];
+  });
+}
+
+/** Undefined if the type stays. An import reads only `metadata` (rabbit_definitions:add_vhost, vhost:new_metadata). */
+function typeAfterBoot(entry: Fields, version: string, ofNode: string | undefined): string | undefined {
+  const named = defaultQueueTypeOf({ metadata: asRecord(entry.metadata) });
+  if (!isAtLeast(version, '3.10.8')) return undefined;
+  if (named !== undefined) return named;
+  if (isAtLeast(version, '4.1.1')) return ofNode ?? 'classic';
+  return isAtLeast(version, '4.0.5') ? undefined : (ofNode ?? 'none');
+}
+
+/** Returns what only the target refuses. An import does not look at a queue that exists. */
+function newRefusals(document: Fields, { from, to, hasQueue, permits }: NextBoot) {
+  if (to === undefined) return [];
+  const groups = new Map<string, Refusal & { readonly objects: string[] }>();
+  for (const kind of objectKinds) {
+    for (const object of listOf(document, kind).filter((one) => kind !== 'queues' || !hasQueue?.(one))) {
+      const refusedBy = (version: string) =>
+        findRefusals(kind, object, { version }).filter(
+          ({ effect, feature }) => effect === 'refused' && !(feature !== undefined && permits?.(feature)),
+        );
+      for (const refusal of refusedBy(to)) {
+        if (refusedBy(from).some(({ problem }) => problem === refusal.problem)) continue;
+        const group = groups.get(refusal.problem) ?? { ...refusal, objects: [] };
+        const words = [kindSpecs[kind].noun, object.name, object.vhost && `in ${object.vhost}`];
+        group.objects.push(words.filter(Boolean).join(' '));
+        groups.set(refusal.problem, group);
+      }
+    }
+  }
+  return [...groups.values()];
+}
+
+function correctionLines(
+  { path, nodes }: SharedBootFile,
+  copy: string,
+  types: ReadonlyMap<string, string>,
+  to: string | undefined,
+): readonly string[] {
+  const write = commandToType('export_definitions', [copy], {
+    node: nodes[0]?.name,
+    'boot-file': path,
+    'target-version': to,
+    'default-queue-type': [...types].map(([vhost, type]) => `${vhost}=${type}`),
+  });
+  const install = ({ name, node: { host } }: BootingNode) => {
+    if (!/^\w[\w.@:-]*$/.test(host.name)) return `Copy ${copy} to ${path} of ${name}.`;
+    const destination = /^[^:]+:\d+$/.test(host.name) ? `ssh://${host.name}` : host.name;
+    const remote = `${commandHere(['sudo', 'tee', path])} >/dev/null`;
+    return `${commandHere(['ssh', destination, remote])} < ${commandHere([copy])}`;
+  };
+  return [
+    'Write a corrected copy:',
+    `  ${write}`,
+    'Install it last, just before this run, because any start of a node applies it. Also update the source of the file.',
+    ...nodes.map((node) => `  ${install(node)}`),
+  ];
+}

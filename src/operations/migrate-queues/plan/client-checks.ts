@@ -1,0 +1,122 @@
+import { commandToType, settingCommands } from '../../../advice.js';
+import { defaultQueueTypeOf, listVhosts } from '../../../api/vhosts.js';
+import { joinNames } from '../../../checks/finding.js';
+import { bootVerdicts } from '../../../checks/preflight/boot-definitions.js';
+import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
+import type { Cluster } from '../../../cluster/cluster.js';
+import { listOf } from '../../../cluster/definitions/document.js';
+import { redeclarationOutcome, relaxedCheckSetting } from '../../../cluster/definitions/quorum/redeclaration.js';
+import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
+import { about, finding } from './findings.js';
+import { type MigrationSurvey, readSettings, type VhostSurvey } from './survey.js';
+import { convertedQueues, hasRelaxedNodes, type VhostPlan } from './vhost-plan.js';
+
+/** Reports the clients of one virtual host that the converted queues refuse, or treat differently. */
+export function clientFindings(
+  { version }: MigrationSurvey,
+  vhost: VhostSurvey,
+  plan: VhostPlan,
+): readonly RunFinding[] {
+  const names = new Set(convertedQueues(plan).map(({ name }) => name));
+  const affected = vhost.consumers.filter(({ queue }) => names.has(queue?.name ?? ''));
+  const global = new Set(
+    vhost.channels.filter((channel) => Number(channel.global_prefetch_count) > 0).map(({ name }) => name),
+  );
+  const queuesOf = (found: typeof affected) => found.map(({ queue = {} }) => queue);
+  const untyped = plan.clients.find(({ declaration }) => declaration === 'no type');
+  const commands = untyped?.advice?.includes(relaxedCheckSetting)
+    ? ` To set it before this run:\n${relaxCommands()}`
+    : '';
+  return [
+    ...about(
+      'blocker',
+      queuesOf(affected.filter((consumer) => global.has(consumer.channel_details?.name))),
+      'consumers use global prefetch, for which a quorum queue closes their connection',
+      globalPrefetchAdvice(version),
+    ),
+    ...finding(
+      untyped?.advice !== undefined,
+      'warning',
+      `${refusalText(untyped?.outcome)}\n${untyped?.advice}${commands}`,
+    ),
+    ...about(
+      'warning',
+      queuesOf(affected.filter(({ exclusive }) => exclusive)),
+      'consumers are exclusive, which quorum queues do not enforce',
+      'Use x-single-active-consumer instead.',
+    ),
+  ];
+}
+
+const refusalText = (outcome: string | undefined): string =>
+  `clients that declare a converted queue without a type ${outcome === 'unknown' ? 'may' : 'will'} get error 406`;
+
+const relaxCommands = (): string => settingCommands(relaxedCheckSetting, 'true');
+
+/** A broker that denies global_qos refuses no client (rabbit_channel, basic.qos). */
+const globalPrefetchAdvice = (version: string): string =>
+  isAtLeast(version, '3.13.0')
+    ? `Deny global_qos before this run. The broker then applies the prefetch to each consumer, and clients such as Celery work unchanged:\n${settingCommands('deprecated_features.permit.global_qos', 'false')}`
+    : 'Change them to a prefetch for each consumer (global=false), or upgrade to 3.13 first, where a setting does that for them.';
+
+/** Finds the users of global prefetch that are not connected now, such as a worker that is stopped for the window. */
+export function loggedPrefetchVerdicts({ globalPrefetch, version }: MigrationSurvey): readonly Verdict[] {
+  const { logged = [], unread = [] } = globalPrefetch ?? {};
+  const message = `clients have used global prefetch, and a converted queue will refuse such consumers with error 540. Logged by ${joinNames(logged)}\n${globalPrefetchAdvice(version)}`;
+  const found = [
+    ...finding(logged.length > 0, 'warning', message),
+    ...unread.map(({ node, reason }) => notChecked(`its log was not searched for global prefetch: ${reason}`, node)),
+  ];
+  return toVerdicts('clients', found, '');
+}
+
+/** Checks that the next start of a node does not undo what the migration does for clients. */
+export function nextBootVerdicts(
+  { boot, version, vhosts }: MigrationSurvey,
+  plans: readonly VhostPlan[],
+): readonly Verdict[] {
+  if (boot === undefined) return [];
+  const planned = plans.flatMap(({ name, into, setsDefaultQueueType }) => {
+    const hasQuorum = vhosts.some((vhost) => vhost.name === (into ?? name) && vhost.defaultQueueType === 'quorum');
+    const type = setsDefaultQueueType ?? (hasQuorum ? 'quorum' : undefined);
+    return type === undefined ? [] : [[into ?? name, type] as const];
+  });
+  const reopened = plans
+    .filter(({ into }) => into !== undefined)
+    .flatMap(({ name, into }) =>
+      about(
+        'warning',
+        boot.files
+          .filter(({ document = {} }) => listOf(document, 'permissions').some(({ vhost }) => vhost === name))
+          .map(({ path }) => ({ name: path })),
+        `after finish, each start of a node lets clients into ${name} again, because it imports`,
+        `When you finish, replace the objects of ${name} there with those of ${into}.`,
+      ),
+    );
+  return [
+    ...bootVerdicts(boot, { from: version, planned: new Map(planned) }),
+    ...toVerdicts('boot-definitions', reopened, ''),
+  ];
+}
+
+/** Returns the last lines of a run, if these migrated virtual hosts still refuse clients. Throws API errors. */
+export async function refusalReminder(cluster: Cluster, migrated: readonly string[]): Promise<readonly string[]> {
+  if (migrated.length === 0) return [];
+  const vhosts = (await listVhosts(cluster.api)).filter(
+    (vhost) => migrated.includes(vhost.name ?? '') && defaultQueueTypeOf(vhost) !== 'quorum',
+  );
+  if (vhosts.length === 0) return [];
+  const { rabbitmq: version } = await cluster.version();
+  const canRelax = isAtLeast(version, '3.11.17');
+  const relaxedCheck = canRelax && hasRelaxedNodes({ settings: await readSettings(cluster, []) });
+  const lines = vhosts.flatMap((vhost) => {
+    const { name = '' } = vhost;
+    const defaultQueueType = defaultQueueTypeOf(vhost);
+    const outcome = redeclarationOutcome('no type', { version, defaultQueueType, relaxedCheck });
+    if (outcome === 'accepted') return [];
+    const setType = commandToType('update_vhost_metadata', [name], { 'default-queue-type': 'classic' });
+    const needsType = canRelax && defaultQueueType === undefined && !isAtLeast(version, '4.0.0');
+    return [`In ${name}, ${refusalText(outcome)}.${needsType ? ` They need a default type: ${setType}` : ''}`];
+  });
+  return lines.length > 0 && canRelax && !relaxedCheck ? [...lines, `To accept them:\n${relaxCommands()}`] : lines;
+}
