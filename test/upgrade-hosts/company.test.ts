@@ -1,0 +1,108 @@
+// A cluster as companies run it: TLS only, no guest, load_definitions, pause_minority, a moved data directory and held
+// packages, with Celery, pika and MQTT. The operator types what the plan prints.
+//
+// Each test is a stage. To continue after a failure, start the lab yourself (npm run lab -- up 3.13 3 --prefix bo --tls),
+// and choose the remaining stages with -t.
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { typeAdvice, typeLine } from '../hosts/typed-lines.js';
+import { installMissing, labUnavailable } from '../lab/debian-packages.js';
+import { findLab, type Lab, upLab } from '../lab/lab.js';
+import { repackUnavailable } from '../lab/repacked.js';
+import { reportToStderr as report } from '../lab/report.js';
+import { until } from '../lab/until.js';
+import { Applications } from './company/applications.js';
+import { buildCluster } from './company/cluster.js';
+
+const way = '--to 4.3.6 --via auto --migrate-queues --khepri';
+const busyQueues = ['orders', 'orders.retry', 'payments', 'audit', 'celery'];
+const lacking = labUnavailable() ?? repackUnavailable('3.13');
+const title = `a company goes from 3.13.7 to 4.3.6${lacking ? `: skipped, this machine ${lacking}` : ''}`;
+
+describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
+  let lab: Lab;
+  let ownLab: Lab | undefined;
+  let applications: Applications;
+  let hasFailed = false;
+  beforeAll(async () => {
+    await installMissing(['python3-celery', 'python3-pika', 'python3-paho-mqtt'], report);
+    const found = findLab('bo');
+    lab = found ?? (await upLab({ suite: '3.13', hosts: 3, prefix: 'bo', tls: true, report }));
+    ownLab = found ? undefined : lab;
+    applications = new Applications(lab);
+  });
+  beforeEach(({ skip, onTestFailed }) => {
+    skip(hasFailed, 'an earlier stage failed');
+    onTestFailed(() => {
+      hasFailed = true;
+    });
+  });
+  afterAll(async () => {
+    await applications?.stop('traffic', 'worker');
+    await ownLab?.down();
+  });
+
+  const type = (line: string, code = 0) => typeLine(lab, `rabbitctl ${line}`, code);
+  const awaitUnblocked = (line: string) => until(`${line} to pass`, () => type(line), { seconds: 90, every: 3000 });
+  const expectWorkingApplications = async () => {
+    applications.start('traffic', 'worker');
+    const names = [...busyQueues.map((queue) => `${queue}.sent`), 'orders.got', 'payments.got', 'celery.got'];
+    const before = names.map((name) => applications.notes(name).length);
+    const idle = () => names.filter((name, index) => applications.notes(name).length < (before[index] ?? 0) + 3);
+    await expect.poll(idle, { timeout: 120_000, interval: 1000 }).toEqual([]);
+  };
+
+  test('stage 1: the applications run on 3.13.7', async () => {
+    await buildCluster(lab);
+    await type('await_online_nodes 3 --timeout 300');
+    await applications.run('seed');
+    await expectWorkingApplications();
+  });
+
+  test('stage 2: the plan prints the settings that Celery needs', async () => {
+    await expectWorkingApplications();
+    const plan = await type(`rolling-upgrade plan ${way}`, 69);
+    expect(plan).toMatch(/warnings\n +! clients: clients have used global prefetch/);
+    expect(plan).not.toMatch(/global_qos = true|--allow-no-way-back/);
+    for (const setting of [/90-global_qos/, /90-transient_nonexcl_queues/]) await typeAdvice(lab, plan, setting);
+  });
+
+  test('stage 3: the plan corrects the boot file, and asks for consent to lose the retained message', async () => {
+    await expectWorkingApplications();
+    const plan = await type(`rolling-upgrade plan ${way}`, 69);
+    expect(plan).toMatch(/definitions\.json, which would keep 4\.3\.6 from starting.*\n.*policy ha in shop/);
+    expect(plan).toMatch(/rabbit@bo1 has 1 retained message\n.*\n +--allow-retained-loss/);
+    await typeAdvice(lab, plan, /corrected-/);
+  });
+
+  test('stage 4: one command reaches 4.3.6', async () => {
+    await expectWorkingApplications();
+    const output = await type(`rolling-upgrade ${way} --allow-retained-loss --skip-trial --yes`);
+    expect(output).toContain('all steps are done, and the nodes run 4.3.6');
+  });
+
+  test('stage 5: the nodes restart once more', async () => {
+    await expectWorkingApplications();
+    await awaitUnblocked('rolling-restart plan');
+    await type('rolling-restart --yes');
+  });
+
+  test('stage 6: the unchanged applications run, and have every message', async () => {
+    await expectWorkingApplications();
+    await applications.stop('traffic');
+    const queues = [...busyQueues, 'invoices'];
+    const missing = async () => {
+      await applications.run('drain');
+      return queues.flatMap((queue) => applications.missing(queue).map((key) => `${queue} ${key}`));
+    };
+    await expect.poll(missing, { timeout: 120_000 }).toEqual([]);
+    for (const queue of queues) report(`  ${queue}: ${applications.notes(`${queue}.sent`).length} confirmed`);
+    expect(JSON.parse(await applications.run('device'))).toHaveLength(50);
+    const complaints = [...applications.notes('errors'), ...applications.notes('worker.log')];
+    expect(complaints.filter((line) => /inequivalent arg|NOT_IMPLEMENTED/.test(line))).toEqual([]);
+
+    await type('declare_queue -p shop orders.eu');
+    await expect
+      .poll(() => type('list_queues -p shop name type policy'), { timeout: 60_000, interval: 2000 })
+      .toMatch(/^orders\.eu\s+quorum\s+ha-quorum$/m);
+  });
+});
