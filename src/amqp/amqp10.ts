@@ -4,9 +4,9 @@ import { listConnections } from '../api/connections.js';
 import { getCurrentUser } from '../api/users.js';
 import { compareVersions } from '../cluster/capabilities.js';
 import type { Cluster } from '../cluster/cluster.js';
+import { orUnknown } from '../cluster/definitions/import-preview.js';
 import { counted } from '../format/prose.js';
 import type { Message } from './message.js';
-import { orUnknown } from './or-unknown.js';
 
 /** What the conversion loses, as the object of a sentence. */
 export const amqp10Losses =

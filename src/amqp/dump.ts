@@ -2,15 +2,18 @@ import { commandToType } from '../advice.js';
 import type { Queue } from '../api/queues.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { type DeliveryLimit, findDeliveryLimit } from '../cluster/definitions/quorum/delivery-limit.js';
-import { CheckFailed, CliError, DataError, Unavailable, UsageError } from '../errors.js';
+import { CheckFailed, CliError, Unavailable, UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { withoutDeliveryCounts, withoutHeaders } from './added-headers.js';
+import { findAmqp10Use } from './amqp10.js';
 import { countQueue } from './count-queue.js';
 import { DumpFile } from './dump-file.js';
 import { findQueue } from './find-queue.js';
-import { formatLine, maxBodyBytes, type Origin } from './message-line.js';
+import { LowMemory, MemoryGuard } from './memory-guard.js';
+import { formatLine, type Origin } from './message-line.js';
 import { openAmqp } from './open.js';
 import { type Chunk, QueueReader, readStream } from './read-queue.js';
+import { ReloadCheck } from './reload-check.js';
 import type { AmqpSession, Delivery } from './session.js';
 import { withProgress } from './with-progress.js';
 
@@ -30,6 +33,7 @@ export interface DumpRequest {
 export interface DumpContext {
   readonly cluster: Cluster;
   readonly signal: AbortSignal;
+  readonly interactive: boolean;
   note(line: string): void;
   confirm(question: string): Promise<boolean>;
 }
@@ -61,14 +65,19 @@ export class Dump {
     const definition = await findQueue(cluster, vhost, queue);
     this.#type = definition.type;
     await this.#checkType();
+    await this.#checkClients();
+    const [guard, check] = await Promise.all([
+      MemoryGuard.open(cluster.api, vhost, { ...definition, name: queue }),
+      ReloadCheck.open(cluster, this.#request, note),
+    ]);
     const file = path === undefined ? undefined : await DumpFile.create(path);
     let isComplete = false;
     try {
       const session = await openAmqp(cluster, { vhost, url, signal, name: 'rabbitctl (dump-messages)', warn: note });
-      const reader = new QueueReader(session, queue, signal);
+      const reader = new QueueReader(session, queue, signal, guard);
       let isClosed: boolean;
       try {
-        yield* this.#copy(await this.#chunks(session, reader, definition), reader, file);
+        yield* this.#copy(await this.#chunks(session, reader, definition, guard), reader, check, file);
       } finally {
         // If this fails, the broker returns the messages itself, and the close reports the failure.
         await reader.giveBack().catch(() => undefined);
@@ -81,6 +90,7 @@ export class Dump {
       if (!isClosed) throw session.failure ?? new Unavailable('the broker did not confirm the end of the dump');
       isComplete = true;
     } catch (error) {
+      if (error instanceof LowMemory) Object.assign(error, { hint: memoryAdvice(Math.floor(this.written / 2)) });
       throw withProgress(error, signal, this.#whereabouts(), { written: this.written, removed: this.removed });
     } finally {
       await file?.close({ keepsEmpty: isComplete });
@@ -110,7 +120,22 @@ export class Dump {
     if (!(await this.#context.confirm(question.join('\n')))) throw new UsageError('not confirmed, so nothing was read');
   }
 
-  async #chunks(session: AmqpSession, reader: QueueReader, definition: Queue) {
+  /** Not every AMQP 1.0 message can be recognised. */
+  async #checkClients(): Promise<void> {
+    const { vhost, removes, allowsInexact } = this.#request;
+    const use = removes ? await findAmqp10Use(this.#context.cluster, [vhost]) : undefined;
+    if (use !== undefined) await this.#warn(use.text, { asks: use.isKnown && !allowsInexact });
+  }
+
+  /** A script gets only the warning. */
+  async #warn(text: string, { asks }: { readonly asks: boolean }): Promise<void> {
+    const { note, interactive, confirm } = this.#context;
+    note(`Warning: ${text}`);
+    if (asks && interactive && !(await confirm('Dump the queue?')))
+      throw new UsageError('not confirmed, so nothing was read');
+  }
+
+  async #chunks(session: AmqpSession, reader: QueueReader, definition: Queue, guard: MemoryGuard) {
     const { vhost, queue, offset: from, limit = Number.POSITIVE_INFINITY } = this.#request;
     const { cluster, signal, note } = this.#context;
     if (this.#type === 'stream') return readStream(session, queue, { from, limit, signal });
@@ -126,14 +151,20 @@ export class Dump {
       );
     // An auto-delete queue vanishes when its last consumer leaves, and a second single consumer gets nothing.
     const polls = this.#type !== 'quorum' && (definition.auto_delete === true || hasSingleConsumer);
-    return reader.read(Math.min(ready, limit), { polls });
+    const count = Math.min(ready, limit);
+    const risk = this.#request.removes ? undefined : await guard.risk(count);
+    if (risk !== undefined) {
+      const end = risk.fitting === undefined ? 'can stop only once the alarm is on' : 'stops before the alarm';
+      await this.#warn(`${risk.text} The dump ${end}.\n${memoryAdvice(risk.fitting)}`, { asks: true });
+    }
+    return reader.read(count, { polls });
   }
 
-  async *#copy(chunks: AsyncIterable<Chunk>, reader: QueueReader, file: DumpFile | undefined) {
+  async *#copy(chunks: AsyncIterable<Chunk>, reader: QueueReader, check: ReloadCheck, file: DumpFile | undefined) {
     let [lines, length] = [[] as string[], 0];
     for await (const { deliveries, endsBatch } of chunks) {
       for (const delivery of deliveries) {
-        const line = this.#line(delivery, this.written + lines.length + 1);
+        const line = this.#line(check.accept(delivery, this.written + lines.length + 1));
         lines.push(line);
         length += line.length;
       }
@@ -153,20 +184,9 @@ export class Dump {
     await file?.sync();
   }
 
-  #line(delivery: Delivery, position: number): string {
-    const { vhost, queue, removes, allowsInexact } = this.#request;
-    if (delivery.body.length > maxBodyBytes)
-      throw new DataError(
-        `message ${position} is larger than ${maxBodyBytes / 2 ** 20} MiB, the limit of a message file`,
-      );
-    if (delivery.inexact !== undefined) {
-      const problem = `message ${position} cannot be loaded again exactly: ${delivery.inexact.reasons.join('; ')}`;
-      if (removes && !allowsInexact)
-        throw new DataError(problem, {
-          hint: 'With --allow-inexact, it is removed too, and its line keeps the original bytes in raw_properties.',
-        });
-      if (this.inexact++ === 0) this.#context.note(`Warning: ${problem}. Such lines have the key "inexact".`);
-    }
+  #line(delivery: Delivery): string {
+    const { vhost, queue } = this.#request;
+    if (delivery.inexact !== undefined) this.inexact++;
     const headers = delivery.properties.headers;
     if (this.#type === 'stream')
       return formatLine(withoutHeaders(delivery, ['x-stream-offset']), {
@@ -190,3 +210,6 @@ export class Dump {
     return `${has}: keep it. Up to ${this.removed} of them were removed, and all other messages are still in the queue.`;
   }
 }
+
+const memoryAdvice = (fitting: number | undefined): string =>
+  `Dump fewer messages with --limit${fitting ? ` ${fitting}` : ''}, or move them to a file with --remove, which holds only one batch.`;

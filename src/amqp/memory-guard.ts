@@ -4,9 +4,9 @@ import { getNodeWithMemory, listNodes } from '../api/nodes.js';
 import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { stopwatch } from '../clock.js';
+import { orUnknown } from '../cluster/definitions/import-preview.js';
 import { CheckFailed } from '../errors.js';
 import { counted } from '../format/prose.js';
-import { orUnknown } from './or-unknown.js';
 
 /** Holding further messages would raise a memory alarm, or prolong one. The caller adds the advice. */
 export class LowMemory extends CheckFailed {}
@@ -77,14 +77,14 @@ export class MemoryGuard {
       room === undefined ? 'Its free memory is unknown without the tag monitoring and statistics' : describe(room);
     return {
       text: `The broker needs ${amount} to hold ${counted(count, 'message')} of queue "${this.#queue.name}". ${state}. A memory alarm blocks all publishers.`,
-      fitting: room && Math.floor(Math.max(negligible, room.bytes * usable * 0.8) / cost),
+      fitting: room && Math.floor(Math.max(negligible, room.bytes * usable * 0.6) / cost),
     };
   }
 
-  /** Estimates the bytes that the broker needs for one held message of this size. */
-  costOf(size: number): number {
+  /** Estimates the bytes that the broker needs for one held message. */
+  costOf(bodyBytes: number, propertyBytes = 0): number {
     if (this.#queue.type === 'quorum') return 1000;
-    return 2000 + (size <= largestInMemory ? 2 * size : 0);
+    return 2000 + (bodyBytes <= largestInMemory ? 3 * (bodyBytes + propertyBytes) : 0);
   }
 
   /** Throws LowMemory unless `more` may be fetched in addition to `held`. Both are sums of `costOf`. */

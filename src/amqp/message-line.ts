@@ -2,12 +2,16 @@
 import { isUtf8 } from 'node:buffer';
 import { DataError } from '../errors.js';
 import type { HeaderTypes, Message, Properties } from './message.js';
+import { adviceOnOversizedHeaders } from './oversized-headers.js';
 import { fromBase64, isShortString, isTable, isText } from './publish-options.js';
 
 const version = 1;
 
 /** RabbitMQ 3's default for max_message_size. In Base64 or with escapes, it still fits into a string of Node.js. */
 export const maxBodyBytes = 128 * 2 ** 20;
+
+/** Limits for the JSON of a line, far above what headers can have: its depth, and its characters outside strings. */
+const [maxDepth, maxStructure] = [1000, 4 * 2 ** 20];
 
 /** Where a message was read. A line has these facts for its reader; loading ignores them. */
 export interface Origin {
@@ -35,7 +39,7 @@ export function formatLine(message: Message, origin: Origin): string {
     properties: message.properties,
     header_types: message.headerTypes,
     inexact: inexact?.reasons,
-    raw_properties: inexact?.rawProperties.toString('base64'),
+    raw_properties: inexact?.rawProperties?.toString('base64'),
     payload_encoding: isReadable ? 'string' : 'base64',
   };
   // Base64 needs no escapes, and looking for them takes most of the time.
@@ -64,7 +68,7 @@ export function parseLine(text: string): Message {
   if (types !== undefined && !isTable(types)) throw new DataError('header_types must be an object');
   if (inexact !== undefined && !(Array.isArray(inexact) && inexact.every(isText)))
     throw new DataError('inexact must be a list of strings');
-  return {
+  const message: Message = {
     exchange,
     routingKey,
     properties: properties as Properties,
@@ -72,9 +76,44 @@ export function parseLine(text: string): Message {
     inexact: inexact && { reasons: inexact, rawProperties: fromBase64(line.raw_properties) ?? Buffer.of() },
     body: parseBody(line.payload, line.payload_encoding ?? 'string'),
   };
+  const hint = inexact && adviceOnOversizedHeaders(message);
+  if (hint) throw new DataError('the headers are larger than 64 KiB', { hint });
+  return message;
+}
+
+/** `JSON.parse` needs gigabytes for 50 MB of brackets. Throws DataError. */
+function checkStructure(text: string): void {
+  if (text.length <= maxStructure && countOf('[', text) + countOf('{', text) <= maxDepth) return;
+  let [depth, length] = [0, 0];
+  for (let at = 0; at < text.length; at++) {
+    const character = text[at];
+    if (character === '"') at = endOfString(text, at);
+    else if (character === '[' || character === '{') depth++;
+    else if (character === ']' || character === '}') depth--;
+    if (depth > maxDepth) throw new DataError(`it is nested more than ${maxDepth} levels deep`);
+    if (++length > maxStructure)
+      throw new DataError(`it has more than ${maxStructure / 2 ** 20} MiB outside its strings`);
+  }
+}
+
+/** Stops counting above `maxDepth`. */
+function countOf(bracket: string, text: string): number {
+  let count = 0;
+  for (let at = text.indexOf(bracket); at !== -1 && count <= maxDepth; at = text.indexOf(bracket, at + 1)) count++;
+  return count;
+}
+
+function endOfString(text: string, start: number): number {
+  for (let at = text.indexOf('"', start + 1); at !== -1; at = text.indexOf('"', at + 1)) {
+    let backslashes = 0;
+    while (text[at - 1 - backslashes] === '\\') backslashes++;
+    if (backslashes % 2 === 0) return at;
+  }
+  return text.length;
 }
 
 function parseObject(text: string): Readonly<Record<string, unknown>> {
+  if (text.length > maxDepth) checkStructure(text);
   let line: unknown;
   try {
     line = JSON.parse(text);

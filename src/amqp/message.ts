@@ -13,8 +13,8 @@ export interface Message {
 export interface Inexact {
   /** Such as `the header "trace" is a string that is not UTF-8`. */
   readonly reasons: readonly string[];
-  /** The property flags and the property list, as the broker sent them. */
-  readonly rawProperties: Buffer;
+  /** The property flags and the property list, as the broker sent them. Absent if `properties` has them all. */
+  readonly rawProperties?: Buffer;
 }
 
 /** The properties under the names that the HTTP API gives them. */

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { type ApiSettings, type Endpoint, endpointFromUrl, hostAndPort, parseEndpoint } from '../api/api-settings.js';
 import { createConnector } from '../api/connector.js';
@@ -6,6 +7,7 @@ import { getListeners, getOverview, type Listener } from '../api/overview.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { ConfigError, Defect, Unavailable, UsageError } from '../errors.js';
 import { hideLogin } from '../hide-secrets.js';
+import { isSameCluster } from './same-cluster.js';
 import { AmqpSession, type SessionOptions } from './session.js';
 
 export interface AmqpOptions extends SessionOptions {
@@ -30,13 +32,19 @@ export async function openAmqp(cluster: Cluster, options: AmqpOptions): Promise<
   // RabbitMQ takes a token as the password, and ignores the user name.
   const login = { username: settings.username, password: await (settings.token ?? settings.password)() };
   const socket = await connect(endpoint, settings, options.signal);
-  const session = await AmqpSession.open(socket, hostAndPort(endpoint), login, options);
-  // With forwarded ports, the port that a node reports may lead to another broker.
-  if (overview.cluster_name === undefined || session.clusterName === overview.cluster_name) return session;
-  await session.close();
+  const id = randomUUID();
+  const session = await AmqpSession.open(socket, hostAndPort(endpoint), login, { ...options, id });
+  let isRight = false;
+  try {
+    // With forwarded ports, the port that a node reports may lead to another broker.
+    isRight = await isSameCluster(cluster.api, overview, { clusterName: session.clusterName, id }, options.signal);
+  } finally {
+    if (!isRight) await session.close();
+  }
+  if (isRight) return session;
   throw new ConfigError(
     `AMQP at ${hostAndPort(endpoint)} belongs to the cluster "${session.clusterName}", but the HTTP API to "${overview.cluster_name}"`,
-    { hint: addressHint },
+    { hint: `${addressHint}\nIf both are members of one cluster, give it a name with set_cluster_name.` },
   );
 }
 

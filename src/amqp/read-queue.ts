@@ -11,6 +11,8 @@ export interface Chunk {
 }
 
 const batchSize = 2000;
+/** Each needs its own ack. A channel defers those beyond 32 to a quorum queue, and drops them when it closes. */
+const consumersPerBatch = 8;
 /** Small chunks let the reader work while the broker sends the rest of the batch. */
 const chunkSize = 250;
 /** A chunk ends early at this size, and a prefetch count aims at it. */
@@ -37,13 +39,14 @@ export class QueueReader {
   #held: number[] = [];
   /** The guard's estimate for those messages. */
   #heldCost = 0;
-  /** The mean size of the latest messages. */
+  /** The means of the latest messages. */
+  #messageCost = 0;
   #messageBytes: number | undefined;
 
   constructor(session: AmqpSession, queue: string, signal: AbortSignal, guard?: MemoryGuard) {
     this.#session = session;
     this.#queue = queue;
-    this.#inbox = new Inbox(session, queue, signal);
+    this.#inbox = new Inbox(session, queue, signal, guard);
     this.#guard = guard;
     this.#messageBytes = guard?.messageBytes;
   }
@@ -56,11 +59,11 @@ export class QueueReader {
     const inbox = this.#inbox;
     while (inbox.received < count) {
       const end = Math.min(count, inbox.received + batchSize);
-      const left = end - inbox.received;
-      await this.#guard?.admit(this.#heldCost, left * this.#guard.costOf(this.#messageBytes ?? 0));
-      yield* this.#readBatch(end, polls);
+      await this.#guard?.admit(this.#heldCost, (end - inbox.received) * this.#messageCost);
+      const isEmpty = yield* this.#readBatch(end, polls);
+      while (inbox.isFull) yield { deliveries: inbox.take(), endsBatch: false };
       yield { deliveries: inbox.take(), endsBatch: true };
-      if (inbox.received < end) return;
+      if (isEmpty) return;
     }
   }
 
@@ -81,21 +84,24 @@ export class QueueReader {
     }
   }
 
-  async *#readBatch(batchEnd: number, polls: boolean): AsyncGenerator<Chunk, void> {
+  /** Returns true if the queue ran empty. */
+  async *#readBatch(batchEnd: number, polls: boolean): AsyncGenerator<Chunk, boolean> {
     const [inbox, guard] = [this.#inbox, this.#guard];
-    while (inbox.received < batchEnd) {
-      const { received: start, receivedBytes: bytesBefore } = inbox;
+    for (let turn = 0; turn < consumersPerBatch && inbox.received < batchEnd; turn++) {
+      const { received: start, receivedBytes: bytesBefore, receivedCost: costBefore } = inbox;
       const end = guard === undefined ? batchEnd : Math.min(batchEnd, start + prefetchFor(this.#messageBytes));
-      if (inbox.size > 0) yield { deliveries: inbox.take(), endsBatch: false };
+      while (inbox.size > 0) yield { deliveries: inbox.take(), endsBatch: false };
       try {
         yield* polls ? this.#poll(end) : this.#consume(end);
       } finally {
         if (inbox.received > start) this.#held.push(inbox.lastTag);
       }
-      if (inbox.received < end) return;
+      if (inbox.received < end) return true;
       this.#messageBytes = (inbox.receivedBytes - bytesBefore) / (end - start);
-      this.#heldCost += (end - start) * (guard?.costOf(this.#messageBytes) ?? 0);
+      this.#heldCost += inbox.receivedCost - costBefore;
+      this.#messageCost = (inbox.receivedCost - costBefore) / (end - start);
     }
+    return false;
   }
 
   async *#poll(end: number): AsyncGenerator<Chunk, void> {
@@ -200,7 +206,9 @@ const offsetOf = ({ properties }: Delivery): number => Number(properties.headers
 class Inbox {
   received = 0;
   receivedBytes = 0;
+  receivedCost = 0;
   lastTag = 0;
+  readonly #guard: MemoryGuard | undefined;
   readonly #session: AmqpSession;
   readonly #queue: string;
   readonly #signal: AbortSignal;
@@ -208,9 +216,11 @@ class Inbox {
   #deliveries: Delivery[] = [];
   #bytes = 0;
   #wanted = 0;
+  #wasHeld = false;
   #state: 'open' | 'cancelled' | 'discarding' = 'open';
 
-  constructor(session: AmqpSession, queue: string, signal: AbortSignal) {
+  constructor(session: AmqpSession, queue: string, signal: AbortSignal, guard?: MemoryGuard) {
+    this.#guard = guard;
     this.#session = session;
     this.#queue = queue;
     this.#signal = signal;
@@ -231,12 +241,16 @@ class Inbox {
     else {
       this.received++;
       this.receivedBytes += delivery.size;
+      this.receivedCost += this.#guard?.costOf(delivery.body.length, delivery.size - delivery.body.length) ?? 0;
       this.lastTag = delivery.tag;
       if (this.#state === 'discarding') return;
       this.#deliveries.push(delivery);
       this.#bytes += delivery.size;
     }
-    if (this.#bytes >= backlogBytes) this.#session.hold(true);
+    if (this.#bytes >= backlogBytes) {
+      this.#wasHeld = true;
+      this.#session.hold(true);
+    }
     if (this.isFull || this.received >= this.#wanted || this.#state === 'cancelled') this.#wakeup.fire();
   };
 
@@ -251,24 +265,32 @@ class Inbox {
     return this.received > before;
   }
 
+  /** Takes one chunk: all messages, unless the inbox is full. */
   take(): readonly Delivery[] {
-    const taken = this.#deliveries;
-    this.#deliveries = [];
-    this.#bytes = 0;
-    this.#session.hold(false);
-    return taken;
+    let [count, bytes] = [0, 0];
+    while (count < this.size && bytes < chunkBytes) bytes += (this.#deliveries[count++] as Delivery).size;
+    this.#bytes -= bytes;
+    this.#session.hold(this.#bytes >= backlogBytes);
+    return this.#deliveries.splice(0, count);
   }
 
   /** Keeps only the tags from now on. */
   discard(): void {
     this.#state = 'discarding';
-    this.take();
+    while (this.size > 0) this.take();
   }
 
   /** Throws if no more messages may be read. */
   check(): void {
     if (this.#signal.aborted) throw new Interrupted('interrupted');
-    if (this.#session.failure) throw this.#session.failure;
+    const { failure } = this.#session;
+    if (failure instanceof Unavailable && this.#wasHeld)
+      throw new Unavailable(failure.message, {
+        hint: 'The output was too slow for these messages, and the broker waits only 30 s. Write them to a file.',
+        reached: true,
+        cause: failure,
+      });
+    if (failure) throw failure;
     if (this.#state === 'cancelled')
       throw new Unavailable(`queue "${this.#queue}" was deleted, or its node has stopped`, { reached: true });
   }

@@ -10,6 +10,8 @@ export interface SessionOptions {
   readonly vhost: string;
   /** The name in the broker's list of connections, such as `rabbitctl (dump-messages)`. */
   readonly name: string;
+  /** Identifies the connection in that list, as the client property `rabbitctl_id`. */
+  readonly id?: string;
   /** Aborts the connecting only: an open session must still return its messages. */
   readonly signal?: AbortSignal | undefined;
   /** Told when an alarm blocks publishing. */
@@ -66,7 +68,7 @@ export class AmqpSession {
     try {
       const { connect } = await import('amqplib');
       const address = { hostname: 'localhost', vhost: encodeURIComponent(options.vhost), ...login };
-      const clientProperties = { connection_name: options.name };
+      const clientProperties = { connection_name: options.name, rabbitctl_id: options.id };
       return await relay.offer(async (path) => {
         const connection = await connect(address, { path, clientProperties });
         // The event `close` follows with the same error.

@@ -51,7 +51,7 @@ const remove = () =>
   runCommand(dumpMessages, {
     args: { queue: 'q' },
     flags: { remove: true, file },
-    answers: { 'GET queues/%2F/q': { name: 'q', type: 'classic' } },
+    answers: { ...administrator, 'GET connections': [], 'GET queues/%2F/q': { name: 'q', type: 'classic' } },
   });
 
 it('dump-messages acknowledges only what fsync has confirmed, and returns the rest', async () => {
@@ -62,7 +62,22 @@ it('dump-messages acknowledges only what fsync has confirmed, and returns the re
     steps.push(`synced ${readFileSync(file, 'utf8').split('\n').length - 1}`);
   });
   expect((await remove()).error).toMatchObject({ exitCode: 74, details: { written: 2500, removed: 2000 } });
-  expect(steps).toEqual(['synced 2000', 'ack 2000', 'requeue 2500']);
+  expect(steps).toEqual(['synced 2000', 'ack 16', 'ack 2000', 'requeue 2500']);
+});
+
+it('dump-messages asks for few large messages at a time, and names a foreign user_id once', async () => {
+  const prefetches: number[] = [];
+  const delivery = { tag: 1, redelivered: false, size: 50_000, exchange: '', routingKey: '', body: Buffer.of() };
+  fakeSession({
+    consume: async (_, { prefetch }, receive) => {
+      prefetches.push(prefetch);
+      for (let sent = 0; sent < prefetch; sent++) receive({ ...delivery, properties: { user_id: 'ann' } });
+      return async () => {};
+    },
+    hold: (isHeld) => expect(isHeld).toBe(false),
+  });
+  expect((await remove()).notes).toEqual([expect.stringContaining('message 1 has the user_id "ann"')]);
+  expect([Math.max(...prefetches), readFileSync(file, 'utf8').split('\n').length - 1]).toEqual([336, 2500]);
 });
 
 it('dump-messages fails if the broker may have missed the last acknowledgement', async () => {

@@ -1,7 +1,9 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { findAmqp10Use, isFromAmqp10 } from '../../src/amqp/amqp10.js';
 import { LowMemory, MemoryGuard } from '../../src/amqp/memory-guard.js';
+import { isSameCluster } from '../../src/amqp/same-cluster.js';
 import { ApiRefused } from '../../src/api/errors.js';
+import { systemClock } from '../../src/clock.js';
 import { NotPermitted } from '../../src/errors.js';
 import { type Answers, fakeApi, type Seen } from '../commands/fakes.js';
 
@@ -23,7 +25,7 @@ describe('the memory guard', () => {
   it('names the need and the headroom, and a count that fits', async () => {
     const { guard } = await guarded();
     const risk = await guard.risk(50_000);
-    expect(risk?.text).toMatch(/about 382 MiB.* a is 250 MiB below/);
+    expect(risk?.text).toMatch(/about 525 MiB.* a is 250 MiB below/);
     expect(await guard.risk(Number(risk?.fitting))).toBeUndefined();
     expect(await (await guarded({}, 'quorum')).guard.risk(50_000)).toBeUndefined();
   });
@@ -54,6 +56,25 @@ describe('the memory guard', () => {
     expect(await guard.risk(50_000)).toEqual({ text: expect.stringContaining('unknown'), fitting: undefined });
     await expect(guard.admit(20 * mebibyte, 1)).rejects.toThrow('a has reached its memory alarm');
   });
+});
+
+it.each([
+  ['rabbit@mq1', 'rabbit@mq2', 'other', true],
+  ['rabbit@mq1.prod', 'rabbit@mq2.prod', 'other', true],
+  ['rabbit@mq1.prod', 'rabbit@mq2.staging', 'other', false],
+  ['prod', 'rabbit@mq2', 'other', false],
+  ['rabbit@mq1', 'rabbit@mq9', 'other', false],
+  ['rabbit@machine1', 'rabbit@machine2', 'own', true],
+])('HTTP reports %s, AMQP %s, and the API lists the %s connection', async (overHttp, clusterName, listed, isSame) => {
+  const sleep = vi.spyOn(systemClock, 'sleep').mockResolvedValue();
+  onTestFinished(() => sleep.mockRestore());
+  const api = fakeApi({
+    'GET nodes': [{ name: 'rabbit@mq1' }, { name: 'rabbit@mq2' }],
+    'GET connections': [{ client_properties: { rabbitctl_id: listed } }],
+  });
+  expect(await isSameCluster(api, { node: 'rabbit@mq1', cluster_name: overHttp }, { clusterName, id: 'own' })).toBe(
+    isSame,
+  );
 });
 
 describe('AMQP 1.0', () => {

@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Message } from '../../src/amqp/message.js';
 import { formatLine, parseLine } from '../../src/amqp/message-line.js';
+import { adviceOnOversizedHeaders } from '../../src/amqp/oversized-headers.js';
 import { PropertyTap } from '../../src/amqp/property-tap.js';
 import { publishOptions } from '../../src/amqp/publish-options.js';
 import { readProperties } from '../../src/amqp/read-properties.js';
@@ -118,13 +119,47 @@ it.each([
   ['has a name that is not UTF-8', withHeaders(short(hex('ff')), 'V')],
   ['occurs twice', withHeaders(short('a'), 'V', short('a'), 't\0')],
   ['more than 64 levels', withHeaders(short('a'), nested(65))],
-  ['larger than 64 KiB', withHeaders(short('a'), 'S', long('a'.repeat(65_526)))],
   ['correlation_id is not UTF-8', join(hex('0400'), short(hex('c3')))],
   ['timestamp is 2^53', hex('00400020000000000000')],
   ['cluster_id', join(hex('0004'), short('a'))],
 ])('marks a message as inexact, and keeps its bytes: %s', (reason, raw) => {
   const { inexact } = parseLine(formatLine(messageOf(raw), origin));
-  expect([inexact?.reasons, inexact?.rawProperties.equals(raw)]).toEqual([[expect.stringContaining(reason)], true]);
+  expect([inexact?.reasons, inexact?.rawProperties?.equals(raw)]).toEqual([[expect.stringContaining(reason)], true]);
+});
+
+it('advises a filter exactly for the headers that the client cannot send', () => {
+  const others = join(
+    short('n'),
+    nested(3),
+    short('t'),
+    'F',
+    long(join(short('i'), 'I', hex('00000001'), short('b'), 't\0')),
+  );
+  const sized = (excess: number) =>
+    messageOf(withHeaders(others, short('a'), 'S', long('a'.repeat(65_525 - others.length + excess))));
+  expect([sized(0).inexact, adviceOnOversizedHeaders(sized(0))]).toEqual([undefined, undefined]);
+  expect(() => parseLine(formatLine(sized(1), origin))).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining('del(.properties.headers["a"])') }),
+  );
+});
+
+it.each([
+  ['[', 'nested more than 1000 levels'],
+  ['{"a":', 'nested more than 1000 levels'],
+  ['[],', 'more than 4 MiB outside its strings'],
+])('refuses a long line of %s before it is parsed', (part, reason) => {
+  expect(() => parseLine(`[${part.repeat(5e6)}`)).toThrow(reason);
+});
+
+it('counts no bracket inside a string, and each one after it', () => {
+  const text = fc.array(fc.constantFrom('\\', '"', '['.repeat(1001), ']', 'a')).map((parts) => parts.join(''));
+  const property = fc.property(text, (payload) => {
+    const line = (depth: number) =>
+      `{"version":1,"payload":${JSON.stringify(payload)},"queue":${'['.repeat(depth)}${']'.repeat(depth)}}`;
+    expect(String(parseLine(line(999)).body)).toBe(payload);
+    expect(() => parseLine(line(1000))).toThrow('nested more than 1000');
+  });
+  fc.assert(property, seeded(200));
 });
 
 it('keeps headers right at the limits of size and depth', () => {

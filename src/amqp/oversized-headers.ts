@@ -1,0 +1,36 @@
+import { commandHere } from '../advice.js';
+import { type Message, maxHeaderBytes } from './message.js';
+import { isTable, publishOptions } from './publish-options.js';
+
+/**
+ * Says how to load a line whose headers the AMQP client cannot send, such as one with a long stack trace. Undefined if
+ * they fit. Throws like `publishOptions`.
+ */
+export function adviceOnOversizedHeaders(message: Message): string | undefined {
+  const sizes = entrySizes(publishOptions(message).headers ?? {}).toSorted((one, other) => other.bytes - one.bytes);
+  let excess = sizes.reduce((sum, { bytes }) => sum + bytes, 4) - maxHeaderBytes;
+  const paths: string[] = [];
+  for (const { name, bytes } of sizes) {
+    if (excess <= 0) break;
+    paths.push(`.properties.headers[${JSON.stringify(name)}]`);
+    excess -= bytes;
+  }
+  if (paths.length === 0) return undefined;
+  const filter = commandHere(['jq', '-c', `if .inexact then del(${paths.join(', ')}) else . end`]);
+  return `load-messages takes such a line only with --allow-inexact, and after this filter: ${filter}`;
+}
+
+const entrySizes = (table: object) =>
+  Object.entries(table).map(([name, value]) => ({ name, bytes: 1 + Buffer.byteLength(name) + encodedSize(value) }));
+
+const scalarBytes: Readonly<Record<string, number>> = { float: 4, double: 8, decimal: 5, timestamp: 8 };
+
+/** For a value in amqplib's notation, with the byte for its type. */
+function encodedSize(value: unknown): number {
+  if (typeof value === 'string' || Buffer.isBuffer(value)) return 5 + Buffer.byteLength(value);
+  if (Array.isArray(value)) return value.reduce((sum: number, item) => sum + encodedSize(item), 5);
+  if (!isTable(value)) return value === null ? 1 : 2;
+  const type = String(value['!']);
+  if (type === 'object') return entrySizes(value.value as object).reduce((sum, { bytes }) => sum + bytes, 5);
+  return 1 + (scalarBytes[type] ?? Number(type.replace(/^u?int/, '')) / 8);
+}

@@ -1,0 +1,36 @@
+import { listConnections } from '../api/connections.js';
+import type { ManagementApi } from '../api/management-api.js';
+import { listNodes } from '../api/nodes.js';
+import type { Overview } from '../api/overview.js';
+import { asRecord } from '../api/shapes.js';
+import { systemClock } from '../clock.js';
+import { orUnknown } from '../cluster/definitions/import-preview.js';
+
+/** In ms. The statistics list a new connection within about 5 s. */
+const [pause, patience] = [1000, 12_000];
+
+/**
+ * Whether an AMQP connection has reached the cluster of the HTTP API. Until someone sets a cluster name, each member
+ * reports its own name, with the full name of its machine (rabbit_nodes:cluster_name_default).
+ */
+export async function isSameCluster(
+  api: ManagementApi,
+  { node = '', cluster_name: overHttp }: Overview,
+  { clusterName: overAmqp, id }: { readonly clusterName: string | undefined; readonly id: string },
+  signal?: AbortSignal,
+): Promise<boolean> {
+  if (overHttp === undefined || overAmqp === overHttp) return true;
+  if (!overHttp.includes('@') || !overAmqp?.includes('@')) return false;
+  if (`${overHttp}.`.startsWith(`${node}.`)) {
+    const domain = overHttp.slice(node.length);
+    const members = await orUnknown(listNodes(api, ['name']));
+    if (members?.some(({ name }) => `${name}${domain}` === overAmqp)) return true;
+  }
+  // A node's name may differ from its machine's, and not every user sees the members. But users see their connections.
+  for (let waited = 0; waited < patience; waited += pause) {
+    await systemClock.sleep(pause, signal);
+    const connections = await listConnections(api, ['client_properties.rabbitctl_id']);
+    if (connections.some(({ client_properties: given }) => asRecord(given).rabbitctl_id === id)) return true;
+  }
+  return false;
+}
