@@ -16,8 +16,10 @@ import { missingTargetVhost, type PlacedDefinitions, placeDefinitions } from '..
 import {
   type DefinitionsFile,
   describeOtherContent,
+  loadDefinitions,
   requireDefinitions,
 } from '../cluster/definitions/read-definitions.js';
+import { describeCopiedLinks, describeKeptQueueType, withoutLinks } from '../cluster/definitions/vhost-copy.js';
 import { withQuorumQueueHint } from '../cluster/mirroring.js';
 import { DataError, NotFound, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
@@ -37,6 +39,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     ),
     format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat),
     'skip-if-unchanged': flag('accepted and ignored, as in the node tool'),
+    'omit-links': rabbitctlOnly(flag('omit shovels and federation upstreams, as for a test copy of a virtual host')),
     verify: rabbitctlOnly(flag('exit with 69 if the imported definitions differ from the file')),
   };
   static override showsDryRun = true;
@@ -62,18 +65,19 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
   }
 
   async run(): Promise<Result> {
-    const { cluster, args, flags, outputFormat, signal, stdin, version, note } = this.context;
+    const { cluster, args, flags, outputFormat, signal, version, note } = this.context;
     if (flags['skip-if-unchanged']) {
       const { rabbitmq } = await version();
       if (!hasFeature(rabbitmq, 'skip_if_unchanged'))
         throw new UsageError(`RabbitMQ ${rabbitmq} has no --skip-if-unchanged`);
     }
     const file = isStdin(args.file) ? undefined : args.file;
-    const { source, parsed } = await openDefinitions(file, stdin, flags.format);
+    const { source, parsed } = await this.open(file);
     const placed = this.place(parsed);
     // Fetch the version first, so that a failed lookup cannot make a completed import look failed.
     const { rabbitmq } = await version();
     const { api } = cluster;
+    if (placed?.vhost !== undefined && !(parsed instanceof JsonSyntaxError)) await this.checkCopy(parsed, placed.vhost);
     if (flags['dry-run'] && placed !== undefined) {
       await checkBodyLimit(cluster, source, rabbitmq, note);
       const { dryRunImport } = await import('../cluster/definitions/dry-run.js');
@@ -89,6 +93,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
       file: file ?? 'FILE',
       vhost: flags.vhost,
       format: flags.format,
+      omitsLinks: flags['omit-links'],
     };
     const finished = objects && { api, objects, version: rabbitmq, signal, ...typed };
     const syntaxFault = parsed instanceof JsonSyntaxError ? parsed.hint : undefined;
@@ -104,6 +109,28 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     if (outputFormat === 'json' || flags.quiet || flags.silent) return nothing;
     const line = hasFeature(rabbitmq, 'import_names_node_log') ? `${started} ${watchLog}` : started;
     return value(outputFormat === 'erlang' ? `${line}\n` : line);
+  }
+
+  private async open(file: string | undefined): ReturnType<typeof openDefinitions> {
+    const { flags, stdin } = this.context;
+    const opened = await openDefinitions(file, stdin, flags.format);
+    if (!flags['omit-links']) return opened;
+    if (opened.parsed instanceof JsonSyntaxError) throw deserialiseError(opened.parsed.hint);
+    const source = withoutLinks(opened.source);
+    const { objects } = await loadDefinitions(source);
+    return { source, parsed: { ...opened.parsed, objects } };
+  }
+
+  /** A script gets only the warnings. */
+  private async checkCopy(file: DefinitionsFile, target: string): Promise<void> {
+    const { cluster, flags, interactive, note, confirm } = this.context;
+    const keptType = await describeKeptQueueType(cluster.api, file, target);
+    if (keptType !== undefined) note(`Warning: ${keptType}`);
+    const links = describeCopiedLinks(file, target);
+    if (links === undefined) return;
+    note(`Warning: ${links}`);
+    if (interactive && !flags['dry-run'] && !(await confirm('Import the file with them?')))
+      throw new UsageError('not confirmed, so nothing was imported');
   }
 
   /** Like rabbitmqctl, a plain import leaves the judgement of the text to the server. Undefined for invalid JSON. */

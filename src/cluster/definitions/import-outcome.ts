@@ -17,10 +17,11 @@ export interface FinishedImport {
   readonly objects: DefinedObjects;
   readonly version: string;
   readonly signal: AbortSignal;
-  /** The file, -p and --format, as on the command line. */
+  /** The file, -p, --format and --omit-links, as on the command line. */
   readonly file: string;
   readonly vhost: string | undefined;
   readonly format: 'json' | 'erlang';
+  readonly omitsLinks?: boolean;
 }
 
 /** Compares the cluster with the file after a success. Differences are warnings, or CheckFailed if `required`. */
@@ -104,10 +105,11 @@ const fetchAfterImport = ({ api, objects, signal }: FinishedImport): Promise<Def
     throw error;
   });
 
-function dryRunCommand({ file, vhost, format }: FinishedImport): string {
+function dryRunCommand({ file, vhost, format, omitsLinks }: FinishedImport): string {
   const command = commandToType('import_definitions', [file], {
     vhost,
     ...(format === 'erlang' && { format }),
+    'omit-links': omitsLinks,
     'dry-run': true,
   });
   // Advice omits the usual default virtual host, but this command has no default.
