@@ -3,6 +3,7 @@ import type { Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
 import { withPartialProgress } from './explain-errors.js';
+import { wildcardAdvice } from './name-pattern.js';
 
 /** An object that a pattern has selected. */
 export interface Match {
@@ -25,7 +26,13 @@ interface Change {
 }
 
 export interface ChangeContext {
-  readonly flags: { readonly 'dry-run': boolean };
+  readonly flags: {
+    readonly 'dry-run': boolean;
+    readonly pattern?: RegExp | undefined;
+    readonly quiet?: boolean;
+    readonly silent?: boolean;
+  };
+  readonly outputFormat?: string;
   note(line: string): void;
   confirm(question: string): Promise<boolean>;
 }
@@ -35,7 +42,7 @@ export interface ChangeContext {
  * error reports the objects changed so far.
  */
 export async function changeMatches(
-  { flags, note, confirm }: ChangeContext,
+  { flags, outputFormat = 'text', note, confirm }: ChangeContext,
   { verb, kind, columns }: Change,
   matches: readonly Match[],
 ): Promise<Result> {
@@ -43,6 +50,10 @@ export async function changeMatches(
     ...{ kind: 'rows', columns, streamed: false },
     rows: changed.map(({ row }) => row),
   });
+  const advice = flags.pattern && wildcardAdvice(flags.pattern.source);
+  if (advice) note(visible(`Warning: --pattern is a regular expression, and matches any part of a name. ${advice}`));
+  if (matches.length === 0 && flags.pattern && outputFormat === 'text' && !flags.quiet && !flags.silent)
+    note(`--pattern selects no ${kind[0]} to ${verb.toLowerCase()}.`);
   if (flags['dry-run'] || matches.length === 0) return rows(matches);
   const done = `${verb.toLowerCase()}d`;
   const count = `${matches.length} ${matches.length === 1 ? kind[0] : kind[1]}`;

@@ -13,8 +13,10 @@ import {
 } from '../cli/flags/input.js';
 import { pattern } from '../cli/flags/topology.js';
 import { changeMatches, type Match, requireNameOrPattern } from '../cluster/change-matches.js';
-import { UsageError } from '../errors.js';
+import { DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { visible } from '../format/visible.js';
+import { parseDuration, parseSize } from '../quantities.js';
 
 export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
   static override readonly section = 'policies';
@@ -26,7 +28,10 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
   static override args = { name: naming('policy', optional(text('name of the policy'))) };
   static override flags = {
     vhost: option('virtual host; default /', 'p'),
-    set: repeatedOption('KEY=VALUE to add or change; the value is JSON or plain text', parseSetting),
+    set: repeatedOption(
+      'KEY=VALUE to add or change; the value is JSON, plain text, or a time or size such as 5m or 2GB',
+      parseSetting,
+    ),
     unset: repeatedOption('key to remove', parseKey),
     priority: rabbitctlOnly(integer('new priority', undefined)),
     operator: rabbitctlOnly(flag('change operator policies; needs the tag administrator')),
@@ -52,13 +57,17 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
   }
 
   async run(): Promise<Result> {
-    const { cluster, args, flags, outputFormat, note, confirm } = this.context;
+    const { cluster, args, flags, outputFormat, interactive, note, confirm } = this.context;
     const { planPolicyUpdates } = await import('../cluster/definitions/policy-updates.js');
-    const { updates, changesReach } = await planPolicyUpdates(cluster, note, {
+    const { updates, changesReach, losses } = await planPolicyUpdates(cluster, note, {
       ...{ name: args.name, pattern: flags.pattern, set: flags.set, unset: flags.unset, priority: flags.priority },
       kind: flags.operator ? 'operator-policies' : 'policies',
       vhost: flags['all-vhosts'] ? undefined : (flags.vhost ?? '/'),
     });
+    if (losses.length > 0) {
+      const { describeLosses } = await import('../cluster/definitions/policy-losses.js');
+      for (const line of describeLosses(losses, flags['dry-run'] ? losses.length : 20)) note(visible(line));
+    }
     const cell = (values: object) => (outputFormat === 'text' ? printJson(values) : (values as Match['row'][number]));
     const matches = updates.map(
       ({ vhost, name, shown, before, after, apply }): Match => ({
@@ -66,7 +75,8 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
         row: [vhost, name, cell(before), cell(after)],
       }),
     );
-    const asks = changesReach || flags.pattern !== undefined || flags['all-vhosts'];
+    const asks =
+      (interactive && losses.length > 0) || changesReach || flags.pattern !== undefined || flags['all-vhosts'];
     return changeMatches(
       { flags, note, confirm: asks ? confirm : async () => true },
       { verb: 'Update', kind: ['policy', 'policies'], columns: ['vhost', 'name', 'before', 'after'] },
@@ -84,7 +94,24 @@ function parseSetting(word: string, name: string): readonly [key: string, value:
       hint: `Repeat --${name} for each key. If this is one value, put it in double quotes.`,
     });
   const isJson = /^(["[{]|(true|false|-?(0|[1-9]\d*)(\.\d+)?)$)/.test(value);
-  return [key, isJson ? jsonText(value, `the value of ${key}`).parse((json) => parseJson(json, true)) : value];
+  return [
+    key,
+    isJson ? jsonText(value, `the value of ${key}`).parse((json) => parseJson(json, true)) : withUnit(key, value),
+  ];
+}
+
+/** The keys that the broker takes in ms. max-age has its own units. */
+const timeKeys = /^(message-ttl|expires|consumer-(disconnected-)?timeout|delayed-retry-(min|max))$/;
+const sizeKeys = /^(max-length|max-in-memory|stream-max-segment-size|stream-filter-size)-bytes$/;
+
+/** Converts a time or a size to the broker's number. Throws DataError with the exit code of a refused policy. */
+function withUnit(key: string, text: string): string | number {
+  const isTime = timeKeys.test(key);
+  if (!isTime && !sizeKeys.test(key)) return text;
+  const amount = isTime ? parseDuration(text, 'millisecond') : parseSize(text);
+  if (amount !== undefined && Number.isSafeInteger(amount)) return amount;
+  const expected = isTime ? 'milliseconds, or a time such as 30s, 5m or 7d' : 'bytes, or a size such as 500MB or 2GiB';
+  throw new DataError(`${key} takes ${expected}, not "${text}"`, { exitCode: 69 });
 }
 
 function parseKey(word: string, name: string): string {

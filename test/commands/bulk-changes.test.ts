@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { ApiRefused } from '../../src/api/errors.js';
+import { parseFilter } from '../../src/cli/flags/list.js';
 import { parseInput } from '../../src/cli/parse.js';
+import { parseNamePattern, wildcardAdvice } from '../../src/cluster/name-pattern.js';
 import deleteQueue from '../../src/commands/delete_queue.js';
 import deleteVhost from '../../src/commands/delete_vhost.js';
 import purgeQueue from '../../src/commands/purge_queue.js';
@@ -23,6 +25,7 @@ it.each([
   ['update_policy p --set a=1 -p / --all-vhosts', 'cannot be used together'],
   ['delete_queue q --pattern ^a', 'a name cannot be combined with --pattern'],
   ['delete_queue --pattern ^a --force', '--force cannot be combined'],
+  ['delete_queue --pattern *.dlq', "Nothing to repeat. For the wildcard *.dlq, write '^.*[.]dlq$'"],
   ['purge_queue', 'not enough arguments: queue is missing'],
   ['delete_vhost --pattern=', '--pattern is empty'],
   ['export_definitions - --only-vhost a -p b', 'different virtual hosts'],
@@ -42,12 +45,32 @@ it.each(['delete_queue', 'purge_queue', 'delete_vhost'])('%s --pattern never rea
   expect([code, stderr, ssh.connections()]).toEqual([77, expect.not.stringContaining('Asking the node'), 0]);
 });
 
+it('explains a wildcard, and a pattern that selects nothing', async () => {
+  const answers = { ...administrator, 'GET vhosts': [{ name: '/' }], 'GET queues': [], 'GET nodes': [] };
+  const { notes } = await runCommand(deleteVhost, { flags: { pattern: /test-*/ }, answers });
+  expect(notes).toEqual([expect.stringContaining("write '^test-.*$'"), '--pattern selects no virtual host to delete.']);
+  expect(['.*', 'test-.*', '^a*$', 'a\\d*', 'plain'].filter(wildcardAdvice)).toEqual([]);
+});
+
+it('takes needless escapes in a pattern, and sizes in a filter', () => {
+  const pattern = parseNamePattern(String.raw`^a\-[x\-z]\\-$`, '');
+  expect(['a--\\-', 'a-y\\-'].map((name) => pattern.test(name))).toEqual([true, false]);
+  expect([1e6, 1e6 + 1].map(parseFilter('memory>1MB').matches)).toEqual([false, true]);
+  expect(() => parseFilter('uptime>5m').matches(1)).toThrow('not a number');
+});
+
 describe('update_policy', () => {
   const limit = { vhost: '/', name: 'limit', pattern: '^a', definition: { 'max-length': 1 }, priority: 0 };
-  const given = (current: object, flags: object = {}) => ({
+  const given = (current: object, flags: object = {}, queues: readonly object[] = []) => ({
     args: { name: 'limit' },
     flags: { set: [['max-length', 2]], unset: [], ...flags },
-    answers: { 'GET policies/%2F': [limit], 'GET policies/%2F/limit': current, 'PUT policies/%2F/limit': undefined },
+    answers: {
+      'GET queues/%2F': queues,
+      'GET operator-policies/%2F': [],
+      'GET policies/%2F': [limit],
+      'GET policies/%2F/limit': current,
+      'PUT policies/%2F/limit': undefined,
+    },
   });
 
   it('reads each value as JSON, or else as text', async () => {
@@ -67,6 +90,51 @@ describe('update_policy', () => {
       expect([error?.message, writes(seen)]).toEqual([expect.stringContaining('another client'), []]);
     },
   );
+
+  it('converts times and sizes only for the keys that are numbers', async () => {
+    const pairs = ['message-ttl=5m', 'max-length-bytes=2GB', 'max-age=5m'];
+    const { flags } = await parseInput(updatePolicy, 'update_policy', [
+      'p',
+      ...pairs.flatMap((pair) => ['--set', pair]),
+    ]);
+    expect((flags.set as [string, unknown][]).map(([, value]) => value)).toEqual([300_000, 2e9, '5m']);
+    expect(await run(['update_policy', 'p', '--set', 'expires=5M'])).toMatchObject({
+      code: 69,
+      stderr: expect.stringContaining('expires takes milliseconds'),
+    });
+  });
+
+  const full = { name: 'a', type: 'classic', state: 'running', messages_ready: 5 };
+
+  it.each([
+    ['max-length', 0, {}, /delete 5 of 5 messages/],
+    ['max-length', 2, {}, /^$/],
+    ['max-length', 0, { name: 'b' }, /^$/],
+    ['max-length', 0, { arguments: { 'x-overflow': 'reject-publish' } }, /^$/],
+    ['max-length', 0, { arguments: { 'x-dead-letter-exchange': '' } }, /dead-letter 5 of/],
+    ['max-length', 0, { state: 'down', messages_ready: 0 }, /number of messages is unknown/],
+    ['max-length-bytes', 20, { message_bytes_ready: 50 }, /about 3 of 5/],
+    ['max-length-bytes', 20, {}, /size is unknown/],
+    ['message-ttl', 300, {}, /wait 0.3 s/],
+    ['message-ttl', 300, { arguments: { 'x-message-ttl': 100 } }, /^$/],
+    ['expires', 60_000, {}, /delete it with its 5 messages/],
+  ])('in a script, sets %s=%d for a queue with %j, and says %s', async (key, value, queue, says) => {
+    const { notes, seen } = await runCommand(
+      updatePolicy,
+      given(limit, { set: [[key, value]] }, [{ ...full, ...queue }]),
+    );
+    expect([notes.join('\n'), writes(seen).length]).toEqual([expect.stringMatching(says), 1]);
+  });
+
+  it('asks on a terminal before it deletes messages', async () => {
+    const tighter = given(limit, { set: [['max-length', 0]] }, [full]);
+    const { notes, seen } = await runCommand(updatePolicy, {
+      ...tighter,
+      interactive: true,
+      confirm: async () => false,
+    });
+    expect([notes.at(-1), writes(seen)]).toEqual(['Nothing was updated.', []]);
+  });
 
   it('writes nothing if the policy has the values', async () => {
     const { notes, seen } = await runCommand(updatePolicy, given(limit, { set: [['max-length', 1]], unset: ['ttl'] }));

@@ -1,9 +1,11 @@
+import { parseNamePattern } from '../../cluster/name-pattern.js';
 import { UsageError } from '../../errors.js';
 import { Float, type Term } from '../../format/erlang/term.js';
 import type { Result, Row, Rows } from '../../format/result.js';
 import { isNumber, tableCell } from '../../format/table-cell.js';
 import { collectItems } from '../../items.js';
 import { nearest } from '../../nearest.js';
+import { parseSize } from '../../quantities.js';
 import { type Flag, option, parsedOption, rabbitctlOnly } from './input.js';
 
 export interface RowFilter {
@@ -116,7 +118,7 @@ export function parseFilter(text: string): RowFilter {
       hint: "Example: --filter 'messages>1000'. Use quotes, or the shell treats > as a redirection.",
     });
   if (operator === '~') {
-    const pattern = regularExpression(operand);
+    const pattern = parseNamePattern(operand, `--filter: "${operand}" is not a valid regular expression`);
     return { column, matches: (cell) => pattern.test(tableCell(cell)) };
   }
   const comparison = comparisons[operator];
@@ -126,21 +128,16 @@ export function parseFilter(text: string): RowFilter {
 /** Compares a cell with the filter value. Returns NaN for an empty cell with an ordering operator, so it never matches. */
 function difference(cell: Term, operand: string, column: string, operator: string): number {
   if (isNumber(cell)) {
-    const wanted = Number(operand);
+    // A size needs its B, because 5m could be minutes.
+    const wanted = (/b$/i.test(operand) ? parseSize(operand) : undefined) ?? Number(operand);
     if (operand === '' || Number.isNaN(wanted))
-      throw new UsageError(`--filter: ${column} is numeric, but "${operand}" is not a number`);
+      throw new UsageError(`--filter: ${column} is numeric, but "${operand}" is not a number`, {
+        hint: 'Write a plain number, or a size such as 1MB or 2GiB.',
+      });
     return numberOf(cell) - wanted;
   }
   const text = tableCell(cell);
   return text === '' && !/^[!=]/.test(operator) ? Number.NaN : order(text, operand);
-}
-
-function regularExpression(text: string): RegExp {
-  try {
-    return new RegExp(text, 'u');
-  } catch (cause) {
-    throw new UsageError(`--filter: "${text}" is not a valid regular expression`, { cause });
-  }
 }
 
 /** The value of --limit. Throws UsageError. */

@@ -1,3 +1,4 @@
+import { parseNamePattern } from '../../cluster/name-pattern.js';
 import { DataError, UsageError } from '../../errors.js';
 import {
   flag,
@@ -43,11 +44,7 @@ export const declareFlags = {
 export const pattern: OptionFlag<RegExp | undefined> = parsedOption('regular expression', (word, name) => {
   // An unset shell variable must not match every name.
   if (word === '') throw new UsageError(`--${name} is empty`, { hint: `To match all names, use --${name} '.*'` });
-  try {
-    return new RegExp(word, 'u');
-  } catch (cause) {
-    throw new UsageError(`--${name} is not a valid regular expression: ${word}`, { cause });
-  }
+  return parseNamePattern(word, `--${name} is not a valid regular expression: ${word}`);
 });
 
 export const idempotently = rabbitctlOnly(flag('succeed even if there is nothing to delete'));

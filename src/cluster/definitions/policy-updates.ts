@@ -14,6 +14,7 @@ import type { Cluster } from '../cluster.js';
 import { policiesThatMatch } from '../policies.js';
 import { refusalsText } from './import-obstacles.js';
 import { fetchBroker } from './import-preview.js';
+import { findLosses, type Loss } from './policy-losses.js';
 import { findRefusals } from './refusals.js';
 
 export interface PolicyEdit {
@@ -45,6 +46,7 @@ interface PolicyPlan {
   readonly updates: readonly PolicyUpdate[];
   /** True if some queues get another policy, because their type supports only the old or only the new keys. */
   readonly changesReach: boolean;
+  readonly losses: readonly Loss[];
 }
 
 type Note = (line: string) => void;
@@ -63,19 +65,28 @@ export async function planPolicyUpdates(
   const changed = new Map(
     selected.map((old) => [old, edited(old, edit)] as const).filter(([old, next]) => differ(old, next)),
   );
-  if (selected.length === 0) note(`No ${nounOf(edit)} has a name that matches --pattern.`);
   for (const key of edit.unset) {
     if (selected.length > 0 && !selected.some(({ definition }) => Object.hasOwn(definition, key)))
       note(visible(`No selected ${nounOf(edit)} has the key ${key}.`));
   }
   if (changed.size === 0) {
     if (selected.length > 0) note('Nothing needs to change.');
-    return { updates: [], changesReach: false };
+    return { updates: [], changesReach: false, losses: [] };
   }
   const { rabbitmq } = await cluster.version();
   await requireAccepted(api, [...changed.values()], edit, rabbitmq, note);
   const changesReach = await warnOfReach(api, all, changed, rabbitmq, note);
-  return { updates: [...changed].map(([old, next]) => updateOf(api, edit.kind, old, next)), changesReach };
+  const losses: Loss[][] = [];
+  for (const vhost of new Set([...changed.keys()].map((policy) => policy.vhost))) {
+    const before = all.filter((policy) => policy.vhost === vhost);
+    const after = before.map((policy) => changed.get(policy) ?? policy);
+    losses.push(await findLosses(api, { vhost, kind: edit.kind, before, after }, rabbitmq));
+  }
+  return {
+    updates: [...changed].map(([old, next]) => updateOf(api, edit.kind, old, next)),
+    changesReach,
+    losses: losses.flat(),
+  };
 }
 
 async function readPolicies(api: ManagementApi, { vhost, kind }: PolicyEdit, note: Note) {
