@@ -6,7 +6,7 @@ import { erlangRuntime, isErlangPackage } from '../../ssh/packages/erlang-packag
 import { comparePackageVersions, type Package } from '../../ssh/packages/package-manager.js';
 import { errorWithHint, joinNames } from '../finding.js';
 import { type MemberSurvey, pendingMembers, runningVersions, sourceVersion, targetVersion } from '../survey/survey.js';
-import { checkUpgradePath, type PathFacts, pathWarnings } from '../tables/upgrade-path.js';
+import { checkUpgradePath, isBeyondTables, type PathFacts, pathWarnings, seriesOf } from '../tables/upgrade-path.js';
 import { distinctVersions } from '../versions.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
@@ -39,7 +39,8 @@ function hiddenUpgrade({ name, overview, installed }: MemberSurvey, facts: PathF
   const [from, to] = [overview?.rabbitmq_version, installed?.rabbitmq];
   if (from === undefined || to === undefined || compareVersions(from, to) === 0) return [];
   const message = `runs ${from}, but the package on disk is ${installed?.version}: a restart starts that version`;
-  if (checkUpgradePath(from, to, facts).kind === 'legal') {
+  const { kind } = checkUpgradePath(from, to, facts);
+  if (kind === 'legal') {
     return [
       {
         level: 'warning',
@@ -48,7 +49,7 @@ function hiddenUpgrade({ name, overview, installed }: MemberSurvey, facts: PathF
       },
     ];
   }
-  const refused = `${message}, which is not supported. Reinstall the package of ${from}`;
+  const refused = `${message}, which ${kind === 'unknown' ? 'rabbitctl does not know' : 'is not supported'}. Reinstall the package of ${from}`;
   return [{ level: 'blocker', node: name, message: refused, override: 'unsupported-path' }];
 }
 
@@ -66,8 +67,15 @@ export const path: Check = (survey, options) => {
   const fullStop = options.kind === 'upgrade-all-at-once';
   const warnings = pathWarnings(from, to, fullStop).map((message): RunFinding => ({ level: 'warning', message }));
   const judged = checkUpgradePath(from, to, { ...factsOf(survey), fullStop });
+  if (judged.kind === 'unknown') {
+    const message = `${from} → ${to} is unknown: this version of rabbitctl does not know RabbitMQ ${seriesOf(to)}. Update rabbitctl, or check in the release notes that RabbitMQ supports this upgrade`;
+    // An operator who accepts an unsupported path also accepts an unknown one.
+    const override = options.overrides.includes('unsupported-path') ? 'unsupported-path' : 'unknown-series';
+    return toVerdicts('path', [{ level: 'blocker', message, override }, ...warnings], '');
+  }
   if (judged.kind === 'illegal') {
-    const way = judged.chain.length > 0 ? `; the supported path: ${judged.chain.join(' → ')}` : '';
+    const label = isBeyondTables(to) ? 'the path, whose last hop is unknown' : 'the supported path';
+    const way = judged.chain.length > 0 ? `; ${label}: ${judged.chain.join(' → ')}` : '';
     const inHops = commandToType('rolling-upgrade', ['plan'], { to: options.target, via: 'auto' });
     const advice = way === '' || options.via === 'auto' ? '' : `\nTo take these hops with one command: ${inHops}`;
     const message = `${from} → ${to} is not supported: ${judged.reason}${way}${advice}`;

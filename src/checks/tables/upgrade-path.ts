@@ -4,6 +4,8 @@ export type PathVerdict =
   /** A rolling upgrade is supported. Includes upgrades within a series and to a higher package revision of the same version. */
   | { readonly kind: 'legal' }
   | { readonly kind: 'downgrade' }
+  /** The target is newer than the tables, and they know no hop that must come first. */
+  | { readonly kind: 'unknown' }
   /** `chain`: the series to go through, such as 3.8, 3.9, 3.10; empty if no path is supported. */
   | { readonly kind: 'illegal'; readonly chain: readonly string[]; readonly reason: string };
 
@@ -32,6 +34,11 @@ const hops: Readonly<Record<string, readonly string[]>> = {
   '4.3': [],
 };
 
+const newestSeries = Object.keys(hops).toSorted(compareVersions).at(-1) ?? '';
+
+/** Whether a version belongs to a series that is newer than all that the tables know. */
+export const isBeyondTables = (version: string): boolean => compareVersions(seriesOf(version), newestSeries) > 0;
+
 /**
  * Newest known patch of each series; later ones are accepted too. Source: the server's tags at v4.3.5, which-erlang for
  * 4.2, Debian's package for 4.3.
@@ -54,7 +61,8 @@ export function checkUpgradePath(from: string, to: string, { khepri, fullStop }:
   if (source === target) return { kind: 'legal' };
   if (fullStop && needsFullStop(from, target)) return { kind: 'legal' };
   const chain = legalChain(from, to);
-  if (hops[source] === undefined || hops[target] === undefined) {
+  if (isBeyondTables(target) && !isOlderThan(source, newestSeries)) return { kind: 'unknown' };
+  if (hops[source] === undefined || chain.length === 0) {
     const unknown = hops[source] === undefined ? source : target;
     return { kind: 'illegal', chain: [], reason: `this version of rabbitctl does not know RabbitMQ ${unknown}` };
   }
@@ -83,9 +91,16 @@ const needsFullStop = (from: string, target: string): boolean =>
   (seriesOf(from) === '3.6' && ['3.7', '3.8'].includes(target)) ||
   (seriesOf(from) === '3.7' && !isOlderThan(from, '3.7.27') && target === '3.9');
 
-/** Returns the shortest upgrade path between two series, including both; empty if there is none. */
+/**
+ * Returns the shortest upgrade path between two series, including both; empty if there is none. The path to a series
+ * beyond the tables leads through the newest known one, and its last hop is unknown.
+ */
 export function legalChain(from: string, to: string): readonly string[] {
   const target = seriesOf(to);
+  if (isBeyondTables(target) && !isBeyondTables(from)) {
+    const known = legalChain(from, newestSeries);
+    return known.length === 0 ? [] : [...known, target];
+  }
   let paths: readonly (readonly string[])[] = [[seriesOf(from)]];
   while (paths.length > 0) {
     const found = paths.find((path) => path.at(-1) === target);

@@ -59,6 +59,8 @@ async function surveyVersions(cluster: Cluster) {
   const marked = (node: NodeVersions, version: string) => {
     if (version === node.installed) return `${version} (installed)`;
     if (version === next) return `${version} (supported next step)`;
+    if (checkUpgradePath(node.running, rabbitVersion(version), { khepri }).kind === 'unknown')
+      return `${version} (unknown to this rabbitctl)`;
     return canTake(node, version, khepri) ? version : `${version} (no direct upgrade)`;
   };
   const lines = answers.map((node) => {

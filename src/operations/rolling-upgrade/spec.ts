@@ -17,6 +17,7 @@ export const rollingUpgradeSpec: OperationSpec<Plan, UpgradeFlags> = {
     ...rollingSpec.overrides,
     ...allowing(
       'unsupported-path',
+      'unknown-series',
       'flags-off',
       'config-blockers',
       'deprecated-features',

@@ -47,11 +47,19 @@ test.each([
   ],
   [['4.0.5'], '4.3.6', /^blocker: .*: 4\.0 → 4\.2 → 4\.3\n.*--via auto.* \[unsupported-path\]$/],
   [['4.1.8'], '4.3.5', /^blocker: .*: 4\.1 → 4\.2 → 4\.3\n.*--via auto.* \[unsupported-path\]$/],
+  [['4.3.6'], '4.99.0', /^blocker: 4\.3\.6 → 4\.99\.0 is unknown: .* \[unknown-series\]$/],
+  [['4.0.5'], '4.99.0', /^blocker: .*unknown: 4\.0 → 4\.2 → 4\.3 → 4\.99\n.*--via auto.* \[unsupported-path\]$/],
+  [['4.2.9', '4.3.6'], '4.99.0', /^blocker: .*not supported.*\n.* \[unsupported-path\]$/],
   [['4.0.9'], '4.0.5', /^blocker: 4\.0\.9 → 4\.0\.5 is a downgrade.*[^\]]$/],
   [['4.0.5', '4.0.9'], '4.0.7', /^blocker: 4\.0\.9 → 4\.0\.7 is a downgrade/],
   [['4.3.0'], '4.3.0-rc.1', /^blocker: .*downgrade/],
 ] as const)('path of %j to %s', async (numbers, target, words) => {
   expect(verdictLines(await path(running(...numbers), upgradeTo(target)))[0]).toMatch(words);
+});
+
+test('--allow-unsupported-path also covers an unknown series', async () => {
+  const [verdict] = await path(running('4.3.6'), upgradeTo('4.99.0', { overrides: ['unsupported-path'] }));
+  expect(verdict?.override).toBe('unsupported-path');
 });
 
 test('3.13 with Khepri has no upgrade path', async () => {

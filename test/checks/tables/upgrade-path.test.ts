@@ -58,7 +58,7 @@ it.each([
 });
 
 it('with Khepri, refuses 3.13 → 4.x but allows upgrades within 4.x', () => {
-  for (const to of ['4.0.1', '4.1.8', '4.2.10', '4.3.5']) {
+  for (const to of ['4.0.1', '4.1.8', '4.2.10', '4.3.5', '4.99.0']) {
     expect(checkUpgradePath('3.13.7', to, { khepri: true })).toMatchObject({
       ...{ kind: 'illegal', chain: [], reason: expect.stringContaining('khepri_db') },
     });
@@ -81,9 +81,16 @@ it('requires a newer patch release first', () => {
 });
 
 it.each([
-  ['4.3.5', '4.4.0', '4.4'],
-  ['4.3.5', '5.0.0-rc.1', '5.0'],
-  ['4.4.0', '4.5.0', '4.4'],
+  ['4.3.5', '4.4.0'],
+  ['4.3.5', '5.0.0-rc.1'],
+  ['4.4.0', '4.5.0'],
+])('%s → %s is unknown', (from, to) => {
+  expect(checkUpgradePath(from, to, mnesia)).toEqual({ kind: 'unknown' });
+});
+
+it.each([
+  ['3.13.7', '3.14.0', '3.14'],
+  ['3.6.16', '4.99.0', '3.6'],
   ['3.6.16', '3.8.9', '3.6'],
 ])('%s → %s: this rabbitctl does not know %s', (from, to, series) => {
   expect(checkUpgradePath(from, to, mnesia)).toEqual({
@@ -92,7 +99,7 @@ it.each([
 });
 
 it('finds no chain for a downgrade or an unknown series', () => {
-  expect([legalChain('4.2.0', '3.13.7'), legalChain('4.3.0', '4.4.0'), legalChain('3.6.0', '3.8.0')]).toEqual([
+  expect([legalChain('4.2.0', '3.13.7'), legalChain('4.4.0', '4.5.0'), legalChain('3.6.0', '3.8.0')]).toEqual([
     [],
     [],
     [],

@@ -28,6 +28,16 @@ vi.mock('../../../src/checks/survey/take-survey.js', async (original) => {
 const offered = ['3.11.10', '3.11.28', '3.12.13', '3.13.2', '3.13.7', '4.0.9', '4.2.5', '4.3.6'];
 
 it.each([
+  ['3.11.10', ['3.11.28', '3.12.13', '3.13.7', '4.2.5', '4.3.6']],
+  ['4.0.5', ['4.2.5', '4.3.6']],
+  ['4.2.5', ['4.3.6']],
+  ['4.3.0', []],
+  ['4.98.0', []],
+])('leads from %s to an unknown series through all known hops', (from, between) => {
+  for (const to of ['4.99.0', '9.0.0']) expect(versionsBetween([from], to, [...offered, to])).toEqual(between);
+});
+
+it.each([
   [['3.12.13'], '4.3.6', ['3.13.7', '4.2.5']],
   [['3.13.2'], '4.2.5', []],
   [['3.11.10'], '3.13.7', ['3.11.28', '3.12.13']],
@@ -35,7 +45,6 @@ it.each([
   [['4.2.5', '4.3.6'], '4.3.6', []],
   [['3.9.29'], '3.11.28', ['3.10.25']],
   [['4.3.6'], '4.2.5', []],
-  [['4.2.5'], '9.0.0', []],
 ])('from %j to %s, auto goes through %j', (running, to, between) => {
   expect(versionsBetween(running, to, offered)).toEqual(between);
 });
