@@ -17,6 +17,7 @@ import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-t
 import { isRetryableAfterStart } from '../engine/wait-until.js';
 import { revive } from '../steps/drain.js';
 import { mirrorSynchroniser } from '../steps/replicas.js';
+import { awaitPositions } from './await-positions.js';
 import { withEmptyNodeCheck } from './stop-and-start.js';
 
 /** Checks before a node is changed: this run holds the lock, all other members are healthy, and there is no alarm. */
@@ -195,11 +196,14 @@ const namesOf = (nodes: readonly { readonly name: string }[]): string =>
     .toSorted()
     .join(', ');
 
-/** Waits until all replicas are back: several polls in a row show no critical queue, no queue without a leader and no alarm. */
+/**
+ * Waits until all replicas are back: several polls in a row show no critical queue, no queue without a leader and no
+ * alarm. Then waits until the node's replicas have what they missed.
+ */
 export const awaitCatchup: Step = {
   state: 'await-catchup',
   isDone: () => false,
-  perform: (context) => {
+  perform: async (context) => {
     const whyBehind = mirrorSynchroniser(context);
     let passed = 0;
     const ask = async (): Promise<true | string> => {
@@ -213,19 +217,22 @@ export const awaitCatchup: Step = {
       passed = before + 1;
       return true;
     };
-    return context.wait(ask, { every: 2000, times: catchupPolls });
+    await context.wait(ask, { every: 2000, times: catchupPolls });
+    if (context.peers.length > 0 && !isFullStop(context.engine)) await awaitPositions(context);
   },
 };
 
 const catchupPolls = 3;
+
+/** After a full stop no further node stops, so no step depends on the replicas or mirrors. */
+const isFullStop = ({ plan }: Engine): boolean => plan.options.kind === 'upgrade-all-at-once';
 
 async function hasCaughtUp(
   context: NodeContext,
   whyBehind: ReturnType<typeof mirrorSynchroniser>,
 ): Promise<true | string> {
   const { member, engine } = context;
-  // After a full stop no further node stops, so no step depends on the mirrors.
-  const needsMirrors = engine.plan.options.kind !== 'upgrade-all-at-once' || engine.plan.options.syncMirrors === true;
+  const needsMirrors = !isFullStop(engine) || engine.plan.options.syncMirrors === true;
   const [critical, mirrors, alarms, withoutLeader] = await Promise.all([
     Promise.all(engine.members.map((reporter) => laggingQueues(reporter, engine))),
     Promise.all(engine.members.map((reporter) => (needsMirrors ? mirrorCritical(reporter) : []))),

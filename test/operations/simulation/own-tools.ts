@@ -16,6 +16,7 @@ export function runOwnTool(
   if (membershipCommands.has(words.find((word) => commands.has(word)) ?? '')) {
     return changeMembership(world, node, words);
   }
+  if (words.some((word) => word.includes('rabbit_ra_systems:ensure_stopped'))) return { stdout: 'false\n' };
   if (!serves(node)) return { code: 69, stderr: `Error: unable to perform an operation on node '${node.name}'` };
   const json = (value: unknown, code = 0) => ({ stdout: JSON.stringify(value), code });
   if (tool === 'rabbitmq-plugins') {
@@ -33,6 +34,8 @@ export function runOwnTool(
     case 'check_running':
       return json({ result: 'ok' });
     case 'eval':
+      if (words.some((word) => word.includes('replicas_compared'))) return { stdout: laggingReplicas(world, node) };
+      if (words.some((word) => word.includes('names.dets'))) return { stdout: 'true\n' };
       if (words.some((word) => word.includes('[Members, Online]'))) return { stdout: replicaAnswers(world) };
       return { stdout: `${node.leaderless ?? 0}\n` };
     case 'export_definitions':
@@ -74,6 +77,13 @@ function replicaAnswers(world: World): string {
     return `queue ${btoa(`/\0${name}`)} [${members}] [${online}]\n`;
   });
   return `${lines.join('')}queues_asked\n`;
+}
+
+function laggingReplicas(world: World, node: SimulatedNode): string {
+  const lines = world.queues
+    .filter(({ members }) => members.includes(node.name) && node.caughtUpAt > world.timeline.now())
+    .map(({ name }) => `behind rabbit_quorum_queue ${btoa(`/\0${name}`)} 5 10\n`);
+  return `${lines.join('')}replicas_compared\n`;
 }
 
 /** The status rows of a queue's replicas. A replica that has not caught up has half of the log. */

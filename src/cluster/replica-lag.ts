@@ -1,0 +1,43 @@
+import { CheckFailed } from '../errors.js';
+import { script } from '../ssh/script.js';
+import type { ToolNode } from './ask-queues.js';
+
+/** A replica that is not known to have its leader's position. Positions count log entries. */
+export interface LaggingReplica {
+  /** Identifies the queue in the cluster. */
+  readonly key: string;
+  readonly vhost: string;
+  readonly name: string;
+  readonly type: 'quorum' | 'stream';
+  /** What the replica has written; undefined if it does not run. */
+  readonly position: number | undefined;
+  /** The leader's position; undefined if there is no leader. */
+  readonly target: number | undefined;
+}
+
+/**
+ * Compares all replicas on a node with their leaders, in one call of the node tool. Throws CheckFailed and the errors
+ * of `Node.tool`.
+ */
+export async function listLaggingReplicas(node: ToolNode): Promise<readonly LaggingReplica[]> {
+  const expression = script('cluster/scripts/replica-lag.erl').replace(/\n\s*/g, ' ').trim();
+  const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', expression], {
+    quiet: true,
+    deadline: 120_000,
+  });
+  if (code !== 0 || !/^replicas_compared$/m.test(stdout)) {
+    throw new CheckFailed(`the replicas on ${node.name} could not be compared with their leaders (code ${code})`, {
+      node: node.name,
+      hint: stderr.trim(),
+    });
+  }
+  return [...stdout.matchAll(/^behind (\S+) (\S+) (\S+) (\S+)$/gm)].map(([, module, key = '', position, target]) => {
+    const [vhost = '', name = ''] = Buffer.from(key, 'base64')
+      .toString()
+      .split(/\0(.*)/s);
+    const type = module === 'rabbit_stream_queue' ? 'stream' : 'quorum';
+    return { key, vhost, name, type, position: positionOf(position), target: positionOf(target) };
+  });
+}
+
+const positionOf = (word = ''): number | undefined => (/^\d+$/.test(word) ? Number(word) : undefined);

@@ -1,0 +1,83 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { type Clock, systemClock } from '../../../src/clock.js';
+import { listLaggingReplicas } from '../../../src/cluster/replica-lag.js';
+import type { Member } from '../../../src/cluster/runs/member.js';
+import { waitUntil } from '../../../src/runs/engine/wait-until.js';
+import { awaitPositions } from '../../../src/runs/rolling/await-positions.js';
+import { seeded } from '../../properties.js';
+
+type Position = number | 'unknown';
+
+const behind = (name: string, position: Position, target: Position, type = 'quorum') =>
+  `behind rabbit_${type}_queue ${Buffer.from(`shop\0${name}`).toString('base64')} ${position} ${target}\n`;
+
+/** A node that gives the answers in turn, and repeats the last. Undefined stands for output that was cut off. */
+function nodeSaying(answers: readonly (string | undefined)[]) {
+  let polls = 0;
+  const tool = async () => {
+    const lines = answers[Math.min(polls++, answers.length - 1)];
+    return { code: 0, stdout: lines === undefined ? '' : `${lines}replicas_compared\n`, stderr: '', seconds: 0 };
+  };
+  return { name: 'rabbit@mq1', tool };
+}
+
+/** Returns the reasons that the run has shown. */
+async function waitFor(...answers: readonly (string | undefined)[]): Promise<readonly string[]> {
+  const reasons: string[] = [];
+  let now = 0;
+  const clock: Clock = {
+    ...systemClock,
+    now: () => now,
+    sleep: async (ms) => {
+      now += ms;
+    },
+  };
+  const polling = {
+    clock,
+    signal: new AbortController().signal,
+    timeout: 10,
+    report: (why: string) => reasons.push(why),
+  };
+  await awaitPositions({
+    member: { name: 'rabbit@mq1', node: nodeSaying(answers) } as unknown as Member,
+    wait: (ask, options) => waitUntil(ask, { ...polling, ...options }),
+  });
+  return reasons;
+}
+
+test('waits for the first positions of the leaders, not for later ones', async () => {
+  const reasons = await waitFor(
+    behind('orders', 10, 100) + behind('events', 0, 500, 'stream'),
+    behind('orders', 99, 200),
+    behind('orders', 100, 300) + behind('events', 600, 700, 'stream'),
+  );
+  expect(reasons).toEqual([
+    '2 replicas behind, 590 entries to go: events in shop has 0 of 500',
+    '1 replica behind, 1 entry to go: orders in shop has 99 of 100',
+  ]);
+});
+
+test('outlasts the time limit while a replica advances', async () => {
+  expect(await waitFor(...Array.from({ length: 101 }, (_, at) => behind('orders', at, 100)))).toHaveLength(100);
+});
+
+test.each([
+  [behind('orders', 5, 100), 'has 5 of 100', 'quorum_status -p shop orders'],
+  [behind('orders', 'unknown', 0), 'is not running', 'quorum_status'],
+  [behind('events', 5, 'unknown', 'stream'), 'has no leader', 'stream_status -p shop events'],
+  [undefined, 'could not be compared', ''],
+])('times out on %j', async (answer, reason, advice) => {
+  await expect(waitFor(answer)).rejects.toMatchObject({
+    message: expect.stringMatching(`^timed out.*${reason}`),
+    hint: expect.stringContaining(advice),
+  });
+});
+
+test('reads any queue name', async () => {
+  const property = fc.asyncProperty(fc.string({ unit: 'binary' }), fc.nat(), async (name, position) => {
+    const found = await listLaggingReplicas(nodeSaying([behind(name, position, 'unknown')]));
+    expect(found).toMatchObject([{ vhost: 'shop', name, position, target: undefined }]);
+  });
+  await fc.assert(property, seeded(200));
+});
