@@ -4,6 +4,7 @@ import { hidePrivateKeys, hideSecrets } from '../hide-secrets.js';
 import { checkMachineClock } from './clock.js';
 import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
 import type { InspectedMachine, Layout } from './machine-inspection.js';
+import { deletedMetadata } from './metadata-files.js';
 import { reasonInLog } from './tables/boot-failures.js';
 
 /** Reports from the machine's facts whether the node can run, whether it runs, and its latest logged errors. */
@@ -15,6 +16,7 @@ export function checkMachine(node: string, machine: InspectedMachine): Branch {
       ...machine.items,
       ...(facts === undefined ? [] : [installed(node, machine), cookie(node, machine), disk(machine)]),
       ...(probe === undefined ? [] : [service(node, machine), ...registration(node, machine)]),
+      ...metadataFiles(node, machine),
       ...checkMachineClock(machine.clock),
       ...log(node, machine),
       ...(machine.unanswered ?? []),
@@ -117,6 +119,12 @@ function service(node: string, { probe }: InspectedMachine): Diagnosis {
         advice,
       );
   }
+}
+
+function metadataFiles(node: string, { probe }: InspectedMachine): readonly Diagnosis[] {
+  if (probe?.metadataFiles !== 'deleted') return [];
+  const { message, advice } = deletedMetadata(node);
+  return [failure('metadata files', `the node ${message}`, advice)];
 }
 
 function registration(node: string, { probe, facts }: InspectedMachine): readonly Diagnosis[] {

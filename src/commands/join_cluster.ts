@@ -6,8 +6,9 @@ import { withFailureHint } from '../cli/node-tool.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
 import { isRunningViaTool } from '../cluster/discovery.js';
+import { prepareJoinWords } from '../cluster/prepare-join.js';
 import { headOf, hostOf, isLoopback } from '../config/addresses.js';
-import { CliError, DataError, UsageError } from '../errors.js';
+import { CliError, DataError, Interrupted, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 
 export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
@@ -39,9 +40,32 @@ export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
       );
       if (!confirmed) throw new UsageError('not joined: nothing was changed', { node: node.name });
     }
-    return withFailureHint(this.nodeTool(), note, (output) => joinFailureHint(node.name, args.member, output));
+    const join = withFailureHint(this.nodeTool(), note, (output) => joinFailureHint(node.name, args.member, output));
+    return {
+      ...join,
+      start: async (sink) => {
+        const isPrepared = await prepareJoin(node, settings.timeout.value ?? 60, this.context.signal);
+        const code = await join.start(sink);
+        if (code === 0 && !isPrepared) note(unpreparedWarning(node.name));
+        return code;
+      },
+    };
   }
 }
+
+/** Returns false if it failed: a sudoers line may allow join_cluster but not eval. The join reports any other cause. */
+async function prepareJoin(node: Node, seconds: number, signal: AbortSignal): Promise<boolean> {
+  try {
+    const deadline = (seconds + 15) * 1000;
+    return (await node.tool('rabbitmqctl', prepareJoinWords, { deadline, signal })).code === 0;
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    return false;
+  }
+}
+
+const unpreparedWarning = (node: string): string =>
+  `warning: ${node} was not prepared for the join, because eval failed or is not permitted. If it was reset before, and uses Khepri on a version before 4.3, it may not survive a restart. Check it with a login that has root: ${commandToType('doctor', [node])}`;
 
 /** Returns a hint if the node could not reach the member, or undefined if the node tool's message is enough. */
 function joinFailureHint(node: string, member: string, output: string): string | undefined {

@@ -33,6 +33,8 @@ export interface BrokerProbe {
   readonly processes: number;
   /** Other brokers running on the machine: their names, or pids if the name is unknown. */
   readonly others?: readonly string[];
+  /** Whether the open files of Khepri and the stream coordinator exist. Undefined if the machine shows none. */
+  readonly metadataFiles?: 'present' | 'deleted';
   /** epmd still knows the node's name. */
   readonly registered: boolean;
   /** The broker counts as inactive only because its machine, HTTP and the node tool all say nothing about it. */
@@ -105,6 +107,7 @@ function parseProbe(text: string, machine: string): BrokerProbe {
     ...(facts.ExecMainCode === '2' && facts.ExecMainStatus === '9' && { killed: true }),
     ...(facts.Archive && { archiveVersion: facts.Archive }),
     ...(facts.WithoutRoot === 'yes' && { withoutRoot: true }),
+    ...(facts.MetadataFiles && { metadataFiles: facts.MetadataFiles === 'deleted' ? 'deleted' : 'present' }),
     others: (facts.Others ?? '').split(' ').filter((name) => name !== ''),
     instance: facts.Instance || undefined,
     startedAt: facts.StartedAt ? Number(facts.StartedAt) : undefined,

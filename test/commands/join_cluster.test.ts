@@ -30,6 +30,15 @@ it('asks for confirmation on a terminal if the node runs a version with Khepri',
   expect(questions[0]).toContain('deletes all of its data');
 });
 
+it.each([
+  [0, []],
+  [1, [expect.stringContaining('rabbitctl doctor rabbit@mq1')]],
+])('joins if the eval before it exits with %i, and warns only of a failure', async (code, warnings) => {
+  const { result, notes } = await runCommand(joinCluster, { args, code });
+  expect(result?.kind === 'passed' && (await result.start(async () => {}))).toBe(0);
+  expect(notes).toEqual(warnings);
+});
+
 const shut = { 'GET overview': new Unavailable('refused') };
 
 it.each([

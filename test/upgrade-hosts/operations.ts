@@ -8,6 +8,7 @@ import type { LabHost } from '../lab/lab-host.js';
 import { printInLoginShells } from '../lab/printing-shell.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
+import { declareAndPublish } from '../traffic/declare-again.js';
 import { countMessages, publishAll } from '../traffic/messages-kept.js';
 import { expectDone, runAndAct } from './run-with-fault.js';
 import { UpgradeOperator } from './upgrade-operator.js';
@@ -211,6 +212,9 @@ function operations(lab: () => Lab, release: string): void {
     await killedIn('start', 'start-cluster');
     expectDone(await command('start-cluster', 'resume'));
     await expectMembers(one, two);
+    const { username, password } = lab();
+    for (const { address } of [one, two])
+      await declareAndPublish({ address, username, password }, 'afterwards', 'quorum');
   });
 
   /** Waits until `by` sees `host` as down, which may take up to net_ticktime. */

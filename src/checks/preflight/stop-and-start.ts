@@ -6,6 +6,7 @@ import { errorWithHint, joinNames, queueName } from '../finding.js';
 import { compareViews } from '../membership.js';
 import type { StartingNode, StartOrder } from '../survey/start-order.js';
 import { knowsPartitions, type MemberSurvey, type Survey } from '../survey/survey.js';
+import { metadataFiles } from './metadata-files.js';
 import { brokerFindings } from './reach.js';
 import { type Check, missingDataBlockers, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
 
@@ -96,7 +97,12 @@ export const lasting: Check = (survey) => {
   );
 };
 
-export const stopChecks: Readonly<Record<string, Check>> = { reach: stoppingReach, together, lasting };
+export const stopChecks: Readonly<Record<string, Check>> = {
+  reach: stoppingReach,
+  together,
+  lasting,
+  'metadata-files': metadataFiles,
+};
 
 /** Checks for nodes about to be started, based only on their machines. */
 export const startChecks = (

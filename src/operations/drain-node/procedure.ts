@@ -9,6 +9,7 @@ import {
   mirrors,
   quorum,
 } from '../../checks/preflight/cluster-health.js';
+import { metadataFiles } from '../../checks/preflight/metadata-files.js';
 import { reach } from '../../checks/preflight/reach.js';
 import type { Check } from '../../checks/preflight/verdict.js';
 import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
@@ -126,6 +127,7 @@ const checks: Readonly<Record<string, Check>> = {
     ),
   ...{ leaders, quorum, mirrors },
   ...{ 'initial-sync': initialSync, 'metadata-store': metadataStore, capacity },
+  'metadata-files': metadataFiles,
 };
 
 const relevantProblems = ({ name, problems }: MemberSurvey, { nodes = [] }: RunOptions): MemberSurvey['problems'] =>

@@ -2,6 +2,7 @@ import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
+import { deletedMetadata } from '../../checks/metadata-files.js';
 import { brokerFindings } from '../../checks/preflight/reach.js';
 import { quorumCriticalByTool } from '../../checks/quorum.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
@@ -98,6 +99,10 @@ export async function stopNode(input: BrokerCommandInput): Promise<Result> {
   const { member, probe } = await findBroker(input, 'stop');
   if (isKnownDown(probe)) return brokerResult(input, member, probe, 'stopped', 'already stopped');
   if (probe.unverified) input.note(`${member.name}: ${unverifiedMessage}`);
+  if (probe.metadataFiles === 'deleted') {
+    const { message, advice } = deletedMetadata(member.name);
+    throw new CheckFailed(`${member.name} ${message}`, { node: member.name, hint: advice });
+  }
   const checksQuorum = !probe.unverified && input.flags['allow-unavailable-queues'] !== true;
   if (checksQuorum) await assertNotQuorumCritical(member);
   const sinceCheck = stopwatch();

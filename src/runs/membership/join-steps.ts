@@ -4,6 +4,7 @@ import { listFeatureFlags } from '../../api/feature-flags.js';
 import { joinNames, queueNames } from '../../checks/finding.js';
 import { inspectMachine, readNodeData } from '../../checks/survey/joining-and-leaving.js';
 import { isApplicationRunning, viewFrom } from '../../checks/views.js';
+import { prepareJoinWords } from '../../cluster/prepare-join.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { type DeclaredOverrides, nodeOverrides } from '../../cluster/runs/run-options.js';
@@ -63,8 +64,7 @@ const reset: Step<JoinFacts> = {
     if ((await readJoinFacts(context)).isMember) {
       throw new Paused('reset', `${member.name} became a member in the meantime`, { node: member.name });
     }
-    // With Khepri, join_cluster resets the node. After a separate reset, 4.2.5 deletes the files of its open metadata
-    // store during the join, and comes back from its next restart as an empty node outside the cluster.
+    // With Khepri, join_cluster resets the node.
     if (!(await usesKhepri(context))) await runStepTool(context, member, 'rabbitmqctl', 'reset');
   },
 };
@@ -99,6 +99,7 @@ const join: Step<JoinFacts> = {
       await viewFrom(peer);
       return peer.name;
     });
+    await runStepTool(context, member, 'rabbitmqctl', ...prepareJoinWords);
     try {
       await runStepTool(
         context,

@@ -17,6 +17,7 @@ import {
 import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
 import { khepri } from '../../checks/preflight/khepri.js';
+import { metadataFiles } from '../../checks/preflight/metadata-files.js';
 import { reach } from '../../checks/preflight/reach.js';
 import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
 import { lasting } from '../../checks/preflight/stop-and-start.js';
@@ -157,6 +158,7 @@ export const rollingChecks: Readonly<Record<string, Check>> = {
   },
   ...{ alarms, vhosts, leaders, quorum, unreplicated, mirrors, 'mirror-sync': mirrorSync },
   ...{ 'initial-sync': initialSync, 'metadata-store': metadataStore },
+  'metadata-files': metadataFiles,
   ...{ 'deprecated-features': deprecatedFeatures, 'ram-nodes': ramNodes, capacity, disk, 'node-cleanup': nodeCleanup },
   'partition-handling': partitionHandling,
   ...{ clients, declarations },

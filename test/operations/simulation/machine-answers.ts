@@ -41,7 +41,8 @@ export function shown(node: SimulatedNode, unit: string): string {
 }
 
 export function probed({ service, broker, registered }: SimulatedNode): string {
-  const process = broker === undefined ? '' : `Instance=${broker.instance}\nStartedAt=${broker.startedAt}\n`;
+  const process =
+    broker === undefined ? '' : `Instance=${broker.instance}\nStartedAt=${broker.startedAt}\nMetadataFiles=present\n`;
   const name = registered ? 'Registered=yes\n' : '';
   return `Runner=systemd\nService=rabbitmq-server.service\nActiveState=${service}\nResult=success\nMainPID=1\n${process}Processes=${broker === undefined ? 0 : 1}\n${name}`;
 }

@@ -1,0 +1,26 @@
+import { askForMetadataFiles, deletedMetadata } from '../metadata-files.js';
+import { askEach } from '../node-queries.js';
+import { hasKhepri, pendingMembers } from '../survey/survey.js';
+import { type Check, membersBefore, notChecked, type RunFinding, toVerdicts } from './verdict.js';
+
+/** No node that the run stops has its metadata in deleted files. Other members with this fault get a warning. */
+export const metadataFiles: Check = async (survey, options) => {
+  const stopping = pendingMembers(survey, options);
+  const atRisk = hasKhepri(survey) ? membersBefore('4.3.0', stopping) : [];
+  const { found } = await askEach(
+    survey.members,
+    async (surveyed): Promise<readonly RunFinding[]> => {
+      const { name, probe, member } = surveyed;
+      // Without a probe, the check `reach` reports the machine.
+      const mayAsk = probe !== undefined && atRisk.includes(surveyed);
+      const files = probe?.metadataFiles ?? (mayAsk ? await askForMetadataFiles(member.node) : undefined);
+      if (files !== 'deleted') return [];
+      const { message, advice } = deletedMetadata(name);
+      return [
+        { level: stopping.includes(surveyed) ? 'blocker' : 'warning', node: name, message: `${message}\n${advice}` },
+      ];
+    },
+    ({ name }, error) => notChecked(error.message, name),
+  );
+  return toVerdicts('metadata-files', found, '');
+};
