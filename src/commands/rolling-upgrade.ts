@@ -72,7 +72,10 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
     // The target may be chosen later, so check the other options without it.
     const flags = this.#listsVersions() ? { ...this.flags, to: '' } : this.flags;
     const spec = upgradeSpecs[upgradeKindOf(flags)];
-    checkOptions(spec, this.args.action, flags, () => spec.options(flags, []));
+    const { action } = this.args;
+    // Only the cluster knows the kind of an open run.
+    const specs = action === 'resume' || action === 'abort' ? Object.values(upgradeSpecs) : [spec];
+    checkOptions({ states: specs.flatMap(({ states }) => states) }, action, flags, () => spec.options(flags, []));
   }
 
   #listsVersions(): boolean {

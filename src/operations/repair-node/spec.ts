@@ -1,3 +1,4 @@
+import { allowing } from '../../cluster/runs/run-options.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { joinOverrides } from '../../runs/membership/join-steps.js';
@@ -20,7 +21,7 @@ export const repairNodeSpec: NodeOperationSpec<RepairPlan> = {
   ],
   overrides: {
     'lost-changes': "continue even if the changes on the node's side of a partition will be lost",
-    'queue-loss': 'continue even if queues hosted only on this node will be lost',
+    ...allowing('queue-loss'),
     ...joinOverrides,
     'data-loss': 'continue even if the data that is moved aside has queues of its own',
   },

@@ -10,8 +10,9 @@ import { readLockIfUp } from '../../runs/lock/read-lock.js';
 export const startLock: LockKind = {
   ...clusterLock,
   read: async (cluster) => {
-    const { names, held } = await readLockIfUp(cluster);
-    if (held === undefined) return { names, held };
+    const seen = await readLockIfUp(cluster);
+    const { names, held } = seen;
+    if (held === undefined) return seen;
     const members = (await cluster.named(names)).map((node) => ({ name: node.name, node }));
     return { names, held: (await isRestoredLock(held, members)) ? undefined : held };
   },

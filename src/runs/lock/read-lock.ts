@@ -10,9 +10,9 @@ import {
   lockRecordOf,
   parentParameters,
 } from '../../cluster/runs/lock-record.js';
-import { Unavailable } from '../../errors.js';
+import { type CliError, Unavailable } from '../../errors.js';
 import { discoverMembers } from '../nodes/open-run-nodes.js';
-import { ifUnreachable } from '../nodes/unreachable.js';
+import { mayBeUnreachable } from '../nodes/unreachable.js';
 import type { Plan } from '../records/plan.js';
 import type { PlanParameter } from './run-lock.js';
 
@@ -20,6 +20,8 @@ import type { PlanParameter } from './run-lock.js';
 export interface LockSnapshot {
   readonly names: readonly string[];
   readonly held: LockRecord | undefined;
+  /** Why a cluster that may be stopped has shown no lock. */
+  readonly failure?: CliError;
 }
 
 /** Reads a lock from the cluster. Throws API errors. */
@@ -36,8 +38,12 @@ export async function readClusterLock(cluster: Cluster, parameters = clusterPara
 /** Like `readClusterLock` for a cluster that may be stopped: reports no lock if no node answers. */
 export async function readLockIfUp(cluster: Cluster): Promise<LockSnapshot> {
   const { names } = await discoverMembers(cluster);
-  const value = await getGlobalParameter(cluster.api, lockParameter).catch(ifUnreachable(undefined));
-  return { names, held: lockRecordOf(value, names) };
+  try {
+    return { names, held: lockRecordOf(await getGlobalParameter(cluster.api, lockParameter), names) };
+  } catch (failure) {
+    if (!mayBeUnreachable(failure)) throw failure;
+    return { names, held: undefined, failure };
+  }
 }
 
 /** Returns the lock of a run that consists of other runs, paused or not. Throws API errors. */

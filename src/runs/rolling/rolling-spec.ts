@@ -8,8 +8,7 @@ import { rollingTurn } from './procedure.js';
 export const rollingSpec = {
   states: ['export', ...rollingTurn.steps.map(({ state }) => state), 'rebalance', 'verify', 'release'],
   overrides: {
-    'unavailable-queues': 'continue even if queues with one or two replicas are temporarily unavailable',
-    ...allowing('unsupported-erlang', 'low-capacity', 'small-disk', 'node-cleanup'),
+    ...allowing('unavailable-queues', 'unsupported-erlang', 'low-capacity', 'small-disk', 'node-cleanup'),
     ...nodeOverrides,
   },
   lock: clusterLock,

@@ -111,7 +111,9 @@ async function assertOwnerGone(
   await clock.sleep(heartbeatIntervalMs * 2.5, signal).catch((error: unknown) => {
     throw signal.aborted ? new Interrupted('interrupted: nothing was changed', { cause: error }) : error;
   });
-  const { held: now } = await spec.lock.read(cluster);
+  const { held: now, failure } = await spec.lock.read(cluster);
+  // The owner may have stopped the cluster meanwhile.
+  if (failure !== undefined) throw failure;
   if (now === undefined || now.beat === held.beat) return;
   throw new Locked(`run ${held.run} is still active: ${held.owner.user} on ${held.owner.host} is running it`, {
     hint: 'Stop that process first (it pauses at a resumable point), then take over.',

@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { CheckFailed, ConfigError, NotPermitted, TimedOut, Unavailable } from '../../../src/errors.js';
+import { rollingUpgradeSpec } from '../../../src/operations/rolling-upgrade/spec.js';
 import type { Engine } from '../../../src/runs/engine/engine.js';
 import { release } from '../../../src/runs/steps/after-nodes.js';
 
@@ -10,7 +11,11 @@ function upgradeFailingWith(failure: Error, overrides: readonly string[]) {
   const emit = vi.fn();
   const members = [{ name, packages: { hold: () => Promise.reject(failure) } }];
   const plan = { nodes: [{ name, held: true }], options: { kind: 'upgrade', overrides } };
-  return { engine: { plan, members, outsiders: [], lock, emit } as unknown as Engine, lock, emit };
+  return {
+    engine: { spec: rollingUpgradeSpec, plan, members, outsiders: [], lock, emit } as unknown as Engine,
+    lock,
+    emit,
+  };
 }
 
 const unreachable = [new Unavailable('no route'), new TimedOut('no answer')];
