@@ -48,7 +48,7 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
     'rabbitctl -C prod rolling-restart --nodes rabbit@mq2 --yes',
     'rabbitctl -C prod rolling-restart --if-needed --yes',
     'rabbitctl -C prod rolling-restart --put 50-limits.conf',
-    "rabbitctl -C prod rolling-restart --hook-stopped 'apt-get -y upgrade' --reboot",
+    `rabbitctl -C prod rolling-restart --hook-stopped "sh -c 'apt-get update && apt-get -y --with-new-pkgs upgrade'" --reboot`,
   ];
 
   override validate(): void {

@@ -77,9 +77,9 @@ install install --allowerasing "$@"
 export const holdScript = `${locksFunction}
 LC_ALL=C.UTF-8; export LC_ALL
 if locks | grep -q "$2"; then
-  dnf --quiet --cacheonly versionlock delete "$2" || exit
+  versionlock delete "$2" || exit
 fi
-[ "$1" = unhold ] || exec dnf --quiet --cacheonly versionlock add "$2"
+[ "$1" = unhold ] || versionlock add "$2"
 `;
 
 /**

@@ -72,8 +72,8 @@ test('restores version locks whether or not the installation succeeds', async ()
       .slice(-3)
       .filter((call) => call.startsWith('dnf')),
   ).toEqual([
-    'dnf --quiet --cacheonly versionlock delete rabbitmq-server',
-    'dnf --quiet --cacheonly versionlock add rabbitmq-server',
+    'dnf --quiet --disablerepo=* versionlock delete rabbitmq-server',
+    'dnf --quiet --disablerepo=* versionlock add rabbitmq-server',
   ]);
 });
 
@@ -81,10 +81,10 @@ test('dnf 5 unlocks Erlang before the transaction, and locks it again', async ()
   stand('cat', `case "$*" in *versionlock*) echo 'name = "erlang"' ;; *) /bin/cat "$@" ;; esac`);
   stand('dnf', '[ "$1" != --version ] || echo dnf5 version 5.2');
   await run(dnf.installArgv('4.0.9-1.el8', packages.slice(0, 1)));
-  expect(called().filter((call) => call.includes('--cacheonly'))).toEqual([
-    'dnf --quiet --cacheonly versionlock delete erlang',
+  expect(called().filter((call) => /--cacheonly|--disablerepo/.test(call))).toEqual([
+    'dnf --quiet --disablerepo=* versionlock delete erlang',
     'dnf --assumeyes --setopt=keepcache=1 --cacheonly install rabbitmq-server-4.0.9-1.el8 erlang-26.2.5.13-1.el9',
-    'dnf --quiet --cacheonly versionlock add erlang',
+    'dnf --quiet --disablerepo=* versionlock add erlang',
   ]);
 });
 

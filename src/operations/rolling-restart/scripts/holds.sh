@@ -19,16 +19,16 @@ hold_packages() {
   [ -n "$names" ] || return 0
   echo $manager $names >>"$1/held" && sync "$1/held" || return
   if [ $manager = apt ]; then retry_locked apt-mark hold $names; return; fi
-  dnf --quiet --cacheonly versionlock add $names && return
+  versionlock add $names && return
   [ "$(free_packages dnf)" != "$names" ] || rm "$1/held"
-  echo "A hold needs dnf's versionlock plugin: dnf install 'dnf-command(versionlock)'" >&2
+  versionlock list >/dev/null 2>&1 || echo "A hold needs dnf's versionlock plugin: dnf install 'dnf-command(versionlock)'" >&2
   return 1
 }
 # shellcheck disable=SC2086 # one word for each package
 release_packages() {
   [ -e "$1/held" ] || return 0
   while read -r manager names; do
-    if [ "$manager" = apt ]; then retry_locked apt-mark unhold $names; else dnf --quiet --cacheonly versionlock delete $names; fi </dev/null || return
+    if [ "$manager" = apt ]; then retry_locked apt-mark unhold $names; else versionlock delete $names; fi </dev/null || return
   done <"$1/held"
   rm "$1/held"
 }

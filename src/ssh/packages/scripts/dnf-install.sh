@@ -11,15 +11,15 @@ install() {
     esac
   done
   option=$unlocked
-  case $option in --setopt*) option=; [ -z "$locked" ] || dnf --quiet --cacheonly versionlock delete $locked >/dev/null ;; esac
+  case $option in --setopt*) option=; [ -z "$locked" ] || versionlock delete $locked >/dev/null ;; esac
   log=$(mktemp) || return
   dnf --assumeyes $option --setopt=keepcache=1 "$@" >"$log" 2>&1 && code=0 || code=$?
   cat "$log"
   if [ $code = 0 ] && grep -E '%(pre|prein|post|posttrans)\(rabbitmq-server-[^)]*\) scriptlet failed' "$log"; then code=1; fi
   rm -f "$log"
   if [ -n "$locked" ]; then
-    [ -z "$option" ] || dnf --quiet --cacheonly versionlock delete $locked >/dev/null
-    dnf --quiet --cacheonly versionlock add $locked >/dev/null
+    [ -z "$option" ] || versionlock delete $locked >/dev/null
+    versionlock add $locked >/dev/null
   fi
   return $code
 }
