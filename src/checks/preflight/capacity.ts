@@ -146,7 +146,7 @@ function dataElsewhere(
     const message = `${where}: --cold-backup would not include it. Back it up another way and omit that option`;
     return [{ level: 'blocker', node: name, message }];
   }
-  if (disk.moved?.directory === `${customDataBase(member)}/${name}`) return [];
+  if (disk.moved !== undefined) return [];
   if (packages === 'command' || !isOtherSeries(overview?.rabbitmq_version ?? installed?.rabbitmq, to)) return [];
   const message = `the upgrade cannot keep a copy beside its data, so a failed start cannot be rolled back. A copy needs all data of the machine in one directory that the user rabbitmq can rename, not a mount point. Make your own backup first`;
   return [{ level: 'blocker', node: name, message, override: 'no-way-back' }];

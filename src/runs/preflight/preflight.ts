@@ -127,6 +127,7 @@ function nodePlan(surveyed: MemberSurvey, standing: NodeProgress, leaders: numbe
     packages: installed?.packages ?? [],
     held: installed?.held ?? false,
     ...(surveyed.disk?.canBeKept === false && { dataElsewhere: true }),
+    ...(surveyed.disk?.moved !== undefined && { movedData: surveyed.disk.moved }),
     ...(dataBase !== undefined && { dataBase }),
     ...(surveyed.disk?.freeLimit !== undefined && { diskFreeLimit: surveyed.disk.freeLimit }),
   };

@@ -16,7 +16,7 @@ import type { NodePlan } from '../records/plan.js';
  */
 export const wantsDataCopy = ({ plan, engine }: NodeContext): boolean =>
   changesSeries(plan, engine.plan.options) &&
-  (plan.dataElsewhere !== true || movedOf(plan) !== undefined) &&
+  (plan.dataElsewhere !== true || plan.movedData !== undefined) &&
   plan.machineOf === undefined;
 
 /** True if the run upgrades the node's packages to another release series. Needs only the plan. */
@@ -104,34 +104,28 @@ export async function findDataCopy(context: NodeContext): Promise<string | undef
 /** Returns the commands for restoring the copy manually. */
 export function restoreDataLines(run: string, plan: NodePlan): readonly (readonly string[])[] {
   const [data, copy] = [dataPath(plan), copyPathForRun(run, plan)];
-  const moved = movedOf(plan);
   return [
-    ...(moved === undefined ? [] : [['mv', `${copy}.flags`, moved.flagsFile]]),
+    ...(plan.movedData === undefined ? [] : [['mv', `${copy}.flags`, plan.movedData.flagsFile]]),
     ['mv', data, `${copy}.before`],
     ['rm', '-rf', `/var/lib/rabbitmq/Mnesia.${plan.name}`],
     ['mv', copy, data],
   ];
 }
 
-const movedOf = ({ movedData, dataElsewhere, dataBase, name }: NodePlan) =>
-  dataElsewhere && dataBase
-    ? { directory: `${dataBase}/${name}`, flagsFile: `${dataBase}/${name}-feature_flags` }
-    : movedData;
-
-const dataPath = (plan: NodePlan): string => movedOf(plan)?.directory ?? '/var/lib/rabbitmq/mnesia';
+const dataPath = ({ movedData }: NodePlan): string => movedData?.directory ?? '/var/lib/rabbitmq/mnesia';
 
 /** The copy is beside the data, so that a rollback only renames it. */
-const copyPathForRun = (run: string, plan: NodePlan): string =>
-  movedOf(plan) === undefined
+const copyPathForRun = (run: string, { movedData }: NodePlan): string =>
+  movedData === undefined
     ? `/var/lib/rabbitmq/rabbitctl-${run}`
-    : posix.join(dataPath(plan), '..', `rabbitctl-copy-${run}`);
+    : posix.join(movedData.directory, '..', `rabbitctl-copy-${run}`);
 
 const copyPath = ({ engine, plan }: NodeContext): string => copyPathForRun(engine.run, plan);
 
 /** Runs a script as rabbitmq. $1 is the copy, $2 the value, $3 the data, and $4 its file of feature flags, if that is outside. */
 function runCopyScript(context: NodeContext, script: string, seconds = 60, value = '') {
   const { engine, member, plan } = context;
-  const words = [copyPath(context), value, dataPath(plan), movedOf(plan)?.flagsFile ?? ''];
+  const words = [copyPath(context), value, dataPath(plan), plan.movedData?.flagsFile ?? ''];
   const argv = ['sh', '-c', wrapAsRabbitmq(script), 'rabbitctl', ...words];
   return engine.stopwatch.waiting(() => runAsRoot(member.node.host, argv, { deadline: seconds * 1000 }));
 }

@@ -69,3 +69,9 @@ test('does not pass an unchecked disk', async () => {
   ]);
   expect(String(await judge({ data: undefined }, '4.1.0'))).toMatch(/not checked: the size of its data/);
 });
+
+test('moved data needs an override only if no copy fits beside it', async () => {
+  const moved = { directory: '/srv/rabbitmq/rabbit@mq1', flagsFile: '/srv/rabbitmq/rabbit@mq1-feature_flags' };
+  expect(await judge({ canBeKept: false, freeLimit: 1, moved }, '4.1.8')).toMatch(/^ok/);
+  expect(await judge({ canBeKept: false, freeLimit: 1 }, '4.1.8')).toMatch(/cannot keep a copy.*\[no-way-back\]$/);
+});
