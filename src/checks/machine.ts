@@ -1,11 +1,12 @@
 import { commandOnMachine, commandToType } from '../advice.js';
 import { headOf } from '../config/addresses.js';
-import { hidePrivateKeys, hideSecrets } from '../hide-secrets.js';
+import { slowBootWarning } from '../ssh/boot-time.js';
 import { checkMachineClock } from './clock.js';
+import { logExcerpt } from './crash-reasons.js';
 import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
+import { explainFailedBoot } from './failed-boot.js';
 import type { InspectedMachine, Layout } from './machine-inspection.js';
 import { deletedMetadata } from './metadata-files.js';
-import { reasonInLog } from './tables/boot-failures.js';
 
 /** Reports from the machine's facts whether the node can run, whether it runs, and its latest logged errors. */
 export function checkMachine(node: string, machine: InspectedMachine): Branch {
@@ -96,8 +97,13 @@ function service(node: string, { probe }: InspectedMachine): Diagnosis {
     ? `${start}\nWhy it did not start: ${commandOnMachine(node, ['journalctl', '-u', unit])}`
     : start;
   const others = probe?.others?.length ? `; other brokers there: ${probe.others.join(', ')}` : '';
+  const slowBoot = slowBootWarning(probe?.boot);
+  if (probe?.bootLoop)
+    return failure('service', `${unit} fails to boot, and systemd restarts it again and again`, 'See the log below.');
   switch (probe?.service) {
     case 'active':
+      if (slowBoot !== undefined)
+        return warning('service', `${unit} is active, but boots slowly`, `Note that ${slowBoot}`);
       if (probe.runner === 'container') return ok('service', 'running in its container');
       return ok('service', probe.runner === 'systemd' ? `${unit} is active` : 'running, but not managed by systemd');
     case 'unknown':
@@ -108,7 +114,7 @@ function service(node: string, { probe }: InspectedMachine): Diagnosis {
     case 'activating':
       return failure(
         'service',
-        `${unit} is still starting: it is waiting or keeps failing`,
+        `${unit} is still starting`,
         'See the log below. A node that waits for its peers continues once they are started.',
       );
     default:
@@ -129,7 +135,7 @@ function metadataFiles(node: string, { probe }: InspectedMachine): readonly Diag
 
 function registration(node: string, { probe, facts }: InspectedMachine): readonly Diagnosis[] {
   if (probe === undefined || (probe.service !== 'active' && probe.processes === 0)) return [];
-  if (facts === undefined) return [];
+  if (facts === undefined || probe.bootLoop) return [];
   if (facts.lacksEpmd) return [skipped('epmd', 'not checked: the program epmd is not in PATH')];
   const port = facts.epmd.get(headOf(node));
   if (port !== undefined) return [ok('epmd', `knows ${headOf(node)} at port ${port}`)];
@@ -149,18 +155,16 @@ function log(node: string, { log: text, probe, facts }: InspectedMachine): reado
   if (text === undefined) return [];
   if (text.trim() === '')
     return [skipped('log', `not checked: the journal and ${logDirectory} have no lines of this node`)];
-  // Hide secrets first: a single line of a key, or half a URI, is no longer recognisable.
-  const lines = hideSecrets(hidePrivateKeys(text))
-    .split('\n')
-    .filter((line) => /\[(error|critical)\]|BOOT FAILED|CRASH REPORT|\.\.\.\{exit,/i.test(line));
-  const last = [...new Set(lines.map((line) => line.trim().slice(0, 200)))].slice(-3);
-  if (last.length === 0) return [ok('log', 'no recent errors')];
-  const message = `recent errors:\n${last.join('\n')}`;
   const runs = probe?.service === 'active';
-  const reason = runs ? undefined : reasonInLog(text);
+  const boot = runs ? undefined : explainFailedBoot(text);
+  const errors = logExcerpt(text, 5).join('\n');
+  const hasFailed = probe?.bootLoop === true || probe?.result !== undefined;
+  const reason = errors !== '' || hasFailed ? boot?.reason : undefined;
+  if (errors === '' && reason === undefined) return [ok('log', 'no recent errors')];
+  const message = `recent errors:\n${hasFailed && boot !== undefined ? boot.excerpt : errors}`;
   const logCommand = runs
     ? commandToType('log_tail', [], { node })
     : commandOnMachine(node, ['tail', '-n', '100', `${logDirectory}/${node}.log`]);
-  const advice = reason === undefined ? `See more: ${logCommand}` : `According to the log, ${reason}.`;
+  const advice = reason === undefined ? `See more: ${logCommand}` : `The reason in the log: ${reason}.`;
   return [runs ? warning('log', message, advice) : failure('log', message, advice)];
 }

@@ -1,6 +1,7 @@
 import { path } from '../api/management-api.js';
 import type { ClusterNode } from '../api/nodes.js';
 import { expectList } from '../api/shapes.js';
+import { explainFailedBoot } from '../checks/failed-boot.js';
 import { readLogTail } from '../checks/machine-inspection.js';
 import { readStoppedMachine } from '../checks/survey/stopped-machine.js';
 import { latestInLog, reasonInLog } from '../checks/tables/boot-failures.js';
@@ -145,7 +146,10 @@ async function readMachine(node: Node): Promise<MachineFacts> {
   const data = { clusterIds: all('cluster'), members, ranWith, ...(khepri !== undefined && { khepri }) };
   const [cookie] = all('cookie');
   const lastLogged = latestInLog(log, logEvents);
-  const bootFailure = lastLogged === 'failed' || probe.result === 'exit-code' ? reasonInLog(log) : undefined;
+  const hasEndedInBoot = probe.result !== undefined && probe.boot !== undefined && probe.boot.seconds === undefined;
+  const hasBootFailed = lastLogged === 'failed' || probe.bootLoop === true || hasEndedInBoot;
+  const exitReason = probe.result === 'exit-code' ? reasonInLog(log) : undefined;
+  const bootFailure = hasBootFailed ? explainFailedBoot(log).reason : exitReason;
   return {
     ...{ service: probe.service, hasProcess: probe.processes > 0, others: probe.others ?? [], directory },
     ...{
@@ -156,6 +160,7 @@ async function readMachine(node: Node): Promise<MachineFacts> {
     ...(cookie !== undefined && { cookie }),
     ...(all('present').length > 0 && { data }),
     ...(lastLogged !== undefined && { lastLogged }),
+    ...(probe.bootLoop && { bootLoop: true }),
     ...(bootFailure !== undefined && { bootFailure }),
   };
 }

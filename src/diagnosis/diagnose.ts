@@ -152,6 +152,7 @@ function diagnoseProcess({ node, peers }: Scene): Incident {
   const { machine, runtime } = node;
   if (runtime?.application === 'stopped' && runtime.paused === false && machine?.service !== 'activating')
     return incidents.applicationStopped(node);
+  if (machine?.bootLoop) return incidents.bootFailure(node, machine);
   if (machine?.bootFailure !== undefined || (machine?.lastLogged === 'failed' && machine.service !== 'inactive'))
     return incidents.bootFailure(node, machine);
   if (runtime?.application === 'booting' || machine?.service === 'activating') return incidents.starting(node);

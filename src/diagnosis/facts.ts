@@ -40,6 +40,8 @@ export interface MachineFacts {
   readonly lastLogged?: 'started' | 'failed' | 'waiting' | 'paused';
   /** Why the last boot failed, if the log shows it. */
   readonly bootFailure?: string;
+  /** The last boot failed, and systemd is trying again. */
+  readonly bootLoop?: boolean;
 }
 
 export interface DataFacts {

@@ -216,8 +216,10 @@ export const cookie = ({ name }: NodeFacts, peers: Names): Incident => ({
     'Copy their /var/lib/rabbitmq/.erlang.cookie to its machine (owner rabbitmq, mode 400), and restart its broker.',
 });
 
-export const bootFailure = ({ name }: NodeFacts, { bootFailure: reason }: MachineFacts): Incident => ({
-  ...{ node: name, cause: 'boot-failure', evidence: [] },
+export const bootFailure = ({ name }: NodeFacts, { bootFailure: reason, bootLoop }: MachineFacts): Incident => ({
+  node: name,
+  cause: 'boot-failure',
+  evidence: bootLoop ? ['systemd restarts it again and again.'] : [],
   message: `is down, and its last start failed${reason === undefined ? '' : `: ${reason}`}`,
   advice: `See its log: ${commandToType('doctor', [name])}\nCorrect the cause, then start it: ${commandToType('start-node', [name])}`,
 });

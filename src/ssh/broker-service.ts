@@ -1,4 +1,5 @@
 import { Unavailable } from '../errors.js';
+import { type BootTime, parseBootTime } from './boot-time.js';
 import { probeScript } from './broker-scripts.js';
 import type { Host } from './host.js';
 import { script } from './script.js';
@@ -17,6 +18,9 @@ export interface BrokerProbe {
   readonly unit?: string;
   /** systemd's failure reason: `exit-code`, `timeout` … */
   readonly result?: string;
+  /** The last boot failed, and systemd is trying again. The service is `activating`, but waiting does not help. */
+  readonly bootLoop?: boolean;
+  readonly boot?: BootTime | undefined;
   /** SIGKILL ended the service's last main process. */
   readonly killed?: boolean;
   /** Identifies the process for its lifetime; compare with `isSameInstance`. Undefined if none runs. */
@@ -103,6 +107,8 @@ function parseProbe(text: string, machine: string): BrokerProbe {
     ...(runner !== undefined && { runner }),
     ...(facts.Service && { unit: facts.Service }),
     ...(facts.Result && facts.Result !== 'success' && { result: facts.Result }),
+    ...(facts.BootLoop === 'yes' && { bootLoop: true }),
+    boot: parseBootTime(facts),
     // Code 2 is CLD_KILLED; the status is then the signal.
     ...(facts.ExecMainCode === '2' && facts.ExecMainStatus === '9' && { killed: true }),
     ...(facts.Archive && { archiveVersion: facts.Archive }),
@@ -134,9 +140,11 @@ export function checkBrokerDown({ service, processes, registered }: BrokerProbe)
 }
 
 /** Returns a warning if a stopped service did not shut down by itself. `systemctl stop` succeeds even then. */
-export function uncleanStop({ result, killed, unit = brokerUnit }: BrokerProbe): string | undefined {
+export function uncleanStop({ result, killed, boot, unit = brokerUnit }: BrokerProbe): string | undefined {
   const effect = 'Its next start may take longer, and messages that were not yet on disk may be lost';
   if (result === 'timeout') {
+    if (boot !== undefined && boot.seconds === undefined)
+      return `systemd ended the broker during its boot, because ${unit} reached its time limit. To give a boot more time, raise TimeoutStartSec in that unit`;
     const end = killed ? 'killed the broker' : 'ended the broker with a signal';
     return `systemd ${end}, because ${unit} reached its time limit. ${effect}. To give a stop more time, raise TimeoutStopSec in that unit`;
   }

@@ -44,6 +44,10 @@ test.each([
   [{ probe: { service: 'inactive', processes: 0 } }, 'failed service: rabbitmq-server is inactive'],
   [{ probe: { service: 'unknown', processes: 1 } }, 'skipped service: not managed by systemd'],
   [{ probe: { service: 'unknown', processes: 0 } }, 'failed service: no process or service belongs to this node'],
+  [
+    { probe: { service: 'activating', bootLoop: true } },
+    'failed service: rabbitmq-server fails to boot, and systemd restarts it again and again',
+  ],
   [{ clock: { offset: -30, within: 0.1 } }, 'warning clock: 29.9 s behind this machine'],
 ] as const)('%#: %j', (found, line) => {
   expect(findingLines(found)).toEqual([line]);
@@ -51,9 +55,7 @@ test.each([
 
 test('shows the last log errors, and explains them if the broker is down', () => {
   const log = '2026-11-29 [info] fine\n2026-11-29 [error] <0.9.0> {eaddrinuse, 5672}\nBOOT FAILED\n';
-  expect(findingLines({ log })).toEqual([
-    'warning log: recent errors:\n2026-11-29 [error] <0.9.0> {eaddrinuse, 5672}\nBOOT FAILED',
-  ]);
+  expect(findingLines({ log })).toEqual(['warning log: recent errors:\n2026-11-29 {eaddrinuse, 5672}']);
   const [, item] = checkMachine('rabbit@mq3', {
     items: [],
     probe: { ...active, service: 'failed', processes: 0 },
@@ -62,6 +64,6 @@ test('shows the last log errors, and explains them if the broker is down', () =>
   expect(item).toMatchObject({
     level: 'failed',
     name: 'log',
-    advice: 'According to the log, a port is already in use.',
+    advice: 'The reason in the log: a port is already in use.',
   });
 });

@@ -91,6 +91,10 @@ function notRunning(joining: JoiningNode, options: RunOptions): readonly RunFind
   const { name, node } = joining.member;
   const { probe } = joining;
   if (probe?.service === 'unknown') return brokerFindings({ name, machine: node.host.name, probe }, options, '');
+  if (probe?.bootLoop)
+    return [
+      findingFor(joining, 'blocker', `its broker fails to boot again and again: ${commandToType('doctor', [name])}`),
+    ];
   if (probe?.service === 'activating' || probe?.service === 'deactivating') {
     const words = probe.service === 'activating' ? 'starting' : 'stopping';
     return [

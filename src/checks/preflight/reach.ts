@@ -63,6 +63,7 @@ function serviceFindings(
       ),
     ];
   }
+  if (probe.bootLoop) return [blocker(`${unit} fails to boot again and again: ${commandToType('doctor', [name])}`)];
   if (service === 'activating' || service === 'deactivating') {
     return [{ ...blocker(`${unit} is ${service}: wait until it has finished`), lasting: 'transient' }];
   }

@@ -5,6 +5,13 @@ import { stripVTControlCharacters } from 'node:util';
  * attempts. The cause may name a setting, but never its value.
  */
 export function reasonInLog(log: string): string | undefined {
+  return latestAttempts(log)
+    .map(firstReason)
+    .find((reason) => reason !== undefined);
+}
+
+/** Returns the log of the latest boot attempt and, if that has not failed yet, the log since the failure before it. */
+export function latestAttempts(log: string): readonly string[] {
   const lines = timedLines(log);
   const timesOf = (text: string) =>
     [...new Set(lines.filter((line) => line.hasTime && line.text.includes(text)).map(({ time }) => time))].sort(
@@ -21,7 +28,7 @@ export function reasonInLog(log: string): string | undefined {
   // The broker switches its logging after it has accepted the configuration.
   const configured = Math.max(start, ...timesOf('Logging: switching to configured'));
   // systemd may have begun another attempt, which has not failed yet.
-  return firstReason(textSince(configured)) ?? (configured > last ? firstReason(textSince(start)) : undefined);
+  return (configured > last ? [configured, start] : [configured]).map(textSince);
 }
 
 /** Returns the name of the pattern that matches the newest line; undefined if no line with a time matches any. */

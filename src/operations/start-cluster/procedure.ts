@@ -1,10 +1,10 @@
 import { commandToType } from '../../advice.js';
 import { deleteGlobalParameter } from '../../api/parameters.js';
+import { explainFailedBoot } from '../../checks/failed-boot.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
 import { forceBootWarning, startChecks, unknownMembersWarning } from '../../checks/preflight/stop-and-start.js';
 import { type StartingNode, startOrder, surveyStartingNode } from '../../checks/survey/start-order.js';
 import type { StoppedMachine } from '../../checks/survey/stopped-machine.js';
-import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { isApplicationRunning, readLocalView } from '../../checks/views.js';
 import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
 import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
@@ -216,12 +216,12 @@ async function handleBootFailure({ member, plan, engine }: NodeContext, error: C
   const log = await readLogTail(member.node);
   await stopFailedBroker({ member, engine });
   await revokeBootAlone(engine, member.name);
-  const reason = reasonInLog(log);
+  const { reason, excerpt } = explainFailedBoot(log);
   const others = engine.plan.nodes.filter(({ name }) => name !== plan.name).map(({ name }) => name);
   const paused = await findPausedNodes(engine.members.filter((other) => other !== member));
   return new BootFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
     ...{ node: member.name, cause: error },
-    hint: `${log.trim().split('\n').slice(-12).join('\n')}\nThe broker is now stopped. ${paused.map(pausedNodeHint).join('')}${forceBootWarning(others)}`,
+    hint: `${excerpt}\nThe broker is now stopped. ${paused.map(pausedNodeHint).join('')}${forceBootWarning(others)}`,
   });
 }
 

@@ -1,11 +1,11 @@
 import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
+import { explainFailedBoot } from '../../checks/failed-boot.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
 import { deletedMetadata } from '../../checks/metadata-files.js';
 import { brokerFindings } from '../../checks/preflight/reach.js';
 import { quorumCriticalByTool } from '../../checks/quorum.js';
-import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { isApplicationRunning } from '../../checks/views.js';
 import { stopwatch, systemClock } from '../../clock.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
@@ -22,6 +22,7 @@ import { fullName } from '../../runs/nodes/open-run-nodes.js';
 import { reachThroughAnyMember } from '../../runs/nodes/reach-cluster.js';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 import { openRunsOf, stateDirectory } from '../../runs/records/journal.js';
+import { slowBootWarning } from '../../ssh/boot-time.js';
 import { type BrokerProbe, isDown, isKnownDown, uncleanStop, unverifiedMessage } from '../../ssh/broker-service.js';
 
 /** The input of the `start-node` and `stop-node` commands. */
@@ -72,13 +73,16 @@ export async function startNode(input: BrokerCommandInput): Promise<Result> {
     if (found !== undefined && concernsCluster(found)) throw incidentError(found, error);
     if (error instanceof TimedOut) throw error;
     const log = await readLogTail(member.node);
-    const reason = reasonInLog(log);
+    const { reason, excerpt } = explainFailedBoot(log);
     throw new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
       ...{ node: member.name, cause: error },
-      hint: [error.hint, ...log.trim().split('\n').slice(-12)].filter(Boolean).join('\n'),
+      hint: [error.hint, excerpt].filter(Boolean).join('\n'),
     });
   }
-  return brokerResult(input, member, await member.service.probe(), 'runs', 'started');
+  const now = await member.service.probe();
+  const warning = slowBootWarning(now.boot);
+  if (warning !== undefined) input.note(`warning: ${member.name}: ${warning}`);
+  return brokerResult(input, member, now, 'runs', 'started');
 }
 
 /** Keeps the exit code of a start that has failed or still runs. */

@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
+import { explainFailedBoot } from '../../checks/failed-boot.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
-import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { countQuestion } from '../../cluster/message-counts.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';
@@ -176,7 +176,7 @@ async function start(context: NodeContext): Promise<void> {
     if (!(cause instanceof CheckFailed)) throw cause;
     const log = await readLogTail(member.node);
     const files = [...(await readFiles(member, 'rabbitmq'))].map(([path, { content }]) => ({ path, content }));
-    const reason = secretHider(files, {}, [])(reasonInLog(log) ?? cause.hint ?? cause.message);
+    const reason = secretHider(files, {}, [])(explainFailedBoot(log).reason ?? cause.hint ?? cause.message);
     const hint = `${reason}\nIts logs are in /var/log/rabbitmq. Correct the files on its machine: a resumed run keeps them.`;
     throw new CheckFailed(`${member.name} does not start`, { node: member.name, hint, cause });
   }

@@ -106,7 +106,7 @@ export async function awaitIdle(context: NodeContext): Promise<NodeFacts> {
     if (!(error instanceof TimedOut)) throw error;
     throw new Paused('gate', `${member.name}: ${busy.what} right now`, {
       node: member.name,
-      hint: 'Wait until that has finished, then abort again.',
+      hint: `Wait until that has finished, then abort again.${busy.state === 'start' ? ' If the boot hangs, stop its service on the machine first.' : ''}`,
     });
   });
   return facts;

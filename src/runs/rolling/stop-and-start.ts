@@ -1,11 +1,12 @@
 import { commandToType } from '../../advice.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
+import { explainFailedBoot } from '../../checks/failed-boot.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
-import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';
+import { slowBootWarning } from '../../ssh/boot-time.js';
 import { type BrokerProbe, brokerUnit, uncleanStop } from '../../ssh/broker-service.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { Paused } from '../engine/engine.js';
@@ -101,6 +102,9 @@ export const awaitBoot: Step = {
     );
     if ((await noteUp(context)) && wantsDataCopy(context)) await dropDataCopy(context);
     if (context.engine.plan.options.kind === 'upgrade') await unmaskPackageUnit(context);
+    const probe = await context.member.service.probe().catch(ifUnreachable(undefined));
+    const warning = slowBootWarning(probe?.boot);
+    if (warning !== undefined) context.warn(warning);
   },
 };
 
@@ -162,7 +166,7 @@ async function handleFailedStart(context: NodeContext, error: CheckFailed): Prom
   await engine.lock.check().catch(ifUnreachable(undefined));
   if ((await member.service.probe()).service === 'active') return undefined;
   await stopFailedBroker({ member, engine });
-  const reason = reasonInLog(log);
+  const { reason, excerpt } = explainFailedBoot(log);
   const copy = wantsDataCopy(context) ? await findDataCopy(context) : undefined;
   const data = isUpgrade(engine.plan.options.kind)
     ? ` The new version may have changed its data${copy === undefined ? '' : `; a copy of the old data is in ${copy}`}.`
@@ -170,7 +174,7 @@ async function handleFailedStart(context: NodeContext, error: CheckFailed): Prom
   return new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
     node: member.name,
     cause: error,
-    hint: `${log.trim().split('\n').slice(-12).join('\n')}\nIt is stopped now.${data}`,
+    hint: `${excerpt}\nIt is stopped now.${data}`,
   });
 }
 
@@ -180,8 +184,9 @@ async function startsAfterReboot(context: NodeContext): Promise<boolean> {
   if ((await member.launcher.state(jobName(engine, 'start', member.name))).state !== 'absent') return false;
   let service = '';
   const settled = async () => {
-    service = (await member.service.probe()).service;
-    return service === 'activating' ? 'its machine was rebooted and is starting it' : true;
+    const probe = await member.service.probe();
+    service = probe.service;
+    return service === 'activating' && !probe.bootLoop ? 'its machine was rebooted and is starting it' : true;
   };
   await context.wait(settled, { every: 1000, helps: (error) => error instanceof Unavailable });
   return service === 'active';

@@ -1,4 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
+import { crashReasons } from '../../checks/crash-reasons.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -169,7 +170,8 @@ function explainBootFailure(console: string, files: readonly ConfigFile[], hide:
       return remedy === undefined ? [] : [`${setting.place}: ${setting.name} ${hide(remedy)}`];
     }),
   ];
-  const reason = faults.length === 0 ? reasonInLog(text) : undefined;
+  const crash = crashReasons(hide(console)).findLast(({ kind }) => kind === 'boot');
+  const reason = faults.length === 0 ? (reasonInLog(text) ?? crash?.text) : undefined;
   const quoted = [...new Set(hide(text).replace(aftermath, '$1').split('\n'))]
     .slice(0, 20)
     .map((line) => `  ${line.slice(0, 300)}`);

@@ -2,6 +2,7 @@
 # not affect.
 node=$1
 . ssh/scripts/locate-broker.sh
+. ssh/scripts/boot-state.sh
 locate_broker
 echo "Others="$others
 echo "Archive=$(archive_version)"
@@ -11,7 +12,10 @@ if [ -z "$facts" ] && [ -d /run/systemd/system ] && ! error=$(systemctl show -p 
 fi
 [ -n "$runner" ] || exit 0
 echo "Runner=$runner"
-if [ "$runner" = systemd ]; then echo "Service=$service"; echo "$facts"
+if [ "$runner" = systemd ]; then
+  echo "Service=$service"; echo "$facts"
+  systemctl show -p TimeoutStartUSec,InactiveExitTimestampMonotonic,ExecMainStartTimestampMonotonic,ActiveEnterTimestampMonotonic "$service"
+  ! is_boot_loop || echo BootLoop=yes
 elif [ -n "$pid" ]; then echo ActiveState=active
 else echo ActiveState=inactive; fi
 if [ -n "$pid" ] && [ -r "/proc/$pid/stat" ]; then

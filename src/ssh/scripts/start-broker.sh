@@ -5,11 +5,21 @@ node=$1
 . ssh/scripts/record-broker.sh
 cannot() { echo "$*" >&2; exit 69; }
 
+# systemd would end a long boot at TimeoutStartSec and begin it again, for ever. The caller has a time limit of its own.
+lift_start_limit() {
+  lifted=/run/systemd/system/$service.d/zz-rabbitctl-start.conf
+  trap 'rm -f "$lifted"; rmdir "${lifted%/*}" 2>/dev/null; systemctl daemon-reload' EXIT
+  trap 'exit 143' HUP INT TERM
+  mkdir -p "${lifted%/*}" && printf '[Service]\nTimeoutStartSec=infinity\n' >"$lifted"
+}
+
 find_broker
 case $runner in
   systemd)
     [ -z "$no_root" ] || cannot "only root can start $service"
-    systemctl unmask --runtime "$service" && systemctl daemon-reload && systemctl reset-failed "$service"; exec systemctl start "$service" ;;
+    lift_start_limit
+    systemctl unmask --runtime "$service" && systemctl daemon-reload && systemctl reset-failed "$service"
+    systemctl start "$service"; exit ;;
   container) [ -n "$pid" ] && exit 0; cannot "$node is the main process of a container: start the container instead" ;;
   '') cannot "this machine has no service for $node, and its start command is unknown" ;;
 esac
