@@ -16,6 +16,7 @@ import type { Result } from '../format/result.js';
 import { visible, visibleJson } from '../format/visible.js';
 import { hideInReport } from '../hide-secrets.js';
 import { withIncident } from './incident-branch.js';
+import { checkRefusedClients } from './refused-clients.js';
 
 /** The part of the command context that `doctor` uses. */
 export interface DoctorContext {
@@ -121,10 +122,16 @@ async function examineOne(
     target === undefined ? undefined : checkPeerConnections(target, others),
     checkHttp(node),
   ]);
+  const answersHttp = here.items.every(({ level }) => level !== 'failed');
+  const clients =
+    target?.machine.probe?.service === 'active'
+      ? await checkRefusedClients(node, answersHttp)
+      : skipped('clients', 'not checked: this needs the log of a running node');
   const branches = [
     ...(target === undefined ? [] : [checkMachine(node.name, target.machine)]),
     ...(between ? [between] : []),
     here,
+    { title: 'its clients', items: [clients] },
   ];
   return { node: node.name, branches };
 }

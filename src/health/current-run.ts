@@ -11,6 +11,7 @@ import {
   lockRecordOf,
   mayStartDuringRun,
   migrationParameterPrefix,
+  parentParameters,
   planParameter,
   thisOwner,
 } from '../cluster/runs/lock-record.js';
@@ -23,6 +24,8 @@ export type Runs =
       readonly run: RunUnderWay | undefined;
       readonly closed: readonly ClosedVhost[];
       readonly blocksPublishers: boolean;
+      /** True for an upgrade with --via between its hops, which has no node out of service. */
+      readonly isBetweenHops?: true;
     }
   | { readonly run?: RunUnderWay | undefined; readonly unknown: string };
 
@@ -47,13 +50,16 @@ export async function findRuns(nodes: readonly NodeAnswers[]): Promise<Runs> {
       (await listGlobalParameters(first.node.api)).map(({ name, value }) => [String(name), value]),
     );
     const held = lockRecordOf(stored.get(lockParameter), members);
-    run = held && runUnderWay(held);
+    // Between its hops, an upgrade with --via has only its own lock.
+    const shown = held ?? lockRecordOf(stored.get(parentParameters.lock), members);
+    run = shown && runUnderWay(shown);
     const options = asRecord(asRecord(stored.get(planParameter)).options);
     const planned = asRecord(options.migration).vhost;
     const closed = [...stored]
       .flatMap(([name, value]) => (name.startsWith(migrationParameterPrefix) ? closedBy(name, value, members) : []))
       .map((one) => ({ ...one, hasLock: held?.kind === 'migrate-queues' && (planned ?? one.source) === one.source }));
-    return { run, closed, blocksPublishers: options.drainQueues === true && blockingStates.includes(held?.state) };
+    const blocksPublishers = options.drainQueues === true && blockingStates.includes(held?.state);
+    return { run, closed, blocksPublishers, ...(shown !== held && { isBetweenHops: true }) };
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
     return { run, unknown: error instanceof NotPermitted ? runsHidden : error.message };
@@ -89,13 +95,13 @@ export function withRunAdvice(finding: HealthFinding, runs: Runs): HealthFinding
   if (finding.check !== 'running' && finding.check !== 'maintenance') return finding;
   if ('unknown' in runs && runs.unknown === runsHidden)
     return { ...finding, advice: `First check that no run is working on this node: ${runsHidden}.\n${finding.advice}` };
-  if (run === undefined) return finding;
+  if (run === undefined || 'isBetweenHops' in runs) return finding;
   if (finding.node !== undefined && waitsFor(run, finding.node)) return finding;
   return { ...finding, advice: `${runText(run)}\n${nextStep(run)}` };
 }
 
 /** `rolling-restart is working on rabbit@mq2 (stop). It was started by ann on desk (process 4711).` */
-export function runText({ command, standing, owner, node, state }: RunUnderWay): string {
+function runText({ command, standing, owner, node, state }: RunUnderWay): string {
   const place = `${node ?? 'the cluster'}${state === undefined ? '' : ` (${state})`}`;
   const verbs = {
     'at-work': 'is working on',
@@ -104,6 +110,12 @@ export function runText({ command, standing, owner, node, state }: RunUnderWay):
   };
   return `${command} ${verbs[standing]} ${place}. It was started by ${owner.user} on ${owner.host} (process ${owner.pid}).`;
 }
+
+/** Describes the run for the head of a report, with the way to continue it if it has stopped. */
+export const runLines = (run: RunUnderWay): readonly string[] => [
+  runText(run),
+  ...(run.standing === 'at-work' ? [] : nextStep(run).split('\n')),
+];
 
 function nextStep(run: RunUnderWay): string {
   const { command, standing } = run;

@@ -11,7 +11,7 @@ import { migrationAdvice } from '../cluster/mirroring.js';
 import { type Paint, painter } from '../format/colours.js';
 import { counted, paragraph, shorten } from '../format/prose.js';
 import { visible, visibleLines } from '../format/visible.js';
-import { runText } from './current-run.js';
+import { runLines } from './current-run.js';
 import { type HealthReport, notCheckedNames, undetectableFeatures } from './report.js';
 
 /** Formats the text report: a summary line, the findings with advice (worst first), and the count of passed checks. */
@@ -19,7 +19,7 @@ export function reportText(report: HealthReport, colour: boolean): string {
   const paint = painter(colour);
   const { passed, notChecked } = report;
   const sections = [
-    [heading(report, paint), ...(report.run === undefined ? [] : [visible(runText(report.run))])],
+    [heading(report, paint), ...(report.run === undefined ? [] : runLines(report.run).map((line) => visible(line)))],
     ...findingSections(report, paint),
     noteLines(report),
     passed.length === 0

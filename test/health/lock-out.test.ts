@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { runLines } from '../../src/health/current-run.js';
 import { failed, healthOf, three } from '../checks/clusters.js';
 
 const lock = (more: object) => ({
@@ -36,6 +37,13 @@ test.each([
   ['belongs to another cluster', [migration({}, ['rabbit@other'])]],
 ])('passes a migration that %s', async (_, stored) => {
   expect((await healthWith(stored)).passed).toContain('lock-out');
+});
+
+test('shows an upgrade that is paused between its hops, and how to continue it', async () => {
+  const way = { ...lock({ kind: 'upgrade-via', paused: true, state: 'hop' }), name: 'rabbitctl_via_lock' };
+  const { run, findings } = await healthWith([way]);
+  expect(run && runLines(run).join('\n')).toMatch(/^rolling-upgrade is paused .*rolling-upgrade --take-over resume$/s);
+  expect(findings).toEqual([]);
 });
 
 test('a damaged record does not pass', async () => {

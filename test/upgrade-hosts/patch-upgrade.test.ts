@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
+import { startTraffic } from '../traffic/traffic.js';
 import { freshCluster, installedOn, startsOn, type Versions } from './cluster-of-lab.js';
 import { printShare } from './own-share.js';
 import { withTraffic } from './traffic-through.js';
@@ -38,6 +40,7 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
     );
     expect({ code, stderr }).toMatchObject({ code: 0 });
     expect(events.at(-1)).toMatchObject({ event: 'ended', outcome: 'done' });
+    expect(events.at(-1)).not.toHaveProperty('applicationWarnings');
     const states = events.flatMap((event) => (event.event === 'state' ? [event.state] : []));
     expect(states.slice(0, 3)).toEqual(['stage', 'trial', 'export']);
     const tried = events.filter((event) => event.event === 'verdict' && event.check === 'trial');
@@ -89,6 +92,17 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
     expect({ code, stderr, last: events.at(-1) }).toMatchObject({ code: 0, last: { outcome: 'done' } });
     const now = await Promise.all(lab().hosts.map(startsOn));
     expect(now.map((count, index) => count - (starts[index] ?? 0))).toEqual([1, 0, 0]);
+  });
+
+  test('after one more restart, clients reconnect and declare their queue again', async () => {
+    const { hosts, username, password } = lab();
+    const host = hosts[0] as LabHost;
+    const queues = [{ name: 'traffic.quorum', arguments: { 'x-queue-type': 'quorum' } }];
+    const options = { addresses: [host.address], username, password, queues };
+    expect(await host.run(['systemctl', 'restart', 'rabbitmq-server'])).toMatchObject({ code: 0 });
+    const [report] = await (await startTraffic(options)).stop();
+    expect(report?.missing).toEqual([]);
+    expect(report?.consumed).toBeGreaterThan(0);
   });
 
   test('history lists all runs', async () => {

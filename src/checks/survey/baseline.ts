@@ -5,6 +5,7 @@ import type { Cluster } from '../../cluster/cluster.js';
 import { countMessages } from '../../cluster/message-counts.js';
 import { listQueuesWithPolicies } from '../../cluster/queue-policies.js';
 import type { Member } from '../../cluster/runs/member.js';
+import { asUnknown } from '../as-unknown.js';
 import { hasStaleMirror, syncsAutomatically } from '../mirrors.js';
 import { isLeaderless } from '../queues.js';
 
@@ -16,7 +17,7 @@ export interface Baseline {
   readonly leaderless: readonly string[];
   /** The `queues` with unsynchronised mirrors that do not synchronise automatically. */
   readonly unsynchronised?: readonly string[];
-  /** Null if unknown, like `connections`. */
+  /** In `queues`. Null if unknown, like `connections`. */
   readonly messages: number | null;
   /** Leaders by node, of queues and streams of every type. */
   readonly leaders: Readonly<Record<string, number>>;
@@ -28,6 +29,12 @@ export interface Baseline {
 
 /** Captures the current state of the cluster. API errors propagate. */
 export async function takeBaseline(cluster: Cluster, members: readonly Member[]): Promise<Baseline> {
+  const baseline = await takeBaselineWithoutCount(cluster, members);
+  return { ...baseline, messages: (await countMessagesOf(baseline, cluster, members).catch(asUnknown)) ?? null };
+}
+
+/** Like `takeBaseline`, but cheap enough to repeat: `messages` is null. */
+export async function takeBaselineWithoutCount(cluster: Cluster, members: readonly Member[]): Promise<Baseline> {
   const [queues, overview, versions] = await Promise.all([
     listQueuesWithPolicies(cluster.api, columns),
     getFullOverview(cluster.api),
@@ -44,10 +51,7 @@ export async function takeBaseline(cluster: Cluster, members: readonly Member[])
     queues: durable.map(identityOf).toSorted(),
     leaderless: durable.filter(isLeaderless).map(identityOf).toSorted(),
     ...(mirrored.length > 0 && { unsynchronised: mirrored.map(identityOf).toSorted() }),
-    // The server's total omits the queues that are down.
-    messages: queues.some(isLeaderless)
-      ? null
-      : (overview.queue_totals?.messages ?? (await countAllMessages(cluster, members))),
+    messages: null,
     leaders: leadersOf(queues),
     connections: overview.object_totals?.connections ?? null,
     members: members.map(({ name }) => name).toSorted(),
@@ -55,8 +59,19 @@ export async function takeBaseline(cluster: Cluster, members: readonly Member[])
   };
 }
 
-async function countAllMessages({ api }: Cluster, [via]: readonly Member[]): Promise<number | null> {
-  const counts = (await countMessages(api, { node: via?.node })).map(({ messages }) => messages);
+/**
+ * Asks the queues of a baseline for their messages, because the statistics lag and may count a queue twice. Returns
+ * null unless each of them answers. Throws API errors.
+ */
+export async function countMessagesOf(
+  { queues, leaderless }: Baseline,
+  { api }: Cluster,
+  [via]: readonly Member[],
+): Promise<number | null> {
+  if (leaderless.length > 0) return null;
+  const wanted = new Set(queues);
+  const found = await countMessages(api, { node: via?.node, only: (queue) => wanted.has(identityOf(queue)) });
+  const counts = found.map(({ messages }) => messages);
   return counts.every((count) => count !== undefined) ? counts.reduce((sum, count) => sum + count, 0) : null;
 }
 

@@ -24,6 +24,7 @@ export const overrides = {
   'message-loss': 'continue even if messages will be deleted',
   'unreached-node': 'continue even if the node is unreachable and may still be running',
   'version-skew': 'continue even if a node runs a different RabbitMQ series than expected',
+  'refused-clients': 'continue even if the nodes begin to refuse clients',
   'missing-queues': 'continue even if queues that existed before the run are missing',
   'missing-messages': 'continue even if messages expire, or exceed a length limit, while they move',
 } as const;

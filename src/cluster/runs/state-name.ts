@@ -59,7 +59,7 @@ export const migrationStates = [
 /** States of an upgrade in several hops (docs/upgrade-via.md). The limit of `hop` and `migrate` is that of their checks. */
 const wayStates = ['hop', 'shovel-plugin', 'migrate', 'policies'] as const;
 
-/** States that occur once, before the first node or after the last. */
+/** States of the whole cluster. Most occur once, before the first node or after the last. */
 export const clusterStates = [
   ...migrationStates,
   ...wayStates,
@@ -84,6 +84,7 @@ export const clusterStates = [
   'delete-shards',
   'move',
   'manifest',
+  'watch-clients',
   'verify',
   'release',
   'guest',
@@ -171,6 +172,7 @@ export const defaultTimeouts: Readonly<Record<StateName, number>> = {
   'delete-shards': 60,
   move: 60,
   manifest: 7200,
+  'watch-clients': 60,
   verify: 300,
   release: 60,
   guest: 60,

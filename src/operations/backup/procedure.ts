@@ -46,6 +46,7 @@ export const backup: Procedure = {
   inOrder: halfWayFirst,
   before: (engine) => runClusterState(engine, 'export', (timeout) => backUpSettings(engine, timeout)),
   takeTurn: turnRunner(coldTurn()),
+  watchesTurns: true,
   after: async (engine) => {
     await runClusterState(engine, 'manifest', () => finishManifest(engine));
     await runFinalSteps(engine);

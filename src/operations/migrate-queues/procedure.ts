@@ -5,6 +5,7 @@ import { getVhost } from '../../api/vhosts.js';
 import { CheckFailed, Locked } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import type { Abort, ClosingWords, ClusterProcedure } from '../../runs/engine/procedure.js';
+import { noteApplications } from '../../runs/steps/watch-applications.js';
 import { borrowPermissions } from './access.js';
 import { buildBeside } from './beside.js';
 import { emptyVhost, reopenVhost } from './finish.js';
@@ -15,6 +16,7 @@ import { parseMigration, readMigration } from './plan/record.js';
 import { ofType } from './replace.js';
 import { planRun } from './run-plan.js';
 import { migrationStatus, queuesOf } from './status.js';
+import { watchAfterMigration } from './watch-clients.js';
 
 /** Converts the classic queues of one virtual host to quorum queues. */
 export const migrateQueues: ClusterProcedure = {
@@ -27,8 +29,18 @@ export const migrateQueues: ClusterProcedure = {
 
 async function migrate(engine: Engine): Promise<ClosingWords | undefined> {
   const { run, stage } = await openRun(engine);
+  await noteApplications(engine);
+  const words = stage === 'over' ? undefined : await convert(run);
+  await watchAfterMigration(engine, run.record).catch((error: unknown) => {
+    // The record is deleted by now, so a resumed run cannot report the result.
+    if (words !== undefined) engine.emit({ event: 'note', message: `${words.message}\n${words.hint ?? ''}` });
+    throw error;
+  });
+  return words;
+}
+
+function convert(run: MigrationRun): Promise<ClosingWords> {
   const { way, into, aborting } = run.record;
-  if (stage === 'over') return undefined;
   if (aborting) {
     const hint = `Complete the abort: ${commandToType('migrate-queues abort')}`;
     throw new CheckFailed('this run is partly aborted and cannot be resumed', { hint });

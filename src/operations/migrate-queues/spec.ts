@@ -10,9 +10,9 @@ import { migrationTexts } from './texts.js';
 export const migrateQueuesSpec: OperationSpec<MigrationRunPlan, MigrationFlags> = {
   kind: 'migrate-queues',
   options: migrationOptionsOf,
-  states: [...migrationStates, 'verify', 'release'],
+  states: [...migrationStates, 'verify', 'watch-clients', 'release'],
   overrides: {
-    ...allowing('missing-messages', 'small-disk'),
+    ...allowing('missing-messages', 'small-disk', 'refused-clients'),
     'low-capacity': 'continue even if the messages may not fit into memory',
   },
   lock: clusterLock,

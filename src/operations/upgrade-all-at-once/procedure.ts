@@ -14,6 +14,7 @@ import { assertNoDowngrade, awaitCatchup, awaitRejoin, problemOf } from '../../r
 import { hookAfter, hookBefore, rollingStatus } from '../../runs/rolling/procedure.js';
 import { releaseUpgradedNode } from '../../runs/steps/after-nodes.js';
 import { holdPackages, saveInitialDefinitions, stagePackages } from '../../runs/steps/before-nodes.js';
+import { noteApplications, watchApplications } from '../../runs/steps/watch-applications.js';
 import { passTrial } from '../../runs/trial/upgrade-trial.js';
 import { leftoverHoldWarnings } from '../rolling-upgrade/leftover-holds.js';
 import { rollingUpgrade } from '../rolling-upgrade/procedure.js';
@@ -54,7 +55,11 @@ export const allAtOnce: Procedure = {
     touchesIn: 'await-rejoin',
     stopped: async ({ context }) => nodeConditions[context.state],
   }),
-  after: rollingUpgrade.after,
+  after: async (engine) => {
+    // Before the feature flags, which cannot be undone.
+    await watchApplications(engine);
+    await rollingUpgrade.after(engine);
+  },
   releaseNode: releaseUpgradedNode,
   nodeStatus: rollingStatus,
   planRollback: planAllAtOnceRollback,
@@ -69,6 +74,7 @@ export const allAtOnce: Procedure = {
 async function prepareOutage(engine: Engine): Promise<void> {
   const { nodes, options } = engine.plan;
   try {
+    await noteApplications(engine);
     await stagePackages(engine);
     await passTrial(engine);
     await saveInitialDefinitions(engine);

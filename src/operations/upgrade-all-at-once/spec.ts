@@ -32,6 +32,7 @@ export const allAtOnceSpec: OperationSpec<Plan, UpgradeFlags> = {
     'flags',
     'rebalance',
     'verify',
+    'watch-clients',
     'release',
   ],
   overrides: {

@@ -17,6 +17,8 @@ import { planPartAbort, resumePart, startPart } from '../../runs/runner/part-run
 import { enableFlags } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
 import { runToolOrThrow } from '../../runs/steps/node-tool.js';
+import { noteApplications, watchApplications } from '../../runs/steps/watch-applications.js';
+import { remindOfRedeclarations } from '../migrate-queues/watch-clients.js';
 import { longerOutage, routingBlocker } from './mirrored-queues.js';
 import { hopOptions, migrationOptions, withVersion } from './part-options.js';
 import { planWay } from './plan.js';
@@ -29,6 +31,7 @@ export const upgradeVia: ClusterProcedure = { plan: planWay, run: takeSteps, pro
 async function takeSteps(engine: Engine): Promise<ClosingWords> {
   const { steps = [], overrides = [] } = engine.plan.way ?? {};
   let { options } = engine.plan;
+  await noteApplications(engine);
   for (const [index, step] of steps.entries()) {
     const held = await openPart(engine, step);
     const number = index + 1;
@@ -57,6 +60,9 @@ async function takeSteps(engine: Engine): Promise<ClosingWords> {
       options = { ...options, overrides };
     });
   }
+  await watchApplications(engine);
+  const migrated = steps.flatMap((step) => (step.state === 'migrate' ? [step.vhost] : []));
+  await remindOfRedeclarations(engine, migrated);
   return { message: `all steps are done, and ${await versionsText(engine)}` };
 }
 
@@ -92,8 +98,8 @@ function pauseUnlessDone({ outcome, reason, node, message, hint }: RunResult, { 
   if (outcome === 'done' || outcome === 'nothing-to-do') return;
   throw new Paused((reason as PauseReason | undefined) ?? state, `${title}: ${message}`, {
     ...(node !== undefined && { node }),
-    // A part that has run has printed its own hint.
-    ...(outcome === 'blocked' && hint !== undefined && { hint }),
+    // A part that has run has printed its own hint. After refusals, a plain `resume` does not help, so it is repeated.
+    ...((outcome === 'blocked' || reason === 'watch-clients') && hint !== undefined && { hint }),
   });
 }
 

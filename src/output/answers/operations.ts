@@ -38,6 +38,7 @@ const ended = {
   nodes: mapOf(text),
   ...each(number, 'seconds waited asleep'),
   moved: object({ messages: integer, exact: boolean }),
+  application_warnings: objects(verdict),
   afterwards,
 };
 

@@ -1,3 +1,4 @@
+import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { MembershipSummary } from '../../checks/survey/queue-copies.js';
 import type { Clock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -25,6 +26,8 @@ export interface Engine<P extends Plan = Plan> extends RunNodes {
   readonly lock: ClusterLock;
   /** Findings after nodes joined or left, for the final summary. */
   closing?: MembershipSummary;
+  /** The warnings about applications that are still true, for the last lines. */
+  warnings?: readonly Verdict[];
   /** Displays an event. If it belongs in the journal, writes it there before returning. */
   emit(body: RunEventBody): void;
   /** True if the user can be prompted: not in a pipeline, not with --yes. */

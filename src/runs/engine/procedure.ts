@@ -34,6 +34,8 @@ export interface Procedure<P extends Plan = Plan> {
   readonly allNodes?: (engine: Engine<P>, progress: Map<string, NodeProgress>) => Promise<void>;
   /** Takes a node from its current state to done, reporting progress through `mark`. */
   readonly takeTurn: TakeTurn<P>;
+  /** The run notes the applications first, and compares them after each turn. */
+  readonly watchesTurns?: true;
   /** Runs once after all nodes are done: verifies the result and releases the lock. */
   readonly after: (engine: Engine<P>) => Promise<void>;
   /** Removes what a finished or aborted run has left on a node's machine. Default: `clearJobs`. */

@@ -147,6 +147,7 @@ const progressLabels: Readonly<Record<NodeProgress, string>> = {
 const closingParagraphs = (ended: RunEndedEvent, { commands, isPart }: EndedFacts): readonly string[] => [
   ...(ended.afterwards === undefined ? [] : [paragraph(afterwardsText(ended.afterwards, 'now'))]),
   ...(ended.hint === undefined ? [] : [folded(ended.hint)]),
+  ...(ended.applicationWarnings ?? []).map(({ message }) => folded(`Warning: ${message}`)),
   ...(ended.outcome === 'paused' && !isPart ? [nextStepsText(commands)] : []),
   ...(ended.seconds > 0 ? [durationText(ended)] : []),
 ];

@@ -77,6 +77,7 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   'delete-shards': 'deleting the shards',
   move: 'moving the messages',
   manifest: 'writing the backup manifest',
+  'watch-clients': 'watching the clients come back',
   verify: 'comparing with the previous state',
   release: 'releasing the lock',
   guest: 'securing the guest user',

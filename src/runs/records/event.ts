@@ -76,6 +76,8 @@ export type RunEventBody =
       /** The part of `seconds` during which this machine or process was suspended. */
       readonly asleep?: number;
       readonly moved?: MovedMessages;
+      /** What the run last found wrong with the applications, or could not check. */
+      readonly applicationWarnings?: readonly Verdict[];
     };
 
 /** The result of `move-messages`. After a fault, the number can be an estimate. */

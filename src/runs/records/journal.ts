@@ -124,7 +124,7 @@ function withFileError<T>(file: string, work: () => T, hint?: string): T {
 }
 
 /** Writes a file atomically. */
-function writeAtomically(file: string, text: string): void {
+export function writeAtomically(file: string, text: string): void {
   const unfinished = `${file}.${process.pid}`;
   writeFileSync(unfinished, text, { mode: 0o600 });
   const written = openSync(unfinished, 'r');

@@ -117,6 +117,7 @@ export const rolling: Procedure = {
   inOrder: halfWayFirst,
   before: saveInitialDefinitions,
   takeTurn: turnRunner(rollingTurn),
+  watchesTurns: true,
   after: runFinalSteps,
   nodeStatus: rollingStatus,
   planRollback: planRollingRollback,

@@ -6,9 +6,16 @@ import { rollingTurn } from './procedure.js';
 
 /** What the operations that restart nodes one by one have in common. */
 export const rollingSpec = {
-  states: ['export', ...rollingTurn.steps.map(({ state }) => state), 'rebalance', 'verify', 'release'],
+  states: ['export', ...rollingTurn.steps.map(({ state }) => state), 'rebalance', 'verify', 'watch-clients', 'release'],
   overrides: {
-    ...allowing('unavailable-queues', 'unsupported-erlang', 'low-capacity', 'small-disk', 'node-cleanup'),
+    ...allowing(
+      'unavailable-queues',
+      'unsupported-erlang',
+      'low-capacity',
+      'small-disk',
+      'node-cleanup',
+      'refused-clients',
+    ),
     ...nodeOverrides,
   },
   lock: clusterLock,

@@ -5,6 +5,7 @@ import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { hasTurns, type TakeTurn } from '../engine/procedure.js';
 import type { RunResult } from '../records/event.js';
 import type { NodePlan } from '../records/plan.js';
+import { noteApplications, watchApplications } from '../steps/watch-applications.js';
 
 /**
  * Executes a plan from the cluster's current state: initial steps, each node's turn, final steps. The lock must already
@@ -24,7 +25,8 @@ export async function execute(engine: Engine, resumed: boolean): Promise<RunResu
   const { error: _, ...fields } = ended;
   const { seconds, waited, asleep } = engine.stopwatch;
   const nodes = Object.fromEntries(progress);
-  emit({ event: 'ended', ...fields, nodes, seconds, waited, ...(asleep > 0 && { asleep }) });
+  const warnings = engine.warnings?.length ? { applicationWarnings: engine.warnings } : {};
+  emit({ event: 'ended', ...fields, ...warnings, nodes, seconds, waited, ...(asleep > 0 && { asleep }) });
   return { ...ended, waited };
 }
 
@@ -37,16 +39,19 @@ async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>,
       await runClusterState(engine, 'release', () => engine.lock.release());
       return { outcome: 'done', ...(words ?? spec.texts.done(plan)) };
     }
-    const { inOrder, before, allNodes, takeTurn, after } = procedure;
+    const { inOrder, before, allNodes, takeTurn, after, watchesTurns } = procedure;
     const nodes = resumed && inOrder !== undefined ? await inOrder(engine, progress) : plan.nodes;
     // Handle out-of-service nodes first: they must not wait for the preparation of the others.
     const outOfService =
       resumed && inOrder !== undefined ? nodes.filter(({ name }) => progress.get(name) === 'half-way') : [];
     await runTurns(engine, takeTurn, outOfService, progress);
+    // A resumed run repeats the comparison that may have paused it, and a hop follows other steps.
+    const followsStep = plan.options.partOf !== undefined || (resumed && [...progress.values()].includes('done'));
+    if (watchesTurns) await (followsStep ? watchApplications : noteApplications)(engine);
     await before(engine);
     await allNodes?.(engine, progress);
     const others = nodes.filter((node) => !outOfService.includes(node));
-    await runTurns(engine, takeTurn, others, progress);
+    await runTurns(engine, takeTurn, others, progress, watchesTurns);
     await after(engine);
     const { closing } = engine;
     return {
@@ -63,6 +68,7 @@ async function runTurns(
   takeTurn: TakeTurn,
   nodes: readonly NodePlan[],
   progress: Map<string, NodeProgress>,
+  watches = false,
 ): Promise<void> {
   const { emit } = engine;
   const doneBefore = [...progress.values()].filter((value) => value === 'done').length;
@@ -74,6 +80,7 @@ async function runTurns(
     const member = memberNamed(engine, node.name);
     if (member === undefined) throw new Paused('gate', `${node.name} is no longer a member`, { node: node.name });
     await takeTurn(engine, member, node, (now) => progress.set(node.name, now));
+    if (watches) await watchApplications(engine);
     await pauseAfterCanary(engine, progress, doneBefore);
   }
 }

@@ -17,11 +17,13 @@ import { isUnreachable } from '../nodes/unreachable.js';
 import type { NodePlan } from '../records/plan.js';
 import { dropDataCopy, findDataCopy, wantsDataCopy } from './data-copy.js';
 import { verify } from './verify.js';
+import { watchApplications } from './watch-applications.js';
 
 /** Runs the final steps after all nodes are done: rebalancing, comparison with the baseline, release. */
 export async function runFinalSteps(engine: Engine): Promise<void> {
   await runClusterState(engine, 'rebalance', (timeout) => rebalance(engine, timeout));
   await runClusterState(engine, 'verify', (timeout) => verify(engine, timeout));
+  await watchApplications(engine);
   await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
 }
 

@@ -1,11 +1,13 @@
 import { commandToType } from '../../advice.js';
+import { asUnknown } from '../../checks/as-unknown.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import { notChecked, type Verdict } from '../../checks/preflight/verdict.js';
 import {
   type Baseline,
+  countMessagesOf,
   missingFrom,
   missingQueues,
-  takeBaseline,
+  takeBaselineWithoutCount,
   withoutQueues,
 } from '../../checks/survey/baseline.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
@@ -30,7 +32,7 @@ export async function verify(engine: Engine, timeout: number): Promise<void> {
   let since = clock.now();
   const settled = async () => {
     // Fails if any node does not answer, even one whose turn ended long ago.
-    now = await takeBaseline(engine.cluster, engine.members);
+    now = await takeBaselineWithoutCount(engine.cluster, engine.members);
     if (before === undefined) return true;
     const gone = missingQueues(before, now);
     if (gone.join() !== missing) since = clock.now();
@@ -56,10 +58,21 @@ export async function verify(engine: Engine, timeout: number): Promise<void> {
     engine.emit({ event: 'note', message: notCompared(engine) });
     return;
   }
-  const verdicts = compareBaseline(before, now);
+  const verdicts = compareBaseline(before, { ...now, messages: await countSettled(engine, before, now) });
   for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
   const blockers = verdicts.filter(({ level }) => level === 'blocker').map(({ message }) => message);
   if (blockers.length > 0) throw new Paused('verify', blockers.join('; '), hintFor(engine, missing));
+}
+
+/** Repeats an alarming count: a leader that has just moved does not answer, or is still reading its log. */
+async function countSettled(engine: Engine, before: Baseline, now: Baseline): Promise<number | null> {
+  const { cluster, members, clock, signal, stopwatch } = engine;
+  for (let attempt = 1; ; attempt += 1) {
+    const messages = (await countMessagesOf(now, cluster, members).catch(asUnknown)) ?? null;
+    const isAlarming = before.messages !== null && messageDropWarnings(before, { ...now, messages }).length > 0;
+    if (!isAlarming || attempt === 3) return messages;
+    await stopwatch.waiting(() => clock.sleep(1500, signal));
+  }
 }
 
 /**
@@ -108,7 +121,7 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
   const blocker = (names: readonly string[], what: string): Verdict[] =>
     names.length === 0 ? [] : [{ check, level: 'blocker', message: `${what}: ${joinNames(names)}` }];
   const versions = [...new Set(Object.values(after.versions))];
-  const summary = `${after.queues.length} durable queues (${before.queues.length} before), ${after.connections ?? 'an unknown number of'} connections (${before.connections ?? 'unknown'}), leaders ${leadersText(after)} (${leadersText(before)}), ${versions.join(' and ')}. Messages, a count that may lag behind: ${after.messages ?? 'unknown'} (${before.messages ?? 'unknown'})`;
+  const summary = `${after.queues.length} durable queues (${before.queues.length} before), ${after.connections ?? 'an unknown number of'} connections (${before.connections ?? 'unknown'}), leaders ${leadersText(after)} (${leadersText(before)}), ${versions.join(' and ')}. Messages in these queues: ${after.messages ?? 'unknown'} (${before.messages ?? 'unknown'})`;
   return [
     ...blocker(gone, 'queues that existed before are missing'),
     ...blocker(leaderless, 'queues have lost their leader'),
@@ -123,12 +136,12 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
   ];
 }
 
-/** A steep drop is only a warning: consumers keep taking messages, and statistics lag after a restart. */
+/** A steep drop is only a warning: consumers keep taking messages. */
 function messageDropWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
   if (after.messages === null || before.messages === null)
     return [{ check: 'verify', ...notChecked('the number of messages before or after the run is unknown') }];
   if (after.messages >= before.messages / 2) return [];
-  const message = `the cluster reports ${after.messages} messages, down from ${before.messages}. The count may lag behind after a restart, and consumers take messages. Check again in a minute: ${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })}`;
+  const message = `the durable queues hold ${after.messages} messages, down from ${before.messages}. Consumers may have taken them, and a restart drops transient ones. Check the queues: ${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })}`;
   return [{ check: 'verify', level: 'warning', message }];
 }
 

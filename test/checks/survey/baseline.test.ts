@@ -26,6 +26,16 @@ test('records durable queues that outlive their clients, all leaders and node ve
   });
 });
 
+test('counts the messages of the queues themselves, not those of the statistics', async () => {
+  const queues = [
+    { ...durable, vhost: '/', name: 'orders', node: 'rabbit@mq1', messages: 3000 },
+    { ...durable, vhost: '/', name: 'replies', exclusive: true, node: 'rabbit@mq1', messages: 5 },
+  ];
+  const overview = { queue_totals: { messages: 1000 } };
+  const cluster = { api: api({ queues, overview }, '4.0.5') } as unknown as Cluster;
+  expect(await takeBaseline(cluster, [])).toMatchObject({ messages: 3000 });
+});
+
 const before: Baseline = {
   ...{ queues: ['/\0a', '/shop\0b'], leaderless: [], messages: 7, connections: 3, leaders: { 'rabbit@mq1': 2 } },
   members: ['rabbit@mq1', 'rabbit@mq2'],
@@ -36,8 +46,8 @@ const versions = { 'rabbit@mq1': '4.0.9', 'rabbit@mq2': '4.0.9' };
 test('reports the totals if nothing is missing', () => {
   const after = { ...before, versions, messages: 0, connections: 1, leaders: {}, queues: [...before.queues, '/\0new'] };
   expect(verdictLines(compareBaseline(before, after))).toEqual([
-    'warning: the cluster reports 0 messages, down from 7. The count may lag behind after a restart, and consumers take messages. Check again in a minute: rabbitctl list_queues --all-vhosts name messages',
-    'ok: 3 durable queues (2 before), 1 connections (3), leaders none (rabbit@mq1: 2), 4.0.9. Messages, a count that may lag behind: 0 (7)',
+    'warning: the durable queues hold 0 messages, down from 7. Consumers may have taken them, and a restart drops transient ones. Check the queues: rabbitctl list_queues --all-vhosts name messages',
+    'ok: 3 durable queues (2 before), 1 connections (3), leaders none (rabbit@mq1: 2), 4.0.9. Messages in these queues: 0 (7)',
   ]);
 });
 

@@ -38,6 +38,10 @@ export function answerOf(world: World, node: SimulatedNode, method: string, path
       return ok([]);
     case 'connections':
       return ok(connections(world));
+    case 'config':
+      return ok('[{rabbit,[{auth_backends,[rabbit_auth_backend_internal]}]}]');
+    case 'consumers':
+      return ok(world.consumers.map((name) => ({ queue: { vhost: '/', name } })));
     case 'vhosts':
       return ok([{ name: '/', cluster_state: Object.fromEntries(world.members.map(({ name }) => [name, 'running'])) }]);
     case 'feature-flags':

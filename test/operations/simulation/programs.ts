@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { refusalsScript } from '../../../src/checks/applications/read-refusals.js';
 import { outageLockScript } from '../../../src/runs/lock/outage-lock.js';
 import { asKeeperScript, probeScript } from '../../../src/ssh/broker-scripts.js';
 import { stopScript } from '../../../src/ssh/broker-service.js';
@@ -51,6 +52,13 @@ const done = {};
 const cookieOf = ({ cookie }: SimulatedNode): string => `secret cookie ${cookie}`;
 
 const scripts: readonly (readonly [string, Program])[] = [
+  [
+    refusalsScript,
+    (world, node) => {
+      const lines = world.loggedErrors(node);
+      return lines ? { stdout: [`${world.timeline.now() / 1000} +0000`, ...lines].join('\n') } : { code: 66 };
+    },
+  ],
   ...restartScripts,
   [
     'exec systemd-run',

@@ -160,6 +160,9 @@ export class World {
   readonly parameters = new Map<string, unknown>();
   readonly alarms = new Set<string>();
   clusterName = 'simulated';
+  /** What applications do: the queue of each consumer, and the errors in a node's log, if it has one. */
+  consumers: readonly string[] = [];
+  loggedErrors: (node: SimulatedNode) => readonly string[] | undefined = () => [];
   /** How long the server needs to import definitions. */
   importMs = 0;
   readonly users = new Map([['guest', { password: 'guest', tags: 'administrator' }]]);

@@ -57,6 +57,12 @@ function expectArrived(scene: Scene, context?: string): void {
   expect([versionsIn(scene), [...scene.world.parameters.keys()]], context).toEqual([['4.3.0'], []]);
 }
 
+it('the last lines repeat that clients of converted queues will be refused', async () => {
+  const scene = openMirrored();
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expect(endedOf(scene)).toContain('without a type will get error 406');
+});
+
 describe('the plan', () => {
   it('shows every step, and changes nothing', async () => {
     const scene = openMirrored();

@@ -1,0 +1,37 @@
+import type { ManagementApi } from '../../api/management-api.js';
+import { listNodes } from '../../api/nodes.js';
+import type { Node } from '../../cluster/cluster.js';
+import { CheckFailed } from '../../errors.js';
+import { script } from '../../ssh/script.js';
+import { runAsOwner } from '../../ssh/sudo.js';
+import { parseRefusal, type Refusal } from './refusal.js';
+
+/**
+ * Reads the refusals of the last hour from a node's log. `now` is this machine's time in ms, and the times of the
+ * result follow that clock. Throws CheckFailed if there is no readable log, and the errors of `runAsOwner`.
+ */
+export async function readRefusals(
+  { host, name }: Pick<Node, 'host' | 'name'>,
+  logFiles: readonly string[],
+  now: number,
+): Promise<readonly Refusal[]> {
+  const argv = ['sh', '-c', refusalsScript, 'rabbitctl', name, ...logFiles];
+  const { code, stdout, stderr } = await runAsOwner(host, argv, { deadline: 30_000 });
+  const [clock = '', ...lines] = stdout.trim().split('\n');
+  const [seconds = '', zone = ''] = clock.split(' ');
+  const ahead = Number.parseFloat(seconds) * 1000 - now;
+  if (code !== 0 || Number.isNaN(ahead))
+    throw new CheckFailed(`${name} has no log file or journal that rabbitctl can read`, { hint: stderr.trim() });
+  return lines
+    .flatMap((line) => parseRefusal(line, zone) ?? [])
+    .map((refusal) => ({ ...refusal, times: refusal.times.map((time) => time - ahead) }))
+    .filter(({ times }) => times.some((time) => time > now - 3_600_000));
+}
+
+export const refusalsScript = script('checks/applications/scripts/logged-refusals.sh');
+
+/** Returns the logs that each node reports. A node without statistics reports none. Throws API errors. */
+export async function listLogFiles(api: ManagementApi): Promise<ReadonlyMap<string, readonly string[]>> {
+  const nodes = await listNodes(api, ['name', 'log_files']);
+  return new Map(nodes.map(({ name = '', log_files: files = [] }) => [name, files]));
+}

@@ -1,0 +1,29 @@
+import { commandToType, settingCommands } from '../../advice.js';
+import { relaxedCheckSetting } from '../../cluster/definitions/quorum/redeclaration.js';
+import type { Refusal } from './refusal.js';
+
+/** Returns the known remedies for the first refusals. */
+export const refusalAdvice = (refusals: readonly Refusal[]): readonly string[] => [
+  ...new Set(refusals.slice(0, 5).flatMap(remediesFor)),
+];
+
+function remediesFor({ cause, user, vhost = '/' }: Refusal): readonly string[] {
+  if (/arg 'x-queue-type'.*current is.*'quorum'/.test(cause))
+    return [
+      `If the clients declare no type, and all durable queues of ${vhost} are quorum queues: ${setDefaultQueueType(vhost, 'quorum')}`,
+      putSetting(relaxedCheckSetting, 'true', 'Otherwise'),
+    ];
+  if (cause.includes('does not support global qos'))
+    return [putSetting('deprecated_features.permit.global_qos', 'false', 'To give each consumer its own prefetch')];
+  const feature = /Feature `(\w+)` is deprecated/.exec(cause)?.[1];
+  if (feature !== undefined) return [putSetting(`deprecated_features.permit.${feature}`, 'true', 'To permit it')];
+  if (user !== undefined && /access to .* refused for user '[^:]*$/.test(cause))
+    return [`Check the permissions: ${commandToType('list_user_permissions', [user])}`];
+  return [];
+}
+
+export const setDefaultQueueType = (vhost: string, type: string): string =>
+  commandToType('update_vhost_metadata', [vhost], { 'default-queue-type': type });
+
+const putSetting = (key: string, value: string, purpose: string): string =>
+  `${purpose}, change this setting when no run is open:\n${settingCommands(key, value)}`;

@@ -1,0 +1,45 @@
+import { commandToType } from '../../advice.js';
+import { joinNames, queueName } from '../finding.js';
+import { notChecked, type RunFinding } from '../preflight/verdict.js';
+import { setDefaultQueueType } from './refusal-advice.js';
+import type { Usage } from './usage.js';
+
+/** Warns about consumers that have not come back, and about default queue types that have changed. */
+export const usageWarnings = (before: Usage, now: Usage): readonly RunFinding[] => [
+  ...consumerWarnings(before, now),
+  ...queueTypeWarnings(before, now),
+];
+
+function consumerWarnings(before: Usage, now: Usage): readonly RunFinding[] {
+  if (before.consumers === undefined || now.consumers === undefined)
+    return [notChecked('the consumers, because the cluster did not list them')];
+  const missing = missingConsumers(before, now);
+  if (missing.length === 0) return [];
+  const list = commandToType('list_queues', ['name', 'consumers'], { 'all-vhosts': true });
+  const message = `consumers have not come back to ${joinNames(missing)}\nCheck their applications. To count them again: ${list}`;
+  return [{ level: 'warning', message }];
+}
+
+/** Names the queues that are known to have fewer consumers than before: `orders in shop (0 of 2)`. */
+export function missingConsumers(before: Usage, { consumers }: Usage): readonly string[] {
+  if (consumers === undefined) return [];
+  return Object.entries(before.consumers ?? {}).flatMap(([identity, expected]) => {
+    const [vhost, name] = identity.split('\0');
+    const found = consumers[identity] ?? 0;
+    return found < expected ? [`${queueName(vhost, name)} (${found} of ${expected})`] : [];
+  });
+}
+
+function queueTypeWarnings({ defaultQueueTypes: before }: Usage, { defaultQueueTypes: now }: Usage): RunFinding[] {
+  if (before === undefined || now === undefined)
+    return [notChecked('the default queue types, because the cluster did not list its virtual hosts')];
+  const changed = Object.entries(before).filter(([vhost, type]) => Object.hasOwn(now, vhost) && now[vhost] !== type);
+  if (changed.length === 0) return [];
+  const names = changed.map(([vhost, type]) => `${vhost} (from ${type} to ${now[vhost]})`);
+  const lines = [
+    `the default queue type has changed in ${joinNames(names)}, so clients that declare an existing queue without a type may get error 406`,
+    ...changed.slice(0, 5).map(([vhost, type]) => `To set it back: ${setDefaultQueueType(vhost, type)}`),
+    'If the nodes load definitions at boot, set metadata.default_queue_type there too, or the next restart changes it again.',
+  ];
+  return [{ level: 'warning', message: lines.join('\n') }];
+}

@@ -1,0 +1,66 @@
+import { consumerItems } from '../../api/connections.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { getFullOverview } from '../../api/overview.js';
+import { listQueues } from '../../api/queues.js';
+import { listVhosts } from '../../api/vhosts.js';
+import { asUnknown } from '../as-unknown.js';
+
+/** How applications use a cluster. A part is undefined if the cluster does not report it. */
+export interface Usage {
+  /** The number of consumers by `VHOST\0QUEUE`. */
+  readonly consumers: Readonly<Record<string, number>> | undefined;
+  readonly connections: number | undefined;
+  /** By virtual host; `classic` where none is set. */
+  readonly defaultQueueTypes: Readonly<Record<string, string>> | undefined;
+}
+
+/** Reads the usage in three requests. */
+export async function readUsage(api: ManagementApi): Promise<Usage> {
+  const [consumers, overview, types] = await Promise.all([
+    countConsumers(api).catch(asUnknown),
+    getFullOverview(api).catch(asUnknown),
+    readDefaultQueueTypes(api).catch(asUnknown),
+  ]);
+  return {
+    consumers,
+    connections: overview?.object_totals?.connections,
+    defaultQueueTypes: types && Object.fromEntries([...types].map(([vhost, type = 'classic']) => [vhost, type])),
+  };
+}
+
+/** Like `readUsage`, without the consumers of temporary queues, which often return under another name. */
+export async function readLastingUsage(api: ManagementApi): Promise<Usage> {
+  const usage = await readUsage(api);
+  const counts = Object.entries(usage.consumers ?? {});
+  if (counts.length === 0) return usage;
+  const queues = await listQueues(api, undefined, ['auto_delete', 'exclusive']).catch(asUnknown);
+  const lasting = new Set(
+    queues
+      ?.filter((queue) => !queue.auto_delete && !queue.exclusive && !queue.name?.startsWith('amq.'))
+      .map(({ vhost, name }) => `${vhost}\0${name}`),
+  );
+  return { ...usage, consumers: queues && Object.fromEntries(counts.filter(([queue]) => lasting.has(queue))) };
+}
+
+async function countConsumers(api: ManagementApi): Promise<Readonly<Record<string, number>>> {
+  const counts: Record<string, number> = {};
+  for await (const consumers of consumerItems(api, undefined, ['queue'])) {
+    for (const { queue } of consumers) {
+      const identity = `${queue?.vhost}\0${queue?.name}`;
+      counts[identity] = (counts[identity] ?? 0) + 1;
+    }
+  }
+  return counts;
+}
+
+/** Returns each virtual host's default queue type, if it has one. Throws API errors. */
+export async function readDefaultQueueTypes(api: ManagementApi): Promise<ReadonlyMap<string, string | undefined>> {
+  const vhosts = await listVhosts(api, ['name', 'metadata', 'default_queue_type']);
+  return new Map(
+    vhosts.map(({ name = '', metadata, default_queue_type: listed }) => {
+      // Some versions send the string "undefined" if the virtual host has no default.
+      const type = [metadata?.default_queue_type, listed].find((one) => one && one !== 'undefined');
+      return [name, type === undefined ? undefined : String(type)];
+    }),
+  );
+}

@@ -1,0 +1,47 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import type { Usage } from '../../checks/applications/usage.js';
+import { DataError } from '../../errors.js';
+import { fileError } from '../../file-error.js';
+import { makePrivateDirectory } from '../../make-folder.js';
+import type { Engine } from '../engine/engine.js';
+import { writeAtomically } from '../records/journal.js';
+
+/** What a run has noted about the applications. It is stored beside the journal, and the parts of a way share it. */
+export interface ApplicationNotes {
+  /** The usage before the run, with the changes that the run made on purpose. */
+  readonly expected: Usage;
+  /** The usage at the last comparison. A run waits only once for a client that stays away. */
+  readonly latest: Usage;
+  /** The keys of the refusals that are older than the run, or that the operator has accepted. */
+  readonly known: readonly string[];
+  /** The nodes whose old refusals are in `known`. */
+  readonly readNodes: readonly string[];
+  /** The virtual hosts that a migration has kept clients out of. `until` is in ms, and absent if it stays closed. */
+  readonly lockOuts: readonly { readonly vhost: string; readonly until?: number }[];
+}
+
+/** Returns undefined if this machine has no notes of the run. Throws FileError, or DataError for a damaged file. */
+export function loadNotes(engine: Engine): ApplicationNotes | undefined {
+  const file = fileOf(engine);
+  try {
+    return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as ApplicationNotes) : undefined;
+  } catch (cause) {
+    if (!(cause instanceof SyntaxError)) throw fileError(cause, file, 'read');
+    throw new DataError(`${file} is damaged: it is not valid JSON`, { hint: 'Delete it, then resume.', cause });
+  }
+}
+
+/** Throws FileError. */
+export function saveNotes(engine: Engine, notes: ApplicationNotes): void {
+  const file = fileOf(engine);
+  try {
+    makePrivateDirectory(dirname(file));
+    writeAtomically(file, JSON.stringify(notes));
+  } catch (cause) {
+    throw fileError(cause, file, 'write');
+  }
+}
+
+const fileOf = ({ file, plan, run }: Engine): string =>
+  file(join('..', basename(plan.options.partOf?.run ?? run), 'applications.json'));

@@ -1,0 +1,157 @@
+import { commandToType } from '../../advice.js';
+import { listLogFiles, readRefusals } from '../../checks/applications/read-refusals.js';
+import {
+  continuesAfter,
+  lastTime,
+  mergeRefusals,
+  type Refusal,
+  refusalsText,
+} from '../../checks/applications/refusal.js';
+import { refusalAdvice } from '../../checks/applications/refusal-advice.js';
+import { readLastingUsage, readUsage, type Usage } from '../../checks/applications/usage.js';
+import { missingConsumers, usageWarnings } from '../../checks/applications/usage-changes.js';
+import { asUnknown } from '../../checks/as-unknown.js';
+import { joinNames } from '../../checks/finding.js';
+import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
+import { commandOf } from '../../cluster/runs/run-kind.js';
+import { CliError, Interrupted } from '../../errors.js';
+import { type Engine, Paused, runClusterState } from '../engine/engine.js';
+import { type ApplicationNotes, loadNotes, saveNotes } from './application-notes.js';
+import { isInClosedVhost, isRepeated, overAt, withoutLockOuts } from './new-refusals.js';
+
+/** Notes consumers, default queue types and the refusals that clients already get, unless the run has done so. */
+export async function noteApplications(engine: Engine): Promise<ApplicationNotes> {
+  const stored = loadNotes(engine);
+  if (stored !== undefined) return stored;
+  const [usage, logs] = await Promise.all([readLastingUsage(engine.cluster.api), readLogs(engine, new Map())]);
+  const notes = withOldRefusals({ expected: usage, latest: usage, known: [], readNodes: [], lockOuts: [] }, logs);
+  saveNotes(engine, notes);
+  return notes;
+}
+
+/**
+ * Compares the applications with the notes, and leaves the warnings in `engine.warnings`. Waits only while clients are
+ * missing or a new refusal may recur. Throws Paused if one is repeated and the operator has not accepted it.
+ */
+export async function watchApplications(engine: Engine): Promise<void> {
+  const { clock, signal, stopwatch } = engine;
+  const stepEnded = clock.now();
+  const unread = new Map<string, string>();
+  let seen = await observe(engine, await noteApplications(engine), stepEnded, unread);
+  const wait = async (timeout: number) => {
+    while (seen.awaited !== undefined && clock.now() < stepEnded + timeout * 1000) {
+      engine.emit({ event: 'waiting', state: 'watch-clients', reason: seen.awaited });
+      await clock.sleep(2500, signal);
+      seen = await observe(engine, seen.notes, stepEnded, unread);
+    }
+  };
+  if (seen.awaited !== undefined)
+    await runClusterState(engine, 'watch-clients', (timeout) => stopwatch.waiting(() => wait(timeout)), false);
+  const { notes, usage, repeated, current } = seen;
+  const pauses = repeated.length > 0 && !engine.plan.options.overrides.includes('refused-clients');
+  const accepted = pauses ? [] : repeated;
+  saveNotes(engine, { ...notes, latest: usage, known: [...notes.known, ...accepted.map(({ key }) => key)] });
+  if (accepted.length > 0) {
+    const message = `accepted that clients are refused:\n${refusalsText(accepted)}`;
+    engine.emit({ event: 'override', override: 'refused-clients', message });
+  }
+  report(engine, [
+    ...refusalWarnings(pauses ? [] : current),
+    ...usageWarnings(notes.expected, usage),
+    ...unreadWarnings(unread),
+  ]);
+  if (pauses) throw refusedClients(engine, repeated);
+}
+
+/** Time in ms for clients to reconnect, and for the statistics to list them. */
+const reconnectMs = 15_000;
+
+async function observe(engine: Engine, before: ApplicationNotes, stepEnded: number, unread: Map<string, string>) {
+  const { cluster, clock, stopwatch } = engine;
+  const usage = await readUsage(cluster.api);
+  const logs = await readLogs(engine, unread);
+  const notes = withOldRefusals(before, logs);
+  const now = clock.now();
+  const known = new Set(notes.known);
+  const isNew = ({ key }: Refusal) => !known.has(key);
+  const logged = mergeRefusals([...logs.values()].flat()).filter(({ vhost }) => !isInClosedVhost(vhost, notes));
+  const refusals = logged.map((refusal) => withoutLockOuts(refusal, notes));
+  const resumed = now - stopwatch.seconds * 1000;
+  const repeated = refusals.filter((one) => isNew(one) && isRepeated(one, resumed, stepEnded));
+  // A client that was locked out is about to try again, so it is worth the wait too.
+  const suspect = logged.find((one) => isNew(one) && overAt(one) > now);
+  const absent = now < stepEnded + reconnectMs ? absentClients(notes, usage, logs) : undefined;
+  const awaited = suspect === undefined ? absent : `whether this recurs: ${refusalsText([suspect])}`;
+  // A client may exit at its first refusal. An old or accepted refusal matters only while it continues.
+  const current = refusals.filter(
+    (one) => lastTime(one) > resumed && ((isNew(one) && !one.mayPass) || (continuesAfter(one, 0) && overAt(one) > now)),
+  );
+  return { notes, usage, repeated, current, awaited: repeated.length > 0 ? undefined : awaited };
+}
+
+function absentClients({ expected, latest }: ApplicationNotes, now: Usage, logs: Logs): string | undefined {
+  const reported = new Set(missingConsumers(expected, latest));
+  const missing = missingConsumers(expected, now).filter((queue) => !reported.has(queue));
+  if (missing.length > 0) return `consumers have not come back to ${joinNames(missing)}`;
+  const connections = Math.min(expected.connections ?? 0, latest.connections ?? 0);
+  // Only a log can show what became of the other clients.
+  if (logs.size === 0 || now.connections === undefined || now.connections >= connections) return undefined;
+  return `${now.connections} of ${connections} connections are back`;
+}
+
+type Logs = ReadonlyMap<string, readonly Refusal[]>;
+
+/** Reads the refusals by node. Skips the nodes in `unread`, and adds those that fail, with the reason. */
+async function readLogs({ cluster, members, clock }: Engine, unread: Map<string, string>): Promise<Logs> {
+  const files = await listLogFiles(cluster.api).catch(asUnknown);
+  const logs = new Map<string, readonly Refusal[]>();
+  await Promise.all(
+    members.map(async ({ name, node }) => {
+      try {
+        if (!unread.has(name)) logs.set(name, await readRefusals(node, files?.get(name) ?? [], clock.now()));
+      } catch (error) {
+        if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+        unread.set(name, error.message);
+      }
+    }),
+  );
+  return logs;
+}
+
+/** What a log has when the run first reads it counts as old. */
+function withOldRefusals(notes: ApplicationNotes, logs: Logs): ApplicationNotes {
+  const nodes = [...logs.keys()].filter((node) => !notes.readNodes.includes(node));
+  const keys = nodes.flatMap((node) => logs.get(node) ?? []).map(({ key }) => key);
+  return { ...notes, known: [...new Set([...notes.known, ...keys])], readNodes: [...notes.readNodes, ...nodes] };
+}
+
+function refusalWarnings(refusals: readonly Refusal[]): readonly RunFinding[] {
+  if (refusals.length === 0) return [];
+  const lines = ['clients were refused during the run:', refusalsText(refusals), ...refusalAdvice(refusals)];
+  return [{ level: 'warning', message: lines.join('\n') }];
+}
+
+function unreadWarnings(unread: ReadonlyMap<string, string>): readonly RunFinding[] {
+  const nodes = [...unread.keys()].toSorted();
+  if (nodes[0] === undefined) return [];
+  return [notChecked(`whether clients are refused on ${joinNames(nodes)}: ${unread.get(nodes[0])}`)];
+}
+
+/** Shows a warning when it first appears. The last lines of the run repeat those that remain. */
+function report(engine: Engine, findings: readonly RunFinding[]): void {
+  const shown = new Set(engine.warnings?.map(({ message }) => message));
+  engine.warnings = findings.map((finding) => ({ check: 'applications', ...finding }));
+  for (const warning of engine.warnings) if (!shown.has(warning.message)) engine.emit({ event: 'verdict', ...warning });
+}
+
+function refusedClients({ plan: { options } }: Engine, refusals: readonly Refusal[]): Paused {
+  const command = commandOf[options.partOf === undefined ? options.kind : 'upgrade-via'];
+  const accept =
+    command === 'migrate-queues'
+      ? commandToType('migrate-queues resume', [], { 'allow-refused-clients': true })
+      : commandToType(command, ['resume'], { 'allow-refused-clients': true });
+  const hint = ['Remove the cause, then resume.', ...refusalAdvice(refusals), `To accept the refusals: ${accept}`];
+  return new Paused('watch-clients', `clients are refused that were not refused before:\n${refusalsText(refusals)}`, {
+    hint: hint.join('\n'),
+  });
+}

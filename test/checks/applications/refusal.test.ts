@@ -1,0 +1,100 @@
+import { execFileSync } from 'node:child_process';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { mergeRefusals, parseRefusal } from '../../../src/checks/applications/refusal.js';
+import { judgeRefusals } from '../../../src/doctor/refused-clients.js';
+import { script } from '../../../src/ssh/script.js';
+import { seeded, textOf } from '../../properties.js';
+import { channelError, exception, nodeDown, stamp, wrongType } from './log-lines.js';
+
+const noon = Date.UTC(2026, 10, 25, 12);
+const entry = (head: string, detail: string, at = noon) => `${stamp(at)}${head}\n${stamp(at)}${detail}\n`;
+const connection = (facts: string) => `Error on AMQP connection <0.7.0> (10.0.0.9:40112 -> 10.0.0.1:5672, ${facts}):`;
+const running = connection("vhost: 'shop', user: 'app', state: running").replace(/:$/, ', channel 1:');
+
+function refusalsIn(input: string) {
+  const filter = `${script('checks/applications/scripts/select-refusals.sh')}select_refusals`;
+  const lines = execFileSync('sh', ['-c', filter], { input, encoding: 'utf8' }).split('\n');
+  return mergeRefusals(lines.flatMap((line) => parseRefusal(line, '+0100') ?? []));
+}
+
+it.each([
+  ['text', entry(channelError(), wrongType())],
+  ['colours', entry(channelError(), wrongType()).replace(/.+/g, '\x1b[38;5;160m$&\x1b[0m')],
+  ['3.8, in local time', `2026-11-25 13:00:00.000 [error] <0.9.0> ${channelError()}\n${wrongType()}\n`],
+  [
+    'JSON',
+    JSON.stringify({
+      time: '2026-11-25 07:00:00.000000-05:00',
+      msg: `${channelError()}\n${wrongType()}`,
+      pid: '<0.9.0>',
+    }),
+  ],
+])('reads a log with %s', (_, log) => {
+  const cause = wrongType().replace(/.*?: /, '');
+  expect(refusalsIn(log)).toMatchObject([{ user: 'app', vhost: 'shop', code: '406', cause, times: [noon] }]);
+});
+
+it.each([
+  [
+    '540',
+    false,
+    running,
+    ` operation basic.consume caused a connection exception not_implemented: "queue 'q' in vhost 'shop' does not support global qos"`,
+  ],
+  [
+    '541',
+    false,
+    running,
+    ' operation queue.declare caused a connection exception internal_error: "Feature `transient_nonexcl_queues` is deprecated.\\nBy default"',
+  ],
+  ['530', true, connection("user: 'app', state: opening"), "access to vhost 'shop' refused for user 'app'"],
+  ['403', true, connection('state: starting'), "PLAIN login refused: user 'app' - invalid credentials"],
+  ['404', true, channelError(), nodeDown],
+  ['MQTT', true, "MQTT connection failed: access refused for user 'app' to vhost 'shop'", 'another entry'],
+])('recognises %s', (code, mayPass, head, detail) => {
+  expect(refusalsIn(entry(head, detail))).toMatchObject([{ user: 'app', code, mayPass }]);
+});
+
+it.each([
+  [running, ' operation none caused a connection exception connection_forced: "Node was put into maintenance mode"'],
+  [channelError(), exception('basic.ack', 'precondition_failed', 'unknown delivery tag 7')],
+  [channelError(), exception('basic.consume', 'access_refused', "queue 'q' in vhost 'shop' in exclusive use")],
+  [channelError(), exception('queue.declare', 'resource_locked', "cannot obtain exclusive access to locked queue 'q'")],
+  [channelError(), exception('queue.declare', 'not_found', "no queue 'q' in vhost 'shop'")],
+  [channelError(), exception('queue.bind', 'not_found', "no queue 'amq.gen-Xy_1' in vhost 'shop'")],
+  [channelError('ops', '<rabbit@mq1.17.5.0>'), exception('basic.get', 'access_refused', 'refused')],
+])('ignores what reconnects and requests over HTTP cause: %#', (head, detail) => {
+  expect(refusalsIn(entry(head, detail))).toEqual([]);
+});
+
+it('takes another wording or generated name for the same refusal, but not another user or queue', () => {
+  const same = [
+    wrongType('r.0a1b2c3d4e'),
+    wrongType('r.ffeeddccbb', "received none but current is the value 'quorum'"),
+  ];
+  const log = [...same, wrongType('q1'), wrongType('q2')].map((detail) => entry(channelError(), detail)).join('');
+  const found = refusalsIn(log + entry(channelError('other'), wrongType('q1')));
+  expect(found.map(({ times }) => times.length).toSorted()).toEqual([1, 1, 1, 2]);
+});
+
+it('finds a refusal behind a flood of another', () => {
+  const flood = Array.from({ length: 11_000 }, (_, ms) => entry(channelError('loop'), wrongType(), noon + 1 + ms));
+  const found = refusalsIn(entry(channelError(), wrongType()) + flood.join(''));
+  expect(found.map(({ user, times }) => `${user} ${times.length}`)).toEqual(['app 1', 'loop 12']);
+});
+
+it('keeps any user and queue name', () => {
+  const name = textOf(['q', 'ö', '.', '$&', '(', '<', '"', '/', ' x', "'s"], 8, 1);
+  const property = fc.property(name, name, (user, queue) => {
+    const found = parseRefusal(`${stamp(noon)}${channelError(user)} ${wrongType(queue)}`, '');
+    expect(found).toMatchObject({ user, vhost: 'shop', cause: expect.stringContaining(`queue '${queue}'`) });
+  });
+  fc.assert(property, seeded(300));
+});
+
+it('doctor fails while a refusal goes on, then warns, then passes', () => {
+  const found = refusalsIn([-5000, 0].map((ms) => entry(channelError(), wrongType(), noon + ms)).join(''));
+  const levels = [1, 100, 400].map((seconds) => judgeRefusals('rabbit@mq1', found, noon + seconds * 1000).level);
+  expect(levels).toEqual(['failed', 'warning', 'ok']);
+});
