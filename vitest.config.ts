@@ -44,6 +44,8 @@ export default defineConfig({
     // All projects share the workers, so that no worker waits for a project's last file. `LongestFirst` sets the order.
     maxWorkers,
     sequence: { sequencer: LongestFirst },
+    // `npm run coverage`. It sees only code that runs in a test's own process, so not the built program of the host tests.
+    coverage: { include: ['src/**/*.ts'], reporter: ['text-summary', 'html'], reportOnFailure: true },
     projects: [
       {
         extends: true,
