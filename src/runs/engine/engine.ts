@@ -123,8 +123,3 @@ export class Paused extends CliError {
     this.reason = reason;
   }
 }
-
-/** The run has ended; `message` describes the state of the cluster. */
-export class Aborted extends CliError {
-  readonly defaultExitCode = 76;
-}
