@@ -2,7 +2,7 @@ import { consumerItems } from '../../api/connections.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { getFullOverview } from '../../api/overview.js';
 import { listQueues } from '../../api/queues.js';
-import { listVhosts } from '../../api/vhosts.js';
+import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
 import { asUnknown } from '../as-unknown.js';
 
 /** How applications use a cluster. A part is undefined if the cluster does not report it. */
@@ -16,15 +16,16 @@ export interface Usage {
 
 /** Reads the usage in three requests. */
 export async function readUsage(api: ManagementApi): Promise<Usage> {
-  const [consumers, overview, types] = await Promise.all([
+  const [consumers, overview, vhosts] = await Promise.all([
     countConsumers(api).catch(asUnknown),
     getFullOverview(api).catch(asUnknown),
-    readDefaultQueueTypes(api).catch(asUnknown),
+    listVhosts(api, ['name', 'metadata', 'default_queue_type']).catch(asUnknown),
   ]);
   return {
     consumers,
     connections: overview?.object_totals?.connections,
-    defaultQueueTypes: types && Object.fromEntries([...types].map(([vhost, type = 'classic']) => [vhost, type])),
+    defaultQueueTypes:
+      vhosts && Object.fromEntries(vhosts.map((one) => [one.name ?? '', defaultQueueTypeOf(one) ?? 'classic'])),
   };
 }
 
@@ -51,16 +52,4 @@ async function countConsumers(api: ManagementApi): Promise<Readonly<Record<strin
     }
   }
   return counts;
-}
-
-/** Returns each virtual host's default queue type, if it has one. Throws API errors. */
-export async function readDefaultQueueTypes(api: ManagementApi): Promise<ReadonlyMap<string, string | undefined>> {
-  const vhosts = await listVhosts(api, ['name', 'metadata', 'default_queue_type']);
-  return new Map(
-    vhosts.map(({ name = '', metadata, default_queue_type: listed }) => {
-      // Some versions send the string "undefined" if the virtual host has no default.
-      const type = [metadata?.default_queue_type, listed].find((one) => one && one !== 'undefined');
-      return [name, type === undefined ? undefined : String(type)];
-    }),
-  );
 }

@@ -34,7 +34,6 @@ import {
 import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { stopShovels } from './move.js';
 import { refreshOverflow, refuseOverflow, restoreOverflow, restoreOverflowEarly } from './overflow.js';
-import { refusalReminder } from './plan/client-checks.js';
 import { deadLetterRoute, type ExpectedCount, limitOf, type Migration } from './plan/record.js';
 import { messagesText } from './plan/report.js';
 import { reachedQueues, readRoutes } from './plan/routes.js';
@@ -68,7 +67,6 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
     await letIn(run);
   });
   const mirroring = await mirroringHint(run);
-  const refusals = await refusalReminder(run.engine.cluster, [vhost]);
   await run.always('clean-up', () => cleanUp(run));
   const { counted: counts, windowSeconds = 0, missing = 0 } = run.record;
   // Older records have only the counts before the move.
@@ -77,7 +75,6 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
     `Clients were kept out for ${duration(windowSeconds)}; the plan predicted ${duration(predictedSeconds)}.`,
     ...(missing > 0 ? [missingText(missing)] : []),
     ...mirroring,
-    ...refusals,
   ];
   const message = `converted ${counted(queues.length, 'queue')} of ${vhost} with ${messagesText(arrived)} to quorum queues`;
   return { message, hint: hints.join('\n') };

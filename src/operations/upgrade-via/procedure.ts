@@ -62,7 +62,7 @@ async function takeSteps(engine: Engine): Promise<ClosingWords> {
   }
   await watchApplications(engine);
   const migrated = steps.flatMap((step) => (step.state === 'migrate' ? [step.vhost] : []));
-  await remindOfRedeclarations(engine, migrated);
+  await remindOfRedeclarations(engine, migrated, withVersion(engine.cluster));
   return { message: `all steps are done, and ${await versionsText(engine)}` };
 }
 

@@ -60,7 +60,7 @@ withLab('trixie', 'the advice about applications', (lab) => {
       },
     );
     expect(await lastWarnings()).toEqual([
-      expect.stringContaining('of mixed without a type will get error 406'),
+      expect.stringMatching(/^In mixed, .* without a type will get error 406/),
       expect.stringContaining('user app gets error 406'),
       expect.stringContaining('consumers have not come back to orders in mixed'),
     ]);

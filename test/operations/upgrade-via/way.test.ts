@@ -60,7 +60,7 @@ function expectArrived(scene: Scene, context?: string): void {
 it('the last lines repeat that clients of converted queues will be refused', async () => {
   const scene = openMirrored();
   expect(await scene.use('run')).toMatchObject({ code: 0 });
-  expect(endedOf(scene)).toContain('without a type will get error 406');
+  expect(endedOf(scene)).toMatch(/without a type will get error 406.*rolling-restart --put/);
 });
 
 describe('the plan', () => {
