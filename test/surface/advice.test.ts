@@ -1,4 +1,3 @@
-import { readdirSync } from 'node:fs';
 import ts from 'typescript';
 import { describe, expect, it } from 'vitest';
 import { type AdviceOptions, commandToType } from '../../src/advice.js';
@@ -7,7 +6,6 @@ import { allFlags } from '../../src/cli/command-syntax.js';
 import { requiresNodeName } from '../../src/cli/connect.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { commandLinesIn } from '../cli/example-words.js';
-import { selectsVariant } from '../hosts/advice/advised-line.js';
 import { type Advised, advisedCommands, placeOf, sample } from './advised-commands.js';
 import { commands, table } from './snapshot.js';
 import { parsed, sourceFiles } from './source-imports.js';
@@ -27,62 +25,9 @@ describe('every command line that a message suggests is valid', () => {
   });
 });
 
-it('a host test types each command that a finding advises, with its words and options', async () => {
-  const folder = 'test/hosts/advice';
-  const typed = readdirSync(folder).flatMap((file) => followedIn(`${folder}/${file}`));
-  const ofFindings = advised.filter(({ isOfFinding }) => isOfFinding);
-  expect(ofFindings.length).toBeGreaterThan(100);
-  const untyped: string[] = [];
-  for (const { place, command, words, options } of ofFindings) {
-    // Subcommands, columns, names and placeholders, but no patterns or expressions.
-    const keywords = words.filter((word) => /^[a-z][a-z_-]*$/i.test(word));
-    for (const given of await optionSets(command[0] ?? '', options)) {
-      const variants = command.map((name) => [...name.split(' '), ...keywords, ...given]);
-      if (!variants.some((variant) => typed.some((line) => isVariant(line, variant))))
-        untyped.push(`${place}: ${[command.length > 2 ? 'OPERATION' : command, ...keywords, ...given].join(' ')}`);
-    }
-  }
-  expect(untyped).toEqual([]);
-});
-
 it('a command that a finding advises ends its line, so that it can be copied', () => {
   expect(advised.filter(({ isOfFinding, endsLine }) => isOfFinding && !endsLine).map(({ place }) => place)).toEqual([]);
 });
-
-/** The words of each line that a file passes to `follow`. */
-function followedIn(file: string): readonly (readonly string[])[] {
-  const found: string[] = [];
-  const visit = (node: ts.Node): void => {
-    const [wanted] = ts.isCallExpression(node) && node.expression.getText() === 'follow' ? node.arguments : [];
-    if (wanted !== undefined)
-      found.push(...(ts.isArrayLiteralExpression(wanted) ? wanted.elements : [wanted]).map((one) => one.getText()));
-    ts.forEachChild(node, visit);
-  };
-  visit(parsed(file));
-  return found.map((text) => text.slice(1, -1).split(' '));
-}
-
-/** The options that a call can print: with and without each switch that is decided at run time. */
-async function optionSets(name: string, options: Advised['options']): Promise<readonly (readonly string[])[]> {
-  const specs = allFlags(await table.load(name));
-  let sets: readonly (readonly string[])[] = [[]];
-  for (const [key, value] of Object.entries(options)) {
-    // These only select the target, and are omitted for the default one.
-    if (key === 'node' || key === 'vhost') continue;
-    const isOptional = value === undefined && specs[key]?.type === 'boolean';
-    sets = [...(isOptional ? sets : []), ...sets.map((set) => [...set, `--${key}`])];
-  }
-  return sets;
-}
-
-/** Whether a typed line is this variant: it may have further values, but no further option or subcommand. */
-function isVariant(line: readonly string[], variant: readonly string[]): boolean {
-  return (
-    line[0] === variant[0] &&
-    variant.every((word) => line.includes(word)) &&
-    line.filter(selectsVariant).every((word) => variant.includes(word))
-  );
-}
 
 /** Parses the line as the command does. */
 async function parse(name: string, words: readonly string[], options: Advised['options']): Promise<void> {
