@@ -1,11 +1,13 @@
-import { randomBytes } from 'node:crypto';
 import { addAbortSignal, Readable } from 'node:stream';
-import { commandToType } from '../advice.js';
-import { isFound, mapNotFound } from '../api/refusals.js';
-import { bind, declareExchange, deleteExchange, getExchange } from '../api/topology.js';
+import { AccessRefused } from '../api/errors.js';
+import { mapNotFound } from '../api/refusals.js';
+import { getExchange } from '../api/topology.js';
 import { type CurrentUser, getCurrentUser } from '../api/users.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { policyInForce } from '../cluster/definitions/quorum/delivery-limit.js';
+import { entranceOf, openEntrance, refusedRetries, visiblePermissions } from '../cluster/queues/entrance.js';
+import { policyDefinitionOf, readVhostPolicies } from '../cluster/queues/policy.js';
+import { readReadySample } from '../cluster/queues/queue-facts.js';
+import { hasLimit, lengthLimitsOf } from '../cluster/queues/room.js';
 import { CliError, DataError } from '../errors.js';
 import { fileError } from '../file-error.js';
 import { counted } from '../format/prose.js';
@@ -13,11 +15,12 @@ import { decodeChunks } from '../text-input.js';
 import { Confirms } from './confirms.js';
 import { countQueue } from './count-queue.js';
 import { findQueue } from './find-queue.js';
+import { LoadBudget } from './load-budget.js';
 import type { Message } from './message.js';
 import { parseLine } from './message-line.js';
 import { openAmqp } from './open.js';
-import { Room } from './room.js';
 import type { AmqpSession } from './session.js';
+import { WayIn } from './way-in.js';
 import { withProgress } from './with-progress.js';
 
 export interface LoadRequest {
@@ -49,17 +52,20 @@ const maxLineLength = 260 * 2 ** 20;
 
 /** Publishes the lines of a message file, and returns how many the broker confirmed. An error says where to continue. */
 export async function loadMessages(request: LoadRequest, context: LoadContext): Promise<number> {
-  const { vhost, target, amqpUrl: url } = request;
+  const { vhost, amqpUrl: url } = request;
   const { cluster, signal, note } = context;
   const limited = await checkTarget(request, cluster);
   const user = await getCurrentUser(cluster.api);
   const session = await openAmqp(cluster, { vhost, url, signal, name: 'rabbitctl (load-messages)', warn: note });
-  const room = limited && { known: limited.room, count: () => countQueue(session, cluster, vhost, limited.queue) };
-  const publishTo = (exchange: string) => publishLines(request, { session, exchange, room, user, signal });
+  const budget =
+    limited &&
+    new LoadBudget(limited.name, limited.limits, {
+      count: async () => (await countQueue(session, cluster, vhost, limited.queue)).ready,
+      sample: () => readReadySample(cluster.api, vhost, limited.name),
+    });
+  const way = new WayIn(cluster.api, vhost, (queue) => openForLoad(context, vhost, queue));
   try {
-    return await ('queue' in target
-      ? withEntrance(context, vhost, target.queue, publishTo)
-      : publishTo(target.exchange));
+    return await publishLines(request, { session, way, budget, user, signal });
   } finally {
     await session.close();
   }
@@ -69,8 +75,11 @@ export async function loadMessages(request: LoadRequest, context: LoadContext): 
 async function checkTarget({ vhost, target, allowsOverflow }: LoadRequest, cluster: Cluster) {
   if ('queue' in target) {
     const queue = await findQueue(cluster, vhost, target.queue);
-    const room = allowsOverflow ? undefined : Room.of(queue, await policyInForce(cluster, vhost, queue));
-    return room && { queue, room };
+    if (allowsOverflow) return undefined;
+    const [{ rabbitmq }, policies] = await Promise.all([cluster.version(), readVhostPolicies(cluster.api, vhost)]);
+    const limits = lengthLimitsOf(queue, policyDefinitionOf(queue, policies, rabbitmq), rabbitmq);
+    // A load stops by itself at the first refusal.
+    return hasLimit(limits) && limits.overflow === 'drop-head' ? { name: target.queue, queue, limits } : undefined;
   }
   await mapNotFound(
     getExchange(cluster.api, vhost, target.exchange || 'amq.default'),
@@ -79,50 +88,37 @@ async function checkTarget({ vhost, target, allowsOverflow }: LoadRequest, clust
   return undefined;
 }
 
-/**
- * Gives `work` a fanout exchange that leads only to the queue. The default exchange would replace the routing key, and
- * send copies to the queues in a CC header.
- */
-async function withEntrance<T>(
-  { cluster: { api }, note }: LoadContext,
-  vhost: string,
-  queue: string,
-  work: (exchange: string) => Promise<T>,
-): Promise<T> {
-  const name = `rabbitctl-load.${randomBytes(4).toString('hex')}`;
-  await declareExchange(api, vhost, name, {
-    type: 'fanout',
-    durable: true,
-    auto_delete: true,
-    internal: false,
-    arguments: {},
+/** Opens the queue's entrance, and warns of consumers that cannot retry through it. Throws AccessRefused. */
+async function openForLoad({ cluster: { api }, note }: LoadContext, vhost: string, queue: string): Promise<string> {
+  const exchange = await openEntrance(api, vhost, queue).catch((refusal: unknown) => {
+    if (!(refusal instanceof AccessRefused)) throw refusal;
+    // Earlier versions asked for permissions for this prefix.
+    return openEntrance(api, vhost, queue, entranceOf(queue, 'rabbitctl-load.')).catch((error: unknown) => {
+      if (!(error instanceof AccessRefused)) throw error;
+      throw new AccessRefused(refusal.message, {
+        hint: `Keeping the routing keys needs all permissions for exchange ${entranceOf(queue)}, and write for the queue.\nWith the queue's name as --routing-key, messages without a CC header need only write for amq.default.`,
+        username: refusal.username,
+        cause: refusal,
+      });
+    });
   });
-  try {
-    await bind(
-      api,
-      { vhost, source: name, destination: queue, destination_type: 'queue' },
-      { routing_key: '', arguments: {} },
-    );
-    return await work(name);
-  } finally {
-    await isFound(deleteExchange(api, vhost, name)).catch(() =>
-      note(
-        `Warning: a temporary exchange is left. To delete it: ${commandToType('delete_exchange', [name], { vhost })}`,
-      ),
-    );
-  }
+  const permissions = await visiblePermissions(api, vhost);
+  for (const warning of refusedRetries(permissions ?? [], vhost, [queue], () => exchange)) note(`Warning: ${warning}`);
+  if (permissions === undefined)
+    note(`Consumers that retry to the exchange of a delivery need the permission to write to ${exchange}.`);
+  return exchange;
 }
 
 interface Publishing {
   readonly session: AmqpSession;
-  readonly exchange: string;
-  readonly room: { readonly known: Room; count(): Promise<{ readonly ready: number }> } | undefined;
+  readonly way: WayIn;
+  readonly budget: LoadBudget | undefined;
   readonly user: CurrentUser;
   readonly signal: AbortSignal;
 }
 
-async function publishLines(request: LoadRequest, { session, exchange, room, user, signal }: Publishing) {
-  const { source, input, fromLine } = request;
+async function publishLines(request: LoadRequest, { session, way, budget, user, signal }: Publishing) {
+  const { source, input, fromLine, target } = request;
   const confirms = new Confirms(session, signal, request.timeout);
   // A pipe may stay silent for long.
   if (input instanceof Readable) addAbortSignal(confirms.stopped, input);
@@ -133,13 +129,17 @@ async function publishLines(request: LoadRequest, { session, exchange, room, use
     for await (const texts of splitLines(input, source)) {
       for (const text of texts) {
         if (line >= fromLine && /\S/.test(text)) {
-          const message = { ...acceptLine(text, request, user), exchange };
-          if (room !== undefined && !room.known.take(message.body.length)) {
+          const message = acceptLine(text, request, user);
+          const exchange =
+            'queue' in target
+              ? (way.known(target.queue, message) ?? (await way.find(target.queue, message)))
+              : target.exchange;
+          if (budget !== undefined && !budget.take(message.body.length)) {
             await confirms.awaitAll();
-            room.known.recount((await room.count()).ready, message.body.length);
+            await budget.recount(message.body.length, signal);
           }
           if (!confirms.hasRoomFor(text.length)) await confirms.awaitRoomFor(text.length);
-          confirms.publish(message, line, text.length);
+          confirms.publish({ ...message, exchange }, line, text.length);
         }
         line++;
       }

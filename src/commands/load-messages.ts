@@ -19,7 +19,7 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
     lines: [
       httpTo('any node', 'management'),
       'the AMQP port, and permission to write to the target',
-      'with --queue: all permissions for the temporary exchange rabbitctl-load.*',
+      'with --to: all permissions for the exchange QUEUE.rabbitctl',
     ],
   };
   static override guide = 'docs/message-files.md';
@@ -29,29 +29,31 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
   static override args = { file: optional(text('file to read; if omitted or -, stdin')) };
   static override flags = {
     vhost,
-    queue: option('existing queue that gets every message, with its routing key unchanged'),
-    exchange: option('exchange that routes the messages, instead of --queue'),
+    to: option('existing queue that gets every message, with its routing key unchanged'),
+    queue: option('alias of --to'),
+    exchange: option('exchange that routes the messages, instead of --to'),
     'routing-key': option('replaces the routing key of every message'),
     'from-line': parsedOption('skip the lines before this one, to continue after a failure', parsePositiveInteger),
     'allow-inexact': flag('also load lines that have the key "inexact", with the properties that they show'),
-    'allow-overflow': flag('with --queue: go on when the queue is full and drops its oldest messages'),
+    'allow-message-loss': flag('with --to: go on when the queue is full and drops its oldest messages'),
+    'allow-overflow': flag('alias of --allow-message-loss'),
     'amqp-url': amqpUrl,
   };
   static override examples = [
-    'rabbitctl load-messages dead.ndjson -p shop --queue orders',
+    'rabbitctl load-messages dead.ndjson -p shop --to orders',
     'jq -c \'select(.routing_key == "paid")\' dead.ndjson | rabbitctl load-messages -p shop --exchange events',
   ];
 
   override validate(): void {
-    const { queue, exchange, 'routing-key': key = '' } = this.flags;
-    if ((queue === undefined) === (exchange === undefined))
-      throw new UsageError('name the target with either --queue or --exchange');
+    const { to, queue, exchange, 'routing-key': key = '' } = this.flags;
+    if ([to, queue, exchange].filter((target) => target !== undefined).length !== 1)
+      throw new UsageError('name the target with either --to or --exchange');
     if (Buffer.byteLength(key) > 255) throw new UsageError('--routing-key takes at most 255 bytes');
   }
 
   async run(): Promise<Result> {
     const { args, flags, settings, outputFormat, stdin } = this.context;
-    const { vhost, queue, exchange = '' } = flags;
+    const { vhost, queue = flags.to, exchange = '' } = flags;
     const file = args.file === '-' ? undefined : args.file;
     const { loadMessages } = await import('../amqp/load.js');
     const handle = file === undefined ? undefined : await readingFile(file, () => open(file));
@@ -64,7 +66,7 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
         input: handle?.createReadStream() ?? stdin(),
         fromLine: flags['from-line'] ?? 1,
         allowsInexact: flags['allow-inexact'],
-        allowsOverflow: flags['allow-overflow'],
+        allowsOverflow: flags['allow-message-loss'] || flags['allow-overflow'],
         amqpUrl: flags['amqp-url'],
         timeout: timeoutInMs(settings.timeout.value),
         resumeAt: (line) => this.#resumeAt(file, line),
@@ -81,10 +83,12 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
     const { flags } = this;
     const command = commandToType('load-messages', file === undefined ? [] : [file], {
       vhost: flags.vhost,
+      to: flags.to,
       queue: flags.queue,
       exchange: flags.exchange,
       'routing-key': flags['routing-key'],
       'allow-inexact': flags['allow-inexact'],
+      'allow-message-loss': flags['allow-message-loss'],
       'allow-overflow': flags['allow-overflow'],
       'amqp-url': flags['amqp-url'],
       'from-line': String(line),

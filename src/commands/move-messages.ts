@@ -5,31 +5,34 @@ import { amqpUrl } from '../cli/flags/queues.js';
 import { rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
+import { moveCommand } from '../operations/move-messages/entry.js';
 import { parseMoveInput } from '../operations/move-messages/options.js';
 import { moveMessagesSpec } from '../operations/move-messages/spec.js';
 import { checkOptions } from '../runs/options/operation-flags.js';
-import { operation, withArguments } from '../runs/runner/dispatch.js';
 
 export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Moves messages to another queue, or returns dead letters to their queues';
   static override needs: Needs = {
     via: 'cluster',
-    tag: 'administrator',
+    tag: 'policymaker',
     lines: [
-      httpTo('one node', 'administrator'),
+      httpTo('one node', 'policymaker'),
       'with --to: the plugin rabbitmq_shovel; with --to-origin: AMQP to one node',
     ],
   };
   static override risky = true;
   static override guide = 'docs/move-messages.md';
   static override args = {
-    name: naming('queue', words('the source queue; or plan QUEUE; or status, resume, abort, history [RUN]')),
+    name: naming(
+      'queue',
+      words('the source queue; or plan QUEUE; or status, resume, abort or history, each with an optional RUN'),
+    ),
   };
   static override flags = {
     vhost,
     to: option('the target queue, which must exist'),
-    'to-origin': flag('return each dead letter to the queue in which it died; needs AMQP'),
+    'to-origin': flag('return each message to the queue in which it died or failed; needs AMQP'),
     'amqp-url': amqpUrl,
     limit: parsedOption('move at most this many messages from the head of the queue', parsePositiveInteger),
     'state-timeout': { ...rollingFlags['state-timeout'], description: 'seconds without progress: move=600' },
@@ -52,8 +55,7 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
   }
 
   async run(): Promise<Result> {
-    const { action, run, options } = parseMoveInput(this.args.name, this.flags);
     this.cluster.amqpUrl = this.flags['amqp-url'];
-    return operation(moveMessagesSpec, withArguments(this.context, { action, run }), options);
+    return moveCommand(this.context, parseMoveInput(this.args.name, this.flags));
   }
 }

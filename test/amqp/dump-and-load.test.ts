@@ -6,7 +6,6 @@ import { countQueue } from '../../src/amqp/count-queue.js';
 import { DumpFile } from '../../src/amqp/dump-file.js';
 import type { Message } from '../../src/amqp/message.js';
 import { chooseEndpoint, openAmqp, parseAmqpUrl } from '../../src/amqp/open.js';
-import { Room } from '../../src/amqp/room.js';
 import type { AmqpSession, Delivery, PublishOutcome } from '../../src/amqp/session.js';
 import type { ManagementApi } from '../../src/api/management-api.js';
 import dumpMessages from '../../src/commands/dump-messages.js';
@@ -125,15 +124,6 @@ it('load-messages names the first refused line, even if its answer comes after a
     message: `line 3 of ${file}: the broker refused the message`,
     details: { loaded: 2, next_line: 3 },
   });
-});
-
-it('a queue with a byte limit has known room only when it is empty', () => {
-  const room = Room.of({ name: 'q', arguments: { 'x-max-length-bytes': 10 } }, { 'max-length': 5 });
-  expect(() => room?.recount(1, 1)).toThrow('may exceed its max-length-bytes of 10');
-  room?.recount(0, 6);
-  expect([room?.take(5), room?.take(4)]).toEqual([false, true]);
-  // Quorum queues treat this mode as drop-head.
-  expect(Room.of({ type: 'quorum' }, { 'max-length': 5, overflow: 'reject-publish-dlx' })).toBeDefined();
 });
 
 it('AMQP never drops TLS unasked, and its URL takes no password', () => {

@@ -31,7 +31,7 @@ for (const suite of runsTier('all') ? ['3.13', 'trixie', '4.2', 'forky'] : ['tri
     const { bench, declare, fill, run, count, awaitCount, ids } = scene;
     afterEach(async () => {
       const left = await scene.leftovers();
-      if (left.includes('rabbitctl_lock')) await run('abort --yes', 76);
+      if (left.includes('rabbitctl_lock') || left.includes('rabbitctl_paused_moves')) await run('abort --yes', 76);
       expect(left).toEqual([]);
     });
 
@@ -69,6 +69,8 @@ for (const suite of runsTier('all') ? ['3.13', 'trixie', '4.2', 'forky'] : ['tri
       const arrived = await scene.take('c');
       expect(arrived.map(({ content }) => content)).toEqual(range(1500).map(bodyOf));
       expect([await count('a'), await count('b')]).toEqual([0, 0]);
+      await scene.retry(arrived.slice(0, 1));
+      expect(await ids('c')).toEqual([0]);
     });
 
     test('returns dead letters to their latest origins, and leaves the others in order', async () => {
@@ -106,12 +108,22 @@ for (const suite of runsTier('all') ? ['3.13', 'trixie', '4.2', 'forky'] : ['tri
       await run('dead --to-origin --yes --detailed-exit-codes', 2);
       expect(await peekTyped('paid')).toEqual(original);
       await awaitCount('paid', 2);
+      await scene.retry(await scene.take('mail'));
       expect([await ids('paid'), await ids('mail'), await ids('dead')]).toEqual([
         [0, 1],
         [2, 3, 4],
         [100, 101],
       ]);
       expect(await count('copy')).toBe(copies);
+    });
+
+    test('a loaded message can be retried', async () => {
+      await declare('loaded', 'classic');
+      const lines = ['loaded', 'other'].map((key) => `'{"version":1,"routing_key":"${key}","payload":""}'`).join(' ');
+      const loaded = await bench.operator.shell(`printf '%s\\n' ${lines} | "$@" load-messages -p ${vhost} --to loaded`);
+      expect(loaded).toMatchObject({ code: 0, stderr: '' });
+      await scene.retry(await scene.take('loaded'));
+      expect((await scene.take('loaded')).map(({ fields }) => fields.exchange)).toEqual(['', 'loaded.rabbitctl']);
     });
 
     test.runIf(runsTier('all'))('never reads a quorum queue in a way that uses up its delivery limit', async () => {
@@ -127,7 +139,7 @@ for (const suite of runsTier('all') ? ['3.13', 'trixie', '4.2', 'forky'] : ['tri
       }
       for (const _ of range(4)) await run('plan parked --to-origin --limit 1');
       expect(await run('parked --to-origin --yes')).toContain('2100 messages moved');
-      expect((await ids('parked')).toSorted()).toEqual([0, 1]);
+      expect(await ids('parked')).toEqual([0, 1]);
       expect(await ids('home')).toEqual(range(2100, 2));
     });
 

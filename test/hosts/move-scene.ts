@@ -39,6 +39,7 @@ export function moveScene(lab: () => Lab) {
   const ids = async (queue: string) => (await take(queue)).map(({ properties }) => Number(properties.messageId));
   return {
     ...{ bench, reconnect, count, awaitCount, take, ids },
+    disconnect: () => connection.close(),
     newChannel: () => connection.createChannel(),
     declare: (name: string, type: string, args: Table = {}) =>
       channel.assertQueue(name, { arguments: { 'x-queue-type': type, ...args } }),
@@ -46,6 +47,12 @@ export function moveScene(lab: () => Lab) {
     async fill(queue: string, numbers: readonly number[], options: Options.Publish = {}) {
       for (const id of numbers)
         channel.sendToQueue(queue, bodyOf(id), { persistent: true, messageId: String(id), ...options });
+      await channel.waitForConfirms();
+    },
+    /** Publishes each message again to the exchange and routing key of its delivery. */
+    async retry(messages: readonly Message[]) {
+      for (const { fields, content, properties } of messages)
+        channel.publish(fields.exchange, fields.routingKey, content, properties);
       await channel.waitForConfirms();
     },
     async run(line: string, expected = 0) {

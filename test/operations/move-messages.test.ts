@@ -1,7 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Message } from '../../src/amqp/message.js';
 import { Unavailable } from '../../src/errors.js';
-import { originOf } from '../../src/operations/move-messages/dead-letters.js';
 import { moveMessages } from '../../src/operations/move-messages/procedure.js';
 import { killMoveAtEveryRequest } from './move-kills.js';
 import { MoveScene } from './move-scene.js';
@@ -18,6 +16,12 @@ describe('the plan', () => {
   const bytes = (overflow: string) => ({ arguments: { 'x-max-length-bytes': 5000, 'x-overflow': overflow } });
   it.each<[string, object, object, string]>([
     ['an auto-delete source', { auto_delete: true }, {}, 'would delete it with its messages'],
+    [
+      'a single active consumer',
+      { arguments: { 'x-single-active-consumer': true }, consumers: 1 },
+      {},
+      'Stop its consumers',
+    ],
     ['a stream', { type: 'stream' }, {}, 'has the type stream'],
     ['an exclusive target', {}, { exclusive: true }, 'is exclusive'],
     ['a transient target', {}, { durable: false }, 'is not durable'],
@@ -69,6 +73,16 @@ describe('the plan', () => {
 describe('a run', () => {
   it('moves exactly its limit, whichever request it is killed at', killMoveAtEveryRequest);
 
+  it('asks for its two queues by name', async () => {
+    const { scene, run } = await planned();
+    const requests: string[] = [];
+    scene.beforeRequest = (request) => requests.push(request);
+    await run();
+    expect(new Set(requests.filter((one) => one.includes('queues/')))).toEqual(
+      new Set(['GET queues/shop/dead', 'GET queues/shop/orders']),
+    );
+  });
+
   it('does not count a batch that a full target refused', async () => {
     const { scene, run } = await planned(({ orders }) => (orders.arguments = { 'x-max-length': 3000 }));
     scene.shovel = () => {
@@ -119,7 +133,7 @@ describe('a run', () => {
   it('does not believe the 0 of a quorum queue whose node has just started', async () => {
     const { scene, run } = await planned(({ dead }) => (dead.type = 'quorum'), 2500);
     scene.beforeRequest = (request) => {
-      if (request !== 'GET queues/shop' || scene.batches.length !== 1) return;
+      if (!request.startsWith('GET queues/shop') || scene.batches.length !== 1) return;
       if (scene.now < 3000) throw new Unavailable('no node answers');
       scene.dead.messages = scene.now < 8000 ? 0 : 1500;
     };
@@ -130,7 +144,7 @@ describe('a run', () => {
     const { scene, run } = await planned();
     scene.shovel = () => false;
     await expect(run()).rejects.toThrow('a batch has not left queue dead in 60 s');
-    expect(scene.temporary).toEqual(['exchanges/shop/rabbitctl-move.r1']);
+    expect(scene.temporary).toEqual([]);
   });
 
   it('ends when another consumer has emptied the source, and calls the count an estimate', async () => {
@@ -150,29 +164,5 @@ describe('a run', () => {
     const { message } = await (await moveMessages.planAbort(scene.engine(plan))).go();
     expect(message).toBe('0 of 2500 messages moved from dead to orders, and up to 1000 more in the last batch');
     expect(scene.temporary).toEqual([]);
-  });
-});
-
-describe('the origin of a dead letter', () => {
-  const death = { queue: 'orders', reason: 'rejected', 'routing-keys': ['paid', 'copy'] };
-  const find = (deaths: unknown, changes: object = {}, tags: string[] = []) => {
-    const { user_id, ...rest } = changes as { user_id?: string };
-    const message = { routingKey: 'dead', properties: { user_id, headers: { 'x-death': deaths } }, ...rest };
-    return originOf(message as unknown as Message, 'dead', { name: 'ops', tags });
-  };
-
-  it('is the latest death, with the routing key that the message had there', () => {
-    expect(find([death, { queue: 'delay' }])).toEqual({ queue: 'orders', reason: 'rejected', routingKey: 'paid' });
-    expect(find([{ queue: 'orders' }])).toEqual({ queue: 'orders', reason: 'unknown', routingKey: 'dead' });
-    expect(find([death], { user_id: 'app' }, ['impersonator'])).toMatchObject({ queue: 'orders' });
-  });
-
-  it.each<[unknown, object, string]>([
-    ...[undefined, 'text', [], [null], [{ queue: 7 }]].map((x): [unknown, object, string] => [x, {}, 'no x-death']),
-    [[{ queue: 'dead' }], {}, 'this queue'],
-    [[death], { user_id: 'app' }, 'impersonator'],
-    [[death], { inexact: { reasons: [] } }, 'would change a property'],
-  ])('is refused for %j with %j', (deaths, changes, cause) => {
-    expect(find(deaths, changes)).toContain(cause);
   });
 });

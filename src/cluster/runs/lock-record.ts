@@ -33,6 +33,8 @@ export const lockParameter = 'rabbitctl_lock';
 export const planParameter = 'rabbitctl_plan';
 /** The progress of `move-messages`. It is deleted with the lock: a run without it would begin again. */
 export const moveParameter = 'rabbitctl_move';
+/** The moves that have paused and given the lock back. */
+export const pausedMovesParameter = 'rabbitctl_paused_moves';
 
 /** The names of the global parameters that hold a lock and its plan. */
 export interface LockParameters {
@@ -51,6 +53,7 @@ export const runParameters: ReadonlySet<string> = new Set([
   lockParameter,
   planParameter,
   moveParameter,
+  pausedMovesParameter,
   ...Object.values(parentParameters),
 ]);
 

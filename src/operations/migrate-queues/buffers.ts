@@ -10,13 +10,14 @@ import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { deliveryLimitOf } from '../../cluster/definitions/quorum/delivery-limit.js';
 import { reassignPolicies } from '../../cluster/definitions/quorum/policies.js';
 import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
+import { deadLetterRoute } from '../../cluster/queues/policy.js';
 import { CheckFailed } from '../../errors.js';
 import { setConnectionLimit } from './access.js';
 import { awaitQuorumCounts, noRoomError, readPolicies, withoutRoom } from './counts.js';
 import { policyKinds, putTemporaryPolicy, removeTemporaryPolicies } from './holding.js';
 import { type MigrationRun, messagesIn } from './migration-run.js';
 import { type Move, moveMessages, type Route, removeEntrances, stopShovels } from './move.js';
-import { deadLetterRoute, temporaryName } from './plan/record.js';
+import { temporaryName } from './plan/record.js';
 import type { Backlog } from './plan/speed.js';
 
 export const bufferOf = (queue: string): string => temporaryName(queue, 'holding');

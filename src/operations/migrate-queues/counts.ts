@@ -1,16 +1,17 @@
 // Compares the counts before and after a move, and checks that a queue has room for the messages.
 
 import { commandToType } from '../../advice.js';
-import { listPolicies } from '../../api/policies.js';
 import type { Queue } from '../../api/queues.js';
 import { joinNames } from '../../checks/finding.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
-import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
+import type { Settings } from '../../cluster/definitions/quorum/settings.js';
+import { policyDefinitionOf, readVhostPolicies } from '../../cluster/queues/policy.js';
+import { lengthLimitsOf, refusesExcess } from '../../cluster/queues/room.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { type MigrationRun, messagesIn, quorumCountSeconds, sum } from './migration-run.js';
-import { type ExpectedCount, isTemporary, limitOf } from './plan/record.js';
-import { policyDefinitionOf } from './plan/window-checks.js';
+import { acceptsLoss } from './options.js';
+import { type ExpectedCount, isTemporary } from './plan/record.js';
 
 export interface Difference {
   /** A message TTL can have expired messages between the two counts. */
@@ -100,12 +101,11 @@ export function checkRoom(run: MigrationRun, name: string, needed: number, limit
   );
 }
 
-export const allowsLoss = ({ engine }: MigrationRun): boolean =>
-  engine.plan.options.overrides.includes('missing-messages');
+export const allowsLoss = ({ engine }: MigrationRun): boolean => acceptsLoss(engine.plan.options.overrides);
 
 function refuseUnlessAllowed(run: MigrationRun, message: string, explanation: string): void {
   if (allowsLoss(run)) return;
-  const resume = commandToType('migrate-queues resume', [], { 'allow-missing-messages': true });
+  const resume = commandToType('migrate-queues resume', [], { 'allow-message-loss': true });
   throw new CheckFailed(message, {
     hint: `${explanation}\nTo accept this, and let full queues drop their excess: ${resume}`,
   });
@@ -113,10 +113,7 @@ function refuseUnlessAllowed(run: MigrationRun, message: string, explanation: st
 
 /** Returns a function that gives the keys of a queue's policy and operator policy, ignoring the temporary ones. */
 export async function readPolicies({ api, version }: MigrationRun, vhost: string): Promise<(queue: Queue) => Settings> {
-  const [all, operatorPolicies] = await Promise.all([
-    listPolicies(api, vhost),
-    listPolicies(api, vhost, 'operator-policies'),
-  ]);
+  const { policies: all, operatorPolicies } = await readVhostPolicies(api, vhost);
   const policies = all.filter((policy) => !isTemporary(policy));
   return (queue) => policyDefinitionOf(queue, { policies, operatorPolicies }, version);
 }
@@ -141,13 +138,8 @@ export async function withoutRoom(
   const limited = names.flatMap((name) => {
     const queue = found.get(name);
     if (queue === undefined || messagesIn(found, ...holdersOf(name)) === 0) return [];
-    const [args, policy, isQuorum] = [queue.arguments, policyOf(queue), typeOfQueue(queue) === 'quorum'];
-    const [length, bytes] = [limitOf('max-length', args, policy), limitOf('max-length-bytes', args, policy)];
-    // Whether argument or policy wins depends on version and queue type.
-    const modes = [args?.['x-overflow'], policy.overflow].filter((mode) => mode !== undefined);
-    const canRefuse = modes.length > 0 && (!isQuorum || isAtLeast(run.version, '3.8.10'));
-    if (canRefuse && modes.every((mode) => mode === 'reject-publish')) return [];
-    return Number.isFinite(Math.min(length, bytes)) ? [{ name, length, bytes, isQuorum }] : [];
+    const limits = lengthLimitsOf(queue, policyOf(queue), run.version);
+    return refusesExcess(limits) ? [] : [{ name, ...limits, isQuorum: typeOfQueue(queue) === 'quorum' }];
   });
   const areClientsIn = run.record.access === undefined;
   if (areClientsIn && limited.some(({ isQuorum }) => isQuorum)) {
@@ -156,9 +148,9 @@ export async function withoutRoom(
   }
   return limited
     .filter(
-      ({ name, length, bytes }) =>
-        messagesIn(found, name, ...holdersOf(name)) > length ||
-        (areClientsIn && bytes < Number.MAX_SAFE_INTEGER && messagesIn(found, name) > 0),
+      ({ name, maxLength, maxBytes }) =>
+        messagesIn(found, name, ...holdersOf(name)) > maxLength ||
+        (areClientsIn && Number.isFinite(maxBytes) && messagesIn(found, name) > 0),
     )
     .map(({ name }) => name);
 }

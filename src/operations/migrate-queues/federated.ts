@@ -1,9 +1,9 @@
 // A federation link has no user, so only the connection limit keeps it out. Removing its policy or upstream would
 // delete its queue in the upstream, where its messages wait.
 
+import { deadLetterRoute } from '../../cluster/queues/policy.js';
 import { connectionsIn, disconnect, setConnectionLimit } from './access.js';
 import type { MigrationRun } from './migration-run.js';
-import { deadLetterRoute } from './plan/record.js';
 import { federatedExchanges, hasFederationKey, reachedQueues, readRoutes } from './plan/routes.js';
 
 /** Returns the names of the queues that federation links can fill, also with dead letters. */

@@ -6,6 +6,7 @@ import { isFound } from '../../api/refusals.js';
 import { getVhost } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/finding.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
+import { deadLetterRoute, limitOf } from '../../cluster/queues/policy.js';
 import { isServing } from '../../cluster/shards.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
@@ -34,7 +35,7 @@ import {
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { removeEntrances, stopShovels } from './move.js';
 import { refuseOverflow, restoreOverflow } from './overflow.js';
-import { deadLetterRoute, directionOf, isTemporary, limitOf, type Migration } from './plan/record.js';
+import { directionOf, isTemporary, type Migration } from './plan/record.js';
 import { messagesText } from './plan/report.js';
 import { reachedQueues, readRoutes } from './plan/routes.js';
 import { isDeclarable } from './plan/vhost-plan.js';

@@ -8,13 +8,15 @@ import { isFound } from '../../api/refusals.js';
 import { declareQueue, exchangeItems } from '../../api/topology.js';
 import { noLimit } from '../../cluster/definitions/quorum/policies.js';
 import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
+import { declareEntrance } from '../../cluster/queues/entrance.js';
+import { deadLetterRoute } from '../../cluster/queues/policy.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
 import { fedByLinks } from './federated.js';
 import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
-import { declareEntrance, type Move, moveMessages, priorityAbove, removeEntrances } from './move.js';
-import { deadLetterRoute, temporaryName, temporaryPrefix } from './plan/record.js';
+import { type Move, moveMessages, priorityAbove, removeEntrances } from './move.js';
+import { temporaryName, temporaryPrefix } from './plan/record.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 
 export const policyKinds: readonly PolicyKind[] = ['policies', 'operator-policies'];

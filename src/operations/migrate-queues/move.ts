@@ -5,10 +5,10 @@ import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { declareQueue, deleteExchange, listExchangeNames } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
+import { declareEntrance, entrancePattern, openEntrance } from '../../cluster/queues/entrance.js';
 import { TimedOut } from '../../errors.js';
 import {
   bytesInFlight,
-  declareEntrance,
   localUri,
   losesBindings,
   prefetchFor,
@@ -20,11 +20,11 @@ import { type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { isTemporary, temporaryPrefix } from './plan/record.js';
 import type { Backlog } from './plan/speed.js';
 
-export { declareEntrance, localUri, progressText };
+export { localUri, progressText };
 
 /** The move of all messages of one queue. */
 export interface Move {
-  /** Of the shovel, and of the exchange in front of a target queue. */
+  /** Of the shovel, and of the exchange in front of a temporary queue or an internal exchange. */
   readonly name: string;
   readonly source: string;
   readonly target: { readonly queue: string } | { readonly exchange: string; readonly internal: boolean };
@@ -136,36 +136,45 @@ class Stalls {
   }
 }
 
-async function startShovel(
-  run: MigrationRun,
-  { from, to }: Route,
-  { name, source, target, backlog }: Move,
-  memory: number,
-) {
-  if ('queue' in target)
-    await declareEntrance(run, to, name, target.queue, {
-      args: needsGuard(run) ? { 'alternate-exchange': guard } : {},
-    });
-  // A shovel may not publish to an internal exchange.
-  else if (target.internal) await declareEntrance(run, to, name, target.exchange, { kind: 'exchange' });
+async function startShovel(run: MigrationRun, { from, to }: Route, move: Move, memory: number) {
+  const { name, source, backlog } = move;
   const size = backlog?.bytes && backlog.messages ? backlog.bytes / backlog.messages : undefined;
-  const exchange = 'queue' in target || target.internal ? name : target.exchange;
+  const exchange = await openTarget(run, to, move);
   await putShovel(run.api, { name, from, to, source, exchange, prefetch: prefetchFor(size, memory) });
 }
 
+/** Returns the exchange that the shovel publishes to. */
+async function openTarget(run: MigrationRun, vhost: string, { name, target }: Move): Promise<string> {
+  if ('queue' in target) {
+    if (!isTemporary({ name: target.queue })) return openEntrance(run.api, vhost, target.queue);
+    await declareEntrance(run, vhost, name, target.queue, {
+      args: needsGuard(run) ? { 'alternate-exchange': guard } : {},
+    });
+    return name;
+  }
+  if (!target.internal) return target.exchange;
+  // A shovel may not publish to an internal exchange.
+  await declareEntrance(run, vhost, name, target.exchange, { kind: 'exchange' });
+  return name;
+}
+
 const guard = `${temporaryPrefix}guard`;
+/** The lasting entrances get the guard from a policy, because an argument would stay. */
+const guardPolicy = `${guard}-entrances`;
 
 const needsGuard = ({ version }: MigrationRun): boolean => losesBindings(version);
 
 /** Declares the alternate exchange of the entrances. Its queue refuses every message, which then stays in its source. */
 async function declareGuard(run: MigrationRun, vhost: string): Promise<void> {
   const { api } = run;
-  const priority = priorityAbove((await listPolicies(api, vhost)).filter(({ name }) => name !== guard));
+  const priority = priorityAbove((await listPolicies(api, vhost)).filter(({ name }) => !name?.startsWith(guard)));
   const pattern = `^${guard.replace('.', '\\.')}$`;
   await putPolicy(api, vhost, guard, { pattern, priority, 'apply-to': 'all', definition: { 'ha-mode': 'all' } });
   const args = { 'x-queue-type': 'classic', 'x-max-length': 0, 'x-overflow': 'reject-publish' };
   await declareQueue(api, vhost, guard, { durable: true, auto_delete: false, arguments: args });
   await declareEntrance(run, vhost, guard, guard);
+  const definition = { 'alternate-exchange': guard };
+  await putPolicy(api, vhost, guardPolicy, { pattern: entrancePattern, priority, 'apply-to': 'exchanges', definition });
 }
 
 export const priorityAbove = (policies: readonly Policy[]): number =>
@@ -177,6 +186,7 @@ export async function removeEntrances(run: MigrationRun, vhost: string): Promise
   const names = (await listExchangeNames(api, vhost)).filter((name) => isTemporary({ name }));
   await run.each(names, (name) => isFound(deleteExchange(api, vhost, name)));
   if (!needsGuard(run)) return;
+  await isFound(deletePolicy(api, vhost, guardPolicy));
   await isFound(deleteQueue(api, vhost, guard));
   await isFound(deletePolicy(api, vhost, guard));
 }

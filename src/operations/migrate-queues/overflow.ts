@@ -10,13 +10,14 @@ import { joinNames } from '../../checks/finding.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { currentPolicy, exactPatterns, withDefaults } from '../../cluster/definitions/quorum/policies.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
+import { limitOf, policyDefinitionOf } from '../../cluster/queues/policy.js';
+import { overflowInMove } from '../../cluster/queues/room.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { allowsLoss, awaitQuorumCounts, readPolicies } from './counts.js';
 import { removeTemporaryPolicies, writePolicy } from './holding.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { priorityAbove } from './move.js';
-import { digest, isTemporary, limitOf, temporaryPrefix } from './plan/record.js';
-import { overflowInMove, policyDefinitionOf } from './plan/window-checks.js';
+import { digest, isTemporary, temporaryPrefix } from './plan/record.js';
 import { grouped } from './replace.js';
 
 const prefix = `${temporaryPrefix}overflow-`;
@@ -107,8 +108,8 @@ export async function restoreOverflow(run: MigrationRun, vhost: string): Promise
     if (!(cause instanceof TimedOut)) throw cause;
     const again = (acceptsLoss: boolean) =>
       run.record.aborting
-        ? commandToType('migrate-queues abort', [], { 'allow-missing-messages': acceptsLoss })
-        : commandToType('migrate-queues resume', [], { 'allow-missing-messages': acceptsLoss });
+        ? commandToType('migrate-queues abort', [], { 'allow-message-loss': acceptsLoss })
+        : commandToType('migrate-queues resume', [], { 'allow-message-loss': acceptsLoss });
     const hint = [
       `Clients may use ${vhost}. Until the run ends, a full queue there refuses new messages instead of dropping old ones.`,
       `Let consumers empty the queue, or raise a limit that it exceeds. Then: ${again(false)}`,

@@ -6,7 +6,7 @@ import { emptyIfNotFound, isFound } from '../../api/refusals.js';
 import { exchangeItems } from '../../api/topology.js';
 import { checkVhost, getVhost } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/finding.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
+import { toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -15,10 +15,12 @@ import { CheckFailed } from '../../errors.js';
 import { collectItems } from '../../items.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import type { Plan } from '../../runs/records/plan.js';
+import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { shovelsWithoutUser } from './access.js';
 import { besideStates, nextCommands } from './beside.js';
 import { isMovable } from './finish.js';
 import type { MigrationRunOptions, MigrationRunPlan } from './options.js';
+import { acceptsLoss } from './options.js';
 import { clusterVerdicts } from './plan/cluster-checks.js';
 import { entersWithoutConnection } from './plan/link-uris.js';
 import { planMigration } from './plan/migration-plan.js';
@@ -167,6 +169,7 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
   const admitted = new Set((await listVhostPermissions(api, to)).map(({ user }) => user));
   const strangers = permissions.filter(({ user }) => !admitted.has(user)).map(({ user = '' }) => ({ name: user }));
   const exchanges = await collectItems(exchangeItems(api, from, ['name', 'type']));
+  const moved = queues.filter(isMovable).map(({ name = '' }) => name);
   const clients = await connectedClientLines(cluster, from);
   const verdicts: readonly Verdict[] = [
     ...clusterVerdicts(survey, plans, { into: to, 'skip-federation': migration.skipsFederation }).map(
@@ -174,6 +177,8 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
         verdict.override && overrides.includes(verdict.override) ? { ...verdict, level: 'warning' } : verdict,
     ),
     { check: 'clients', level: clients.length > 1 ? 'warning' : 'ok', message: clients.join('\n') },
+    ...toVerdicts('retries', await checkRetries(api, to, moved), ''),
+    ...toVerdicts('protocols', await checkAmqp10Clients(cluster, from, to), ''),
     ...about('access', 'warning', strangers, `users of ${from} have no permissions in ${to}`),
     ...about(
       'links',
@@ -210,13 +215,15 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
     details: [
       `Closes virtual host ${from}, and moves ${messagesText(messages)} to ${to}.`,
       overflowText(to, overrides),
+      ...entranceLines(moved),
+      ...amqp10Lines(survey.version),
     ],
   };
 }
 
 const overflowText = (vhost: string, overrides: RunOptions['overrides']): string =>
-  overrides.includes('missing-messages')
-    ? `With --allow-missing-messages, a queue in ${vhost} drops what exceeds its length limit.`
+  acceptsLoss(overrides)
+    ? `With --allow-message-loss, a queue in ${vhost} drops what exceeds its length limit.`
     : `During the move, a temporary policy makes a full queue in ${vhost} refuse new messages instead of dropping old ones.`;
 
 const about = (

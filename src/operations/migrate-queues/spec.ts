@@ -12,7 +12,9 @@ export const migrateQueuesSpec: OperationSpec<MigrationRunPlan, MigrationFlags> 
   options: migrationOptionsOf,
   states: [...migrationStates, 'verify', 'watch-clients', 'release'],
   overrides: {
-    ...allowing('missing-messages', 'small-disk', 'refused-clients'),
+    'message-loss': 'continue even if messages expire, or exceed a length limit, while they move',
+    'missing-messages': 'alias of --allow-message-loss',
+    ...allowing('small-disk', 'refused-clients'),
     'low-capacity': 'continue even if the messages may not fit into memory',
   },
   lock: clusterLock,

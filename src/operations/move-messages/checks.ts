@@ -3,18 +3,19 @@
 import { commandToType } from '../../advice.js';
 import { checkAlarms } from '../../api/health.js';
 import type { ManagementApi } from '../../api/management-api.js';
-import { listVhostPermissions } from '../../api/permissions.js';
 import { listQueues } from '../../api/queues.js';
 import { isFound, mapMissingRoute } from '../../api/refusals.js';
 import { getUser, whoAmI } from '../../api/users.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
+import { visiblePermissions } from '../../cluster/queues/entrance.js';
+import type { QueueFacts } from '../../cluster/queues/queue-facts.js';
+import { bytesIn, hasLimit } from '../../cluster/queues/room.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import { nearest } from '../../nearest.js';
 import type { MoveOptions, MoveRunOptions, PlannedMove } from './options.js';
-import { bytesIn, hasLimit, type QueueFacts } from './queue-facts.js';
 
 export interface Planned {
   /** Absent if a blocker prevented the count. */
@@ -59,7 +60,7 @@ export function checkQueue(queue: QueueFacts): readonly RunFinding[] {
 export function checkLifetime({ name, messageTtl, expires, deadLetters }: QueueFacts): readonly RunFinding[] {
   return [
     Number.isFinite(messageTtl) &&
-      !deadLetters &&
+      deadLetters.exchange === undefined &&
       `queue ${name} deletes each message that no consumer takes within ${duration(messageTtl / 1000)}`,
     Number.isFinite(expires) &&
       `queue ${name} is deleted with its messages when it has had no consumer for ${duration(expires / 1000)}`,
@@ -110,11 +111,12 @@ export async function alarmText(api: ManagementApi): Promise<string | undefined>
   return alarms.length === 0 ? undefined : `publishing is blocked: ${alarms.join(', ')}`;
 }
 
-/** The permissions of an external user are not in RabbitMQ's database, so only the run can find that they are missing. */
+/** Only the run can find that permissions are missing if the user is external or no administrator. */
 export async function checkPermissions(api: ManagementApi, vhost: string): Promise<readonly RunFinding[]> {
   const user = await whoAmI(api);
-  const permissions = await listVhostPermissions(api, vhost);
-  if (permissions.some((row) => row.user === user) || !(await isFound(getUser(api, user)))) return [];
+  const permissions = await visiblePermissions(api, vhost);
+  if (permissions === undefined || permissions.some((row) => row.user === user)) return [];
+  if (!(await isFound(getUser(api, user)))) return [];
   const grant = commandToType('set_permissions', [user, '.*', '.*', '.*'], { vhost });
   return [blocker(`user ${user} has no permissions in vhost "${vhost}"\nGrant them: ${grant}`)];
 }

@@ -3,13 +3,14 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import { quorumCountLagMs } from '../../cluster/message-counts.js';
+import { type QueueFacts, readQueueFacts } from '../../cluster/queues/queue-facts.js';
 import { moveParameter } from '../../cluster/runs/lock-record.js';
 import { CheckFailed, type CliError, DataError, Defect, TimedOut, Unavailable } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { waitUntil } from '../../runs/engine/wait-until.js';
 import { progressText } from '../../runs/steps/shovels.js';
 import type { MoveOptions, MovePlan, MoveRunOptions, PlannedMove } from './options.js';
-import { type QueueFacts, readQueueFacts } from './queue-facts.js';
+import { readPausedMove } from './paused-moves.js';
 
 /** The progress of a move. It is stored in the cluster before each batch, so that any machine can continue. */
 export interface MoveProgress {
@@ -33,7 +34,7 @@ export interface Batch {
 
 export type CountedQueue = QueueFacts & { readonly counts: NonNullable<QueueFacts['counts']> };
 
-/** The name of every temporary shovel and exchange of a move starts like this. */
+/** The name of every shovel of a move starts like this, as did the temporary exchanges of earlier versions. */
 export const movePrefix = 'rabbitctl-move.';
 
 /** The context of the state `move`: the stored progress, and waits that end after `timeout` seconds. */
@@ -177,7 +178,8 @@ export function moveOptionsOf({ move }: MoveRunOptions): MoveOptions {
 
 /** Returns undefined if this run has stored no progress. Throws DataError if the parameter is damaged. */
 export async function readProgress(api: ManagementApi, run: string): Promise<MoveProgress | undefined> {
-  const stored = asRecord(await getGlobalParameter(api, moveParameter));
+  const current = asRecord(await getGlobalParameter(api, moveParameter));
+  const stored = current.run === run ? current : asRecord((await readPausedMove(api, run))?.progress);
   if (stored.run !== run) return undefined;
   try {
     return JSON.parse(String(stored.progress)) as MoveProgress;

@@ -43,7 +43,12 @@ export interface MoveFlags extends OperationFlags {
 
 /** Parses `QUEUE`, `plan QUEUE`, `status`, `history RUN` … Both this and the returned `options` throw UsageError. */
 export function parseMoveInput(words: readonly string[], flags: MoveFlags) {
-  const { action, name: source, run } = parseNamedAction(words);
+  const openRun = ['status', 'resume', 'abort'].includes(words[0] ?? '') ? words[1] : undefined;
+  const {
+    action,
+    name: source,
+    run = openRun,
+  } = parseNamedAction(openRun === undefined ? words : words.toSpliced(1, 1));
   const { to, limit, 'to-origin': toOrigin } = flags;
   if (action === 'resume' && (to !== undefined || toOrigin || limit !== undefined))
     throw new UsageError('resume keeps the target and the limit that the run began with', {

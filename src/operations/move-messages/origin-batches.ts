@@ -1,14 +1,18 @@
 import { withoutDeliveryCounts } from '../../amqp/added-headers.js';
+import { MemoryGuard } from '../../amqp/memory-guard.js';
 import type { AmqpSession, Delivery, PublishOutcome } from '../../amqp/session.js';
-import { getCurrentUser } from '../../api/users.js';
+import { WayIn } from '../../amqp/way-in.js';
+import { openEntrance } from '../../cluster/queues/entrance.js';
+import { type QueueFacts, readQueueFacts } from '../../cluster/queues/queue-facts.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { bytesInFlight, declareEntrance } from '../../runs/steps/shovels.js';
+import { bytesInFlight } from '../../runs/steps/shovels.js';
 import { alarmText } from './checks.js';
-import { connect, type Origin, originOf, readMessages, returnAndClose } from './dead-letters.js';
-import { checkHealth, type MoveRun, movePrefix } from './move-run.js';
-import type { QueueFacts } from './queue-facts.js';
-import { Room } from './room.js';
+import { connect, HeldMessages } from './held-messages.js';
+import { checkHealth, type MoveRun } from './move-run.js';
+import { type Origin, type OriginFacts, originOf, readOriginFacts } from './origins.js';
+import { Pace } from './pace.js';
+import { disorderText } from './report.js';
 
 interface DeadLetter {
   readonly delivery: Delivery;
@@ -19,6 +23,8 @@ interface DeadLetter {
 interface Sessions {
   readonly reader: AmqpSession;
   readonly writer: AmqpSession;
+  readonly held: HeldMessages;
+  readonly way: WayIn;
 }
 
 const batchSize = 1000;
@@ -33,46 +39,49 @@ export async function returnToOrigins(run: MoveRun): Promise<void> {
   if (run.progress.batch !== undefined) await run.recount(run.progress.batch.size);
   if (run.left === 0) return;
   const [source] = await run.queues(name, ...run.targets);
-  for (const queue of run.targets) await declareEntrance(run, vhost, entranceOf(run, queue), queue);
-  const room = new Room(run);
+  const facts = await readOriginFacts(cluster, run.options, await readQueueFacts(cluster, vhost));
+  const guard = await MemoryGuard.open(run.api, vhost, { name, type: source.type });
+  const way = new WayIn(run.api, vhost, (queue) => openEntrance(run.api, vhost, queue));
+  const pace = new Pace(run);
   const reader = await connect(cluster, vhost, signal);
+  const held = new HeldMessages(reader, source, guard, signal);
   let writer: AmqpSession | undefined;
   try {
     writer = await connect(cluster, vhost, signal);
-    for await (const batch of readBatches(run, reader, source)) {
+    const sessions = { reader, writer, held, way };
+    for await (const batch of readBatches(run, sessions, source, facts)) {
       for (const queue of new Set(batch.map(({ origin }) => origin.queue))) {
         const letters = batch.filter(({ origin }) => origin.queue === queue);
         while (letters.length > 0) {
-          const part = letters.splice(0, await room.awaitRoom(queue, letters.length));
-          await publish(run, { reader, writer }, queue, part);
-          room.sent(queue, part.length);
+          const part = letters.splice(0, await pace.awaitRoom(queue, letters.length));
+          await publish(run, sessions, queue, part);
+          pace.sent(queue, part.length);
         }
       }
     }
+    if (!(await held.secureOrder(facts.version))) run.engine.emit({ event: 'warning', message: disorderText(name) });
   } finally {
-    await Promise.all([returnAndClose(reader, source), writer?.close()]);
+    await Promise.all([held.giveBack(), writer?.close()]);
   }
 }
 
-const entranceOf = ({ engine, targets }: MoveRun, queue: string): string =>
-  `${movePrefix}${engine.run}.${targets.indexOf(queue)}`;
-
 async function* readBatches(
   run: MoveRun,
-  reader: AmqpSession,
+  { reader, held }: Sessions,
   queue: QueueFacts,
+  facts: OriginFacts,
 ): AsyncGenerator<readonly DeadLetter[]> {
   const source = queue.name;
-  const [user, planned] = [await getCurrentUser(run.api), new Set(run.targets)];
+  const planned = new Set(run.targets);
   // The messages that the plan or a killed run held may not be ready again yet.
   const count = Math.max(run.before(source), (await reader.count(source)).ready);
   let [batch, bytes]: [DeadLetter[], number] = [[], 0];
   let skipped = 0;
   const wanted = () => ({ missing: Math.min(batchSize, run.left) - batch.length, skipped });
-  for await (const delivery of readMessages(reader, queue, { count, wanted, signal: run.engine.signal })) {
+  for await (const delivery of held.read(count, wanted)) {
     run.report();
-    const origin = originOf(delivery, source, user);
-    if (typeof origin === 'string' || !planned.has(origin.queue)) {
+    const origin = originOf(delivery, facts);
+    if ('cause' in origin || !planned.has(origin.queue)) {
       skipped++;
       continue;
     }
@@ -89,14 +98,28 @@ async function* readBatches(
   yield batch;
 }
 
+const asInOrigin = ({ delivery, origin: { exchange, routingKey, expiration } }: DeadLetter): Delivery => ({
+  ...delivery,
+  exchange,
+  routingKey,
+  properties: expiration === undefined ? delivery.properties : { ...delivery.properties, expiration },
+});
+
 /** Acknowledges each message when its origin has confirmed it, and stores the count. */
-async function publish(run: MoveRun, { reader, writer }: Sessions, queue: string, letters: readonly DeadLetter[]) {
+async function publish(
+  run: MoveRun,
+  { reader, writer, held, way }: Sessions,
+  queue: string,
+  letters: readonly DeadLetter[],
+) {
+  const messages: Delivery[] = [];
+  for (const message of letters.map(asInOrigin))
+    messages.push({ ...message, exchange: way.known(queue, message) ?? (await way.find(queue, message)) });
   await run.save({ batch: { size: letters.length, isSound: false } });
   if (reader.failure) throw reader.failure;
-  const exchange = entranceOf(run, queue);
-  const confirms = letters.map(async ({ delivery, origin: { routingKey } }): Promise<PublishOutcome> => {
-    const outcome = await writer.publish({ ...delivery, exchange, routingKey });
-    if (outcome === 'confirmed') reader.ack(delivery.tag);
+  const confirms = messages.map(async (message): Promise<PublishOutcome> => {
+    const outcome = await writer.publish(message);
+    if (outcome === 'confirmed') held.remove(message);
     return outcome;
   });
   const results = await withTimeLimit(run.engine.clock, run.timeout, Promise.allSettled(confirms)).catch(

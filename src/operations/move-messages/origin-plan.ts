@@ -1,27 +1,20 @@
 import { commandToType } from '../../advice.js';
-import { countQueue } from '../../amqp/count-queue.js';
-import { getCurrentUser } from '../../api/users.js';
+import { amqp10Losses } from '../../amqp/amqp10.js';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { exactPatterns } from '../../cluster/definitions/quorum/policies.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
+import { type QueueFacts, readQueueFacts } from '../../cluster/queues/queue-facts.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
-import { readClusterLock } from '../../runs/lock/read-lock.js';
-import {
-  blocker,
-  checkLifetime,
-  checkQueue,
-  checkRoom,
-  missingQueue,
-  type Planned,
-  riskOfLoss,
-  unfitness,
-} from './checks.js';
-import { connect, hasSingleConsumer, originOf, readMessages, returnAndClose } from './dead-letters.js';
+import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
+import { blocker, checkLifetime, checkQueue, checkRoom, missingQueue, type Planned, riskOfLoss } from './checks.js';
+import { countOrigins, type Group } from './count-origins.js';
+import { hasSingleConsumer } from './held-messages.js';
+import { readLock } from './lock.js';
 import { moveOptionsOf } from './move-run.js';
-import type { MoveOptions } from './options.js';
-import { type QueueFacts, type QueuesByName, readQueueFacts } from './queue-facts.js';
+import { readOriginFacts } from './origins.js';
+import { disorderText, stayingAdvice } from './report.js';
 
 /** Reads the dead letters without removing them, and counts them by origin and reason. Throws the errors of AMQP. */
 export async function planOrigins(
@@ -41,9 +34,13 @@ export async function planOrigins(
   if (beforeReading.some(({ level }) => level === 'blocker')) return { verdicts: beforeReading };
 
   // Another move would miss the messages that this plan holds. The runner reports the lock.
-  if ((await readClusterLock(cluster)).held !== undefined) return { verdicts: beforeReading };
+  if ((await readLock(cluster)).held !== undefined) return { verdicts: beforeReading };
 
-  const { groups, staying } = await countOrigins(cluster, wanted, source, queues, signal);
+  const facts = await readOriginFacts(cluster, wanted, queues);
+  const { tally, memory, keepsOrder } = await countOrigins(cluster, wanted, source, facts, signal);
+  if (tally === undefined) return { verdicts: [...beforeReading, ...toVerdicts('memory', memory, '')] };
+  const { groups, staying } = tally;
+  const entered = [...new Set(groups.filter(({ needsEntrance }) => needsEntrance).map(({ queue }) => queue))];
   const origins = [...queues.values()].flatMap((queue) => {
     const own = groups.filter((group) => group.queue === queue.name);
     return own.length === 0 ? [] : [{ queue, messages: total(own, 'messages'), bytes: total(own, 'bytes') }];
@@ -53,17 +50,26 @@ export async function planOrigins(
   const line = (count: number, text: string) => `  ${String(count).padStart(width)}  ${text}`;
   return {
     move: {
-      ...{ messages, staying, targets: groups.map(({ bytes: _, ...group }) => group) },
+      messages,
+      staying,
+      targets: groups.map((group) => ({ queue: group.queue, reason: group.reason, messages: group.messages })),
       ...(messages > 0 && { meanBytes: Math.ceil(total(groups, 'bytes') / messages) || 1 }),
     },
     details: [
       `In vhost "${wanted.vhost}", ${counted(messages, 'message')} can return from ${source.name}${messages > 0 ? ':' : '.'}`,
-      ...groups.map((group) => line(group.messages, `to ${group.queue} (${group.reason})`)),
+      ...groups.map((group) => line(group.messages, `to ${group.queue} (${group.reason})${expiryText(group)}`)),
       ...(staying.length > 0 ? [`These stay in ${source.name}:`] : []),
       ...staying.map((row) => line(row.messages, row.cause)),
+      ...(staying.length > 0 ? [stayingAdvice(wanted, tally.targetOfStaying)] : []),
+      ...entranceLines(entered),
+      ...(messages > 0 ? amqp10Lines(facts.version) : []),
     ],
     verdicts: [
       ...beforeReading,
+      ...toVerdicts('memory', memory, ''),
+      ...toVerdicts('order', keepsOrder ? [] : [{ level: 'warning', message: disorderText(source.name) }], ''),
+      ...toVerdicts('retries', await checkRetries(cluster.api, wanted.vhost, entered), ''),
+      ...toVerdicts('protocols', messages > 0 ? await checkConverted(cluster, options, tally.fromAmqp10) : [], ''),
       ...toVerdicts(
         'queues',
         origins.flatMap(({ queue }) => checkQueue(queue)),
@@ -83,60 +89,21 @@ export async function planOrigins(
   };
 }
 
-interface Group {
-  readonly queue: string;
-  readonly reason: string;
-  messages: number;
-  bytes: number;
-}
-
 const total = (groups: readonly Group[], key: 'messages' | 'bytes'): number =>
   groups.reduce((sum, group) => sum + group[key], 0);
 
-/** Stops at the limit, which counts only the messages that can return. */
-async function countOrigins(
-  cluster: Cluster,
-  { vhost, limit }: MoveOptions,
-  source: QueueFacts,
-  queues: QueuesByName,
-  signal: AbortSignal,
-) {
-  const [groups, staying] = [new Map<string, Group>(), new Map<string, number>()];
-  const user = await getCurrentUser(cluster.api);
-  const session = await connect(cluster, vhost);
-  try {
-    let [found, skipped] = [0, 0];
-    const { ready: count } = await countQueue(session, cluster, vhost, { name: source.name, type: source.type });
-    const wanted = () => ({ missing: (limit ?? Number.POSITIVE_INFINITY) - found, skipped });
-    for await (const message of readMessages(session, source, {
-      count,
-      wanted,
-      signal,
-    })) {
-      const origin = originOf(message, source.name, user);
-      const cause = typeof origin === 'string' ? origin : problemOfOrigin(origin.queue, queues);
-      if (cause !== undefined) {
-        staying.set(cause, (staying.get(cause) ?? 0) + 1);
-        skipped++;
-      }
-      if (cause !== undefined || typeof origin === 'string') continue;
-      const key = JSON.stringify([origin.queue, origin.reason]);
-      const group = groups.get(key) ?? { queue: origin.queue, reason: origin.reason, messages: 0, bytes: 0 };
-      groups.set(key, { ...group, messages: group.messages + 1, bytes: group.bytes + message.body.length });
-      if (++found === limit) break;
-    }
-  } finally {
-    await returnAndClose(session, source);
-  }
-  return {
-    groups: [...groups].toSorted(([one], [other]) => one.localeCompare(other)).map(([, group]) => group),
-    staying: [...staying].map(([cause, messages]) => ({ cause, messages })),
-  };
+function expiryText({ reason, messages, waiting }: Group): string {
+  if (waiting > 0) return `, where ${waiting < messages ? waiting : 'they'} wait for their original expiration`;
+  return reason === 'expired' ? ', without an expiration of their own' : '';
 }
 
-function problemOfOrigin(name: string, queues: QueuesByName): string | undefined {
-  const queue = queues.get(name);
-  return queue === undefined ? `queue ${name} does not exist` : unfitness(queue);
+async function checkConverted(
+  cluster: Cluster,
+  options: RunOptions,
+  converted: number,
+): Promise<readonly RunFinding[]> {
+  if (converted === 0) return checkAmqp10Clients(cluster, moveOptionsOf(options).vhost);
+  return [riskOfLoss(options, `${counted(converted, 'message')} came over AMQP 1.0, and would lose ${amqp10Losses}`)];
 }
 
 const checkDurable = (source: QueueFacts, { name, definition }: QueueFacts): readonly RunFinding[] =>

@@ -1,15 +1,19 @@
 import { commandToType } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { checkVhost } from '../../api/vhosts.js';
-import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
+import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import { systemClock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import { quorumCountLagMs } from '../../cluster/message-counts.js';
+import { type QueueFacts, readQueueFacts } from '../../cluster/queues/queue-facts.js';
+import { bytesIn } from '../../cluster/queues/room.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { NotPermitted } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
+import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { losesBindings, prefetchFor } from '../../runs/steps/shovels.js';
 import { missingPlugin } from '../migrate-queues/plan/cluster-checks.js';
 import { readSettings } from '../migrate-queues/plan/survey.js';
@@ -24,10 +28,10 @@ import {
   type Planned,
   riskOfLoss,
 } from './checks.js';
+import { hasSingleConsumer } from './held-messages.js';
 import { moveOptionsOf } from './move-run.js';
 import type { MoveOptions } from './options.js';
 import { planOrigins } from './origin-plan.js';
-import { bytesIn, type QueueFacts, readQueueFacts } from './queue-facts.js';
 
 /** Counts the messages and checks the queues. Throws API errors, and DataError if the virtual host does not exist. */
 export async function planMove(
@@ -80,8 +84,7 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
   const meanBytes = allBytes === undefined ? undefined : Math.ceil(allBytes / source.counts.messages) || 1;
   // The messages at the head may be the largest. That harms only a queue that drops.
   const bytes = target.refuses && meanBytes ? Math.min(allBytes ?? 0, meanBytes * messages) : allBytes;
-  const nodes = await listNodes(cluster.api, ['name', 'running', 'enabled_plugins', 'applications']);
-  const plugin = missingPlugin({ nodes, settings: [] }, 'rabbitmq_shovel');
+  const nodes = await visibleNodes(cluster);
   const { rabbitmq } = await cluster.version();
   return {
     move: { messages, targets: [{ queue: to, messages }], ...(meanBytes !== undefined && { meanBytes }) },
@@ -90,26 +93,42 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
       `  from ${source.name} (${source.type}, ${counted(source.counts.ready, 'ready message')})`,
       `  to   ${target.name} (${target.type}, ${counted(target.counts.messages, 'message')})`,
       `Temporary shovels move ${counted(messages, 'message')}, up to ${prefetchFor(meanBytes)} at a time.`,
+      ...(messages > 0 ? [...entranceLines([to]), ...amqp10Lines(rabbitmq)] : []),
     ],
     verdicts: [
       ...toVerdicts(
         'queues',
-        checkPair(source, target, nodes.length > 1 && losesBindings(rabbitmq)),
+        checkPair(source, target, nodes?.length !== 1 && losesBindings(rabbitmq)),
         'both queues answer',
       ),
       ...toVerdicts('expiry', [...checkLifetime(target), ...checkCycle(options, target, rabbitmq)], ''),
       ...toVerdicts('room', checkRoom(options, target, { messages, bytes }), `queue ${to} has room`),
       ...toVerdicts('delivery-limit', messages > 0 ? checkDeliveryLimit(options, source, messages) : [], ''),
-      ...toVerdicts(
-        'plugins',
-        // The statistics lack a plugin that was just enabled.
-        plugin.length === 0
-          ? []
-          : missingPlugin({ nodes, settings: await readSettings(cluster, nodes) }, 'rabbitmq_shovel'),
-        'rabbitmq_shovel is enabled',
-      ),
+      ...toVerdicts('plugins', await checkPlugin(cluster, nodes), 'rabbitmq_shovel is enabled'),
+      ...toVerdicts('retries', messages > 0 ? await checkRetries(cluster.api, vhost, [to]) : [], ''),
+      ...toVerdicts('protocols', messages > 0 ? await checkAmqp10Clients(cluster, vhost) : [], ''),
     ],
   };
+}
+
+/** Undefined without the tag monitoring. */
+async function visibleNodes({ api }: Cluster) {
+  try {
+    return await listNodes(api, ['name', 'running', 'enabled_plugins', 'applications']);
+  } catch (error) {
+    if (!(error instanceof NotPermitted)) throw error;
+    return undefined;
+  }
+}
+
+async function checkPlugin(
+  cluster: Cluster,
+  nodes: Awaited<ReturnType<typeof visibleNodes>>,
+): Promise<readonly RunFinding[]> {
+  if (nodes === undefined) return [notChecked('it needs the tag monitoring to see whether rabbitmq_shovel is enabled')];
+  if (missingPlugin({ nodes, settings: [] }, 'rabbitmq_shovel').length === 0) return [];
+  // The statistics lack a plugin that was just enabled.
+  return missingPlugin({ nodes, settings: await readSettings(cluster, nodes) }, 'rabbitmq_shovel');
 }
 
 /** The count of a quorum queue lacks the messages of the last seconds. */
@@ -120,6 +139,9 @@ function checkPair(source: QueueFacts, target: QueueFacts, mayLoseBinding: boole
   return [
     source.definition.auto_delete &&
       `queue ${source.name} is auto-delete, so the broker would delete it with its messages after the first batch`,
+    hasSingleConsumer(source.definition) &&
+      Boolean(source.sample?.consumers) &&
+      `queue ${source.name} delivers only to its single active consumer\nStop its consumers. The statistics show that within seconds.`,
     source.definition.durable &&
       !target.definition.durable &&
       `queue ${target.name} is not durable, so a restart of its node would lose messages of ${source.name}`,
@@ -131,7 +153,8 @@ function checkPair(source: QueueFacts, target: QueueFacts, mayLoseBinding: boole
 
 /** Before 4.0, the broker reads the x-death header of a published message, and drops a message that runs in a cycle. */
 function checkCycle(options: RunOptions, target: QueueFacts, version: string): readonly RunFinding[] {
-  if (isAtLeast(version, '4.0.0') || !target.deadLetters || !Number.isFinite(target.messageTtl)) return [];
+  if (isAtLeast(version, '4.0.0') || target.deadLetters.exchange === undefined || !Number.isFinite(target.messageTtl))
+    return [];
   const message = `queue ${target.name} dead-letters its messages when they expire. RabbitMQ ${version} drops those that would return to a queue in which they have died, unless a consumer rejected them there\nMove dead letters straight to that queue, or use --to-origin.`;
   return [riskOfLoss(options, message)];
 }

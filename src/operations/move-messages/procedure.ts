@@ -1,3 +1,4 @@
+import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteParameter, listParameters } from '../../api/parameters.js';
 import { emptyIfNotFound, isFound } from '../../api/refusals.js';
@@ -8,6 +9,7 @@ import type { ClosingWords, ClusterProcedure } from '../../runs/engine/procedure
 import { type MoveProgress, MoveRun, moveOptionsOf, movePrefix, readProgress } from './move-run.js';
 import type { MovePlan } from './options.js';
 import { returnToOrigins } from './origin-batches.js';
+import { describePausedMove, readPausedMoves } from './paused-moves.js';
 import { planMove } from './plan.js';
 import { reportArrival } from './report.js';
 import { moveWithShovels } from './shovel-batches.js';
@@ -23,9 +25,18 @@ export const moveMessages: ClusterProcedure = {
     await runClusterState(engine, 'clean-up', () => cleanUp(engine));
     return words;
   },
-  progress: async ({ api }, plan, run) => ({ details: [standingText(plan, await readProgress(api, run))] }),
+  async progress({ api }, plan, run) {
+    const others = (await readPausedMoves(api))
+      .filter(({ lock }) => lock.run !== run)
+      .map(
+        (other) => `Also, ${describePausedMove(other)}: ${commandToType('move-messages', ['status', other.lock.run])}`,
+      );
+    return { details: [standingText(plan, await readProgress(api, run)), ...others] };
+  },
   planAbort: async (engine) => ({
-    lines: ['The temporary shovel and exchanges are deleted. Messages that have moved stay in their target.'],
+    lines: [
+      `The move from queue ${moveOptionsOf(engine.plan.options).source} ends. Messages that have moved stay in their target.`,
+    ],
     async go() {
       await cleanUp(engine);
       const progress = await readProgress(engine.cluster.api, engine.run);
@@ -49,15 +60,17 @@ async function move(run: MoveRun): Promise<ClosingWords> {
 async function cleanUp({ cluster: { api }, plan, lock }: Engine): Promise<void> {
   const { vhost } = moveOptionsOf(plan.options);
   await lock.check();
-  for (const name of await shovelsIn(api, vhost))
+  const paused = (await readPausedMoves(api)).map((other) => `${movePrefix}${other.lock.run}`);
+  const isLeft = (name: string) => name.startsWith(movePrefix) && !paused.some((start) => name.startsWith(start));
+  for (const name of (await shovelsIn(api, vhost)).filter(isLeft))
     await isFound(deleteParameter(api, { component: 'shovel', vhost, name }));
   for (const name of await emptyIfNotFound(api, listExchangeNames(api, vhost)))
-    if (name.startsWith(movePrefix)) await isFound(deleteExchange(api, vhost, name));
+    if (isLeft(name)) await isFound(deleteExchange(api, vhost, name));
 }
 
 const shovelsIn = async (api: ManagementApi, vhost: string): Promise<readonly string[]> =>
   (await listParameters(api)).flatMap(({ name = '', ...parameter }) =>
-    parameter.component === 'shovel' && parameter.vhost === vhost && name.startsWith(movePrefix) ? [name] : [],
+    parameter.component === 'shovel' && parameter.vhost === vhost ? [name] : [],
   );
 
 function standingText({ options, move: planned }: MovePlan, progress: MoveProgress | undefined): string {

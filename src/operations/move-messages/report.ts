@@ -1,8 +1,10 @@
+import { commandToType } from '../../advice.js';
+import { hasLimit, roomIn } from '../../cluster/queues/room.js';
 import { counted } from '../../format/prose.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { type CountedQueue, countsPending, type MoveRun } from './move-run.js';
-import { hasLimit, roomIn } from './queue-facts.js';
-import { dropText } from './room.js';
+import type { MoveOptions } from './options.js';
+import { dropText } from './pace.js';
 
 /** Compares the counts of the queues with those before the move. Clients may have changed them, so a difference is no failure. */
 export async function reportArrival(run: MoveRun): Promise<ClosingWords> {
@@ -27,6 +29,7 @@ export async function reportArrival(run: MoveRun): Promise<ClosingWords> {
   const mayHaveRefused = surplus > 0 && arrived < moved && queues.slice(1).some((one) => one.refuses && hasLimit(one));
   const exact = !(isEstimate || mayHaveRefused) || (surplus === 0 && arrived >= moved);
   const [target, has] = to === undefined ? ['The origins', 'have'] : [to, 'has'];
+  const { staying = [] } = run.planned;
   const lines = [
     ...queues.map((queue) => `${queue.name}: ${run.before(queue.name)} before, ${queue.counts.messages} now`),
     ...queues
@@ -39,6 +42,8 @@ export async function reportArrival(run: MoveRun): Promise<ClosingWords> {
       `${target} ${has} ${moved - arrived} fewer than the move explains: consumers, a message TTL or a length limit can remove messages.`,
     arrived > moved &&
       `${target} ${has} ${arrived - moved} more than the move explains: messages of other publishers, or duplicates after a fault.`,
+    ...staying.map(({ messages, cause }) => `${counted(messages, 'message')} stayed in ${name}: ${cause}`),
+    staying.length > 0 && stayingAdvice(run.options),
   ];
   return {
     message: `${exact ? '' : 'about '}${counted(moved, 'message')} moved from ${name} to ${to ?? counted(run.targets.length, 'queue')}`,
@@ -46,3 +51,9 @@ export async function reportArrival(run: MoveRun): Promise<ClosingWords> {
     moved: { messages: moved, exact },
   };
 }
+
+export const stayingAdvice = ({ vhost, source }: MoveOptions, to = 'QUEUE'): string =>
+  `To move all that is left to one queue: ${commandToType('move-messages', ['run', source], { vhost, to })}`;
+
+export const disorderText = (source: string): string =>
+  `only a part of quorum queue ${source} was read, which may have changed the order of its messages`;

@@ -3,21 +3,21 @@
 
 import { deleteParameter, getParameter } from '../../api/parameters.js';
 import { isFound } from '../../api/refusals.js';
+import { openEntrance } from '../../cluster/queues/entrance.js';
+import { hasLateRoom } from '../../cluster/queues/queue-facts.js';
 import { CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
-import { declareEntrance, prefetchFor, putShovel } from '../../runs/steps/shovels.js';
+import { prefetchFor, putShovel } from '../../runs/steps/shovels.js';
 import { alarmText } from './checks.js';
 import { type Batch, type CountedQueue, checkHealth, type MoveRun, movePrefix } from './move-run.js';
-import { hasLateRoom } from './queue-facts.js';
-import { Room } from './room.js';
+import { Pace } from './pace.js';
 
 /** Moves the planned number of messages, or fewer if the source runs empty. Throws TimedOut if a batch does not end. */
 export async function moveWithShovels(run: MoveRun, target: string): Promise<void> {
   const { vhost, source } = run.options;
-  const exchange = `${movePrefix}${run.engine.run}`;
-  const room = new Room(run);
-  if (run.progress.batch !== undefined) await endBatch(run, room, target, run.progress.batch);
+  const pace = new Pace(run);
+  if (run.progress.batch !== undefined) await endBatch(run, pace, target, run.progress.batch);
   const recountRefused = async (full: CountedQueue) => {
-    const doubtful = room.takeDoubtful(full);
+    const doubtful = pace.takeDoubtful(full);
     if (doubtful > 0) await run.recount(0, doubtful);
   };
   // If rejected messages keep the source long, every recount finds that nothing has moved.
@@ -33,16 +33,16 @@ export async function moveWithShovels(run: MoveRun, target: string): Promise<voi
     const ready = await countReady(run);
     if (ready === 0) return;
     const wanted = Math.min(run.left, ready, prefetchFor(run.planned.meanBytes));
-    const size = await room.awaitRoom(target, wanted, recountRefused);
+    const size = await pace.awaitRoom(target, wanted, recountRefused);
     budget -= size;
     // A target that was deleted and declared again has lost its entrance.
-    await declareEntrance(run, vhost, exchange, target);
+    const exchange = await openEntrance(run.api, vhost, target);
     await run.save({ batch: { size, isSound: false }, batches: run.progress.batches + 1 });
     const { name } = shovelOf(run);
     await putShovel(run.api, { name, from: vhost, to: vhost, source, exchange, prefetch: size, count: size });
     const batch = { size, isSound: true };
     await run.save({ batch });
-    await endBatch(run, room, target, batch);
+    await endBatch(run, pace, target, batch);
   }
 }
 
@@ -61,23 +61,23 @@ async function countReady(run: MoveRun): Promise<number> {
 }
 
 /** Waits for the end of the batch and counts it. After an interruption, the shovel completes the batch alone. */
-async function endBatch(run: MoveRun, room: Room, target: string, { size, isSound }: Batch): Promise<void> {
+async function endBatch(run: MoveRun, pace: Pace, target: string, { size, isSound }: Batch): Promise<void> {
   const { clock, signal } = run.engine;
   const startedAt = clock.now();
   try {
     const end = await awaitShovel(run);
     if (end !== 'complete') await stopShovel(run);
-    room.sent(target, size);
+    pace.sent(target, size);
     let [queue] = await run.queues(target);
     if (size >= run.left && hasLateRoom(queue)) {
       await run.awaitCurrentCounts();
       [queue] = await run.queues(target);
     }
     // A shovel also counts the messages that a full or stopped target refused.
-    const mayHaveRefused = !room.in(queue) || run.faultAt >= startedAt;
+    const mayHaveRefused = !pace.roomIn(queue) || run.faultAt >= startedAt;
     if (isSound && end === 'complete' && !mayHaveRefused)
       await run.save({ moved: run.progress.moved + size, batch: undefined });
-    else await run.recount(size, Math.max(0, room.takeDoubtful(queue) - size));
+    else await run.recount(size, Math.max(0, pace.takeDoubtful(queue) - size));
     if (end === 'stalled' && (await countReady(run)) > 0) throw await stalledError(run);
   } catch (error) {
     if (error instanceof CliError && !(error instanceof Locked) && !signal.aborted) await giveUpBatch(run);

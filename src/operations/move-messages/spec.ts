@@ -1,7 +1,6 @@
-import { clusterParameters, moveParameter } from '../../cluster/runs/lock-record.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { lockIn } from '../../runs/lock/lock-kind.js';
-import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
+import { openOutsiders } from '../../runs/nodes/open-members.js';
+import { lockOfOpenMove, readMemberNames } from './lock.js';
 import { type MoveFlags, type MovePlan, moveRunOptionsOf } from './options.js';
 import { moveMessages } from './procedure.js';
 import { moveTexts } from './texts.js';
@@ -10,9 +9,12 @@ export const moveMessagesSpec: OperationSpec<MovePlan, MoveFlags> = {
   kind: 'move-messages',
   options: moveRunOptionsOf,
   states: ['move', 'clean-up', 'release'],
-  overrides: { 'message-loss': 'continue even if a delivery limit or a limit in bytes may drop messages' },
-  lock: lockIn({ ...clusterParameters, progress: moveParameter }),
-  nodes: openAllMembers,
+  overrides: { 'message-loss': 'continue even if a limit may drop messages, or AMQP 1.0 properties would be lost' },
+  lock: lockOfOpenMove(),
+  nodes: async (cluster, options) => ({
+    members: await openOutsiders(cluster, await readMemberNames(cluster), options),
+    outsiders: [],
+  }),
   texts: moveTexts,
   procedure: moveMessages,
   resumeReads: ['amqp-url'],

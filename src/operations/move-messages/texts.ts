@@ -6,7 +6,7 @@ export const moveTexts: RunTexts<MovePlan> = {
   course: ({ move }) =>
     `A message leaves ${move?.source} only after its target has confirmed it. Messages that arrive from now on stay. A fault can duplicate messages.`,
   question: ({ options: { move }, move: planned }) =>
-    `Move ${counted(planned?.messages ?? 0, 'message')} from ${move?.source} to ${move?.to ?? 'the queues in which they died'}?`,
+    `Move ${counted(planned?.messages ?? 0, 'message')} from ${move?.source} to ${move?.to ?? 'their origins'}?`,
   nothing: ({ options: { move }, move: planned }) =>
     planned?.staying?.length
       ? `no message in queue ${move?.source} can return to its origin`

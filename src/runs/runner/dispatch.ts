@@ -138,6 +138,8 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
   };
   const json = outputFormat === 'json';
   const { node } = flags;
+  // Where several runs can be open, the advice must name the one that the user chose.
+  const chosen = input.args.run === undefined ? [] : [input.args.run];
   // With --output, stdout gets only the final report, so the plan and the progress go to stderr.
   const progress = flags.output === undefined || flags.output === 'ndjson' ? undefined : write('stderr');
   return {
@@ -160,9 +162,9 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
       visible,
       shorten,
       commands: {
-        resume: commandToType(commandOf[kind], ['resume'], { node }),
-        abort: commandToType(commandOf[kind], ['abort'], { node }),
-        status: commandToType(commandOf[kind], ['status'], { node }),
+        resume: commandToType(commandOf[kind], ['resume', ...chosen], { node }),
+        abort: commandToType(commandOf[kind], ['abort', ...chosen], { node }),
+        status: commandToType(commandOf[kind], ['status', ...chosen], { node }),
       },
     },
     print: json ? (text) => progress?.(hideSecrets(text)) : (text) => write('stdout')(visibleLines(hideSecrets(text))),

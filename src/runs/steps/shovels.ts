@@ -2,9 +2,7 @@
 
 import type { ManagementApi } from '../../api/management-api.js';
 import { putParameter } from '../../api/parameters.js';
-import { bind, bindingsBetween, type DeclareArguments, declareExchange } from '../../api/topology.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
-import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 
@@ -42,30 +40,6 @@ export const prefetchFor = (meanBytes: number | undefined, memory = bytesInFligh
 /** The URI of a connection inside the node, which has no user and needs no permission. */
 export const localUri = (vhost: string): string =>
   `amqp:///${encodeURIComponent(vhost).replace(/[!'()*]/g, (mark) => `%${mark.charCodeAt(0).toString(16)}`)}`;
-
-/**
- * Declares a fanout exchange that leads only to the queue, so routing keys survive and `CC` makes no copies. An unbound
- * exchange would confirm and drop every message. This one is auto-delete: if the queue vanishes, publishing fails.
- */
-export async function declareEntrance(
-  { api }: { readonly api: ManagementApi },
-  vhost: string,
-  name: string,
-  destination: string,
-  { kind = 'queue', args = {} }: { kind?: 'queue' | 'exchange'; args?: DeclareArguments } = {},
-): Promise<void> {
-  await declareExchange(api, vhost, name, {
-    type: 'fanout',
-    durable: true,
-    auto_delete: true,
-    internal: false,
-    arguments: args,
-  });
-  const ends = { vhost, source: name, destination, destination_type: kind };
-  await bind(api, ends, { routing_key: '', arguments: {} });
-  if ((await bindingsBetween(api, ends)).length === 0)
-    throw new CheckFailed(`${kind} ${destination} did not get its binding from exchange ${name}`);
-}
 
 /** While its node is down, these versions can drop the bindings of an unmirrored queue and keep its entrance. */
 export const losesBindings = (version: string): boolean => !isAtLeast(version, '3.12.0');

@@ -75,7 +75,7 @@ export function describeLosses(lab: () => Lab): void {
       await takeOne(holding);
       expect(await ends(75, ['resume'])).toContain('fewer messages arrived than were held');
       expect(Object.keys(await scene.types())).toContain(holding);
-      expect(await ends(0, ['resume', '--allow-missing-messages'])).toContain('1 message expired or went missing');
+      expect(await ends(0, ['resume', '--allow-message-loss'])).toContain('1 message expired or went missing');
     });
 
     test('finish pauses on a shortfall, and explains the skipped comparison once a client connects', async () => {

@@ -80,6 +80,10 @@ export function describeMigration(lab: () => Lab): void {
       expect(String((await until('a dead letter', () => channel.get('empty'))).content)).toBe('urgent');
     });
     expect(await contents('copies')).toEqual(numbers(300));
+    await scene.client(async (channel) =>
+      channel.publish(String(moved[0]?.fields.exchange), backlog, Buffer.from('retry')),
+    );
+    expect(await contents(backlog)).toEqual(['retry']);
   });
 
   test.each(['kept', 'removed'])('abort declares a deleted queue again, with the lock %s', async (lock) => {
@@ -213,7 +217,7 @@ export function describeMigration(lab: () => Lab): void {
   sweep('loses nothing if the new queue vanishes under its shovel', async () => {
     await scene.fill('orders', 20);
     const afterWrite: AfterWrite = async (write) => {
-      if (/^POST .*\.in\/q\/orders/.test(write)) await scene.in('DELETE', 'queues/V/orders');
+      if (/^POST .*\.rabbitctl\/q\/orders/.test(write)) await scene.in('DELETE', 'queues/V/orders');
       return false;
     };
     await ends(75, run(), { afterWrite });

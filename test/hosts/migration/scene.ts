@@ -163,7 +163,7 @@ export class Scene {
     return Object.fromEntries(queues.map(({ name, type }) => [name, type]));
   }
 
-  /** Returns the objects that a migration in place must not change. */
+  /** Returns the objects that a migration in place must not change. It may add the entrances of queues. */
   async surroundings(): Promise<readonly string[]> {
     const paths = [
       'vhosts/V/permissions',
@@ -179,6 +179,7 @@ export class Scene {
     return lists
       .flat()
       .map((item) => JSON.stringify(item))
+      .filter((item) => !item.includes('.rabbitctl"'))
       .toSorted();
   }
 

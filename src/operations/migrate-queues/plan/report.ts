@@ -5,12 +5,14 @@ import { findMirroringPolicies, leftoverPolicyAdvice } from '../../../cluster/de
 import { noLimit, type PolicyCopy } from '../../../cluster/definitions/quorum/policies.js';
 import type { ClientAdvice } from '../../../cluster/definitions/quorum/redeclaration.js';
 import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
+import { entranceOf } from '../../../cluster/queues/entrance.js';
 import { counted, folded } from '../../../format/prose.js';
 import type { Result } from '../../../format/result.js';
 import { duration } from '../../../format/time-text.js';
 import { visibleJson, visibleLines } from '../../../format/visible.js';
 import { hideInReport, hideSecrets } from '../../../hide-secrets.js';
 import { verdictsText } from '../../../runs/progress/plan-text.js';
+import { amqp10Lines } from '../../../runs/steps/moved-messages.js';
 import { type MigrationPlan, planMigration } from './migration-plan.js';
 import type { Speed } from './speed.js';
 import { changeSubject } from './vhost-checks.js';
@@ -123,7 +125,8 @@ function consumerLines({ name, into, federates }: VhostPlan, version: string): r
   return [
     into !== undefined && !federates && `In ${into}, they get the messages of ${name} only when you finish.`,
     into !== undefined && subscribersText,
-    `A message that ${into === undefined ? 'the run' : 'finish'} moves keeps its routing key, but names a deleted exchange: publishing to that exchange fails (404).`,
+    `A message that ${into === undefined ? 'the run' : 'finish'} moves keeps its routing key, but names the exchange ${entranceOf('QUEUE')}, which stays for retries.`,
+    ...amqp10Lines(version),
     isAtLeast(version, '4.0.0') &&
       'Messages with the property priority change their order: quorum queues obey it even without x-max-priority.',
   ].filter((line) => line !== false);

@@ -1,14 +1,15 @@
 import { quorumCountLagMs } from '../../cluster/message-counts.js';
+import { hasLateRoom } from '../../cluster/queues/queue-facts.js';
+import { roomIn } from '../../cluster/queues/room.js';
 import { TimedOut } from '../../errors.js';
 import { alarmText, allowsLoss } from './checks.js';
 import { type CountedQueue, checkHealth, countsPending, type MoveRun } from './move-run.js';
-import { hasLateRoom, roomIn } from './queue-facts.js';
 
 /** Each refused batch uses two deliveries of its messages, so these stay within the default delivery limit of 20. */
 const unseenBatches = 5;
 
 /** Keeps a move within the length limits of its targets, whose counts may not show the last batches yet. */
-export class Room {
+export class Pace {
   readonly #run: MoveRun;
   #sent: readonly Sent[] = [];
 
@@ -30,7 +31,7 @@ export class Room {
       const [target] = await run.queues(name);
       // A resumed run does not know the last batches of the process before it.
       if (hasLateRoom(target) && this.#sent.length === 0 && !run.areCountsCurrent) return countsPending;
-      const shown = this.in(target);
+      const shown = this.roomIn(target);
       if (shown === undefined) return `the statistics do not show the size of queue ${name}`;
       if (shown === 0) {
         await onFull?.(target);
@@ -49,7 +50,7 @@ export class Room {
   }
 
   /** Returns the room that the target's figures show, or undefined if a size is unknown. */
-  in(target: CountedQueue): number | undefined {
+  roomIn(target: CountedQueue): number | undefined {
     const { planned, engine } = this.#run;
     const room = roomIn(target, planned.meanBytes);
     if (room !== undefined || !allowsLoss(engine.plan.options)) return room;

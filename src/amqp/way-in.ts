@@ -1,0 +1,66 @@
+import { AccessRefused } from '../api/errors.js';
+import type { ManagementApi } from '../api/management-api.js';
+import { publish } from '../api/messages.js';
+import { whoAmI } from '../api/users.js';
+import { orUnknown } from '../cluster/definitions/import-preview.js';
+import { permits, visiblePermissions } from '../cluster/queues/entrance.js';
+import type { Message } from './message.js';
+
+/**
+ * Chooses the exchange through which a message enters a queue. One that came through the default exchange goes that way
+ * again, so that its consumer sees no difference. The others take the queue's entrance.
+ */
+export class WayIn {
+  readonly #api: ManagementApi;
+  readonly #vhost: string;
+  readonly #open: (queue: string) => Promise<string>;
+  readonly #entrances = new Map<string, string | AccessRefused>();
+  #mayUseDefault: boolean | undefined;
+
+  /** `open` declares the entrance of a queue and returns its name. It is called once, and only if a message needs it. */
+  constructor(api: ManagementApi, vhost: string, open: (queue: string) => Promise<string>) {
+    this.#api = api;
+    this.#vhost = vhost;
+    this.#open = open;
+  }
+
+  /** Like `find`, but undefined if that needs a request. */
+  known(queue: string, message: Message): string | undefined {
+    const entrance = this.#entrances.get(queue);
+    if ((message.exchange === '' || entrance instanceof AccessRefused) && fitsDefaultExchange(queue, message)) {
+      if (this.#mayUseDefault !== false) return this.#mayUseDefault && '';
+    }
+    if (entrance instanceof AccessRefused) throw entrance;
+    return entrance;
+  }
+
+  /** Throws AccessRefused if the login may use no way that fits, and other API errors. */
+  async find(queue: string, message: Message): Promise<string> {
+    if (fitsDefaultExchange(queue, message)) this.#mayUseDefault ??= await this.#askForDefault();
+    const known = this.known(queue, message);
+    if (known !== undefined) return known;
+    try {
+      this.#entrances.set(queue, await this.#open(queue));
+    } catch (error) {
+      if (!(error instanceof AccessRefused)) throw error;
+      this.#entrances.set(queue, error);
+    }
+    return this.find(queue, message);
+  }
+
+  /** A refusal over AMQP would close the channel, and lose the confirms of earlier messages. */
+  async #askForDefault(): Promise<boolean> {
+    const [api, vhost] = [this.#api, this.#vhost];
+    const [user, permissions] = await Promise.all([whoAmI(api), visiblePermissions(api, vhost)]);
+    const own = permissions?.find((row) => row.user === user);
+    const listed = own && permits(own.write, 'amq.default');
+    if (listed !== undefined) return listed;
+    // No queue has an empty name, so this message reaches nobody.
+    const probe = { exchange: '', routing_key: '', properties: {}, payload: Buffer.of() };
+    return (await orUnknown(publish(api, vhost, probe))) !== undefined;
+  }
+}
+
+/** True if the default exchange would deliver the message to this queue alone. */
+export const fitsDefaultExchange = (queue: string, { routingKey, properties: { headers } }: Message): boolean =>
+  routingKey === queue && headers?.CC === undefined && headers?.BCC === undefined;

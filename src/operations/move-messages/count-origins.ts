@@ -1,0 +1,119 @@
+import { commandToType } from '../../advice.js';
+import { convertsAmqp10, isFromAmqp10 } from '../../amqp/amqp10.js';
+import { countQueue } from '../../amqp/count-queue.js';
+import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.js';
+import type { Delivery } from '../../amqp/session.js';
+import { fitsDefaultExchange } from '../../amqp/way-in.js';
+import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { QueueFacts } from '../../cluster/queues/queue-facts.js';
+import { blocker } from './checks.js';
+import { connect, HeldMessages } from './held-messages.js';
+import type { MoveOptions } from './options.js';
+import { type OriginFacts, originOf } from './origins.js';
+
+/** The bytes that a plan advises to hold if the broker's free memory is unknown. */
+const modestBytes = 100 * 2 ** 20;
+
+/**
+ * Reads the source up to the limit, which counts only the messages that can return, and gives all back. There is no
+ * tally if the broker lacks the memory. Throws the errors of AMQP.
+ */
+export async function countOrigins(
+  cluster: Cluster,
+  { vhost, limit = Number.POSITIVE_INFINITY }: MoveOptions,
+  source: QueueFacts,
+  facts: OriginFacts,
+  signal: AbortSignal,
+): Promise<{ readonly tally?: Tally; readonly memory: readonly RunFinding[]; readonly keepsOrder?: boolean }> {
+  const queue = { name: source.name, type: source.type };
+  const refusal = (problem: string, fitting: number) => {
+    const part = commandToType('move-messages', ['run', source.name], {
+      vhost,
+      'to-origin': true,
+      limit: String(fitting),
+    });
+    const advice = fitting > 0 ? `Return them in parts: ${part}` : 'Move them with --to, which holds only one batch.';
+    return { memory: [blocker(`${problem}\n${advice}`)] };
+  };
+  const guard = await MemoryGuard.open(cluster.api, vhost, queue);
+  const session = await connect(cluster, vhost);
+  const held = new HeldMessages(session, source, guard, signal);
+  const tally = new Tally(facts);
+  try {
+    const { ready } = await countQueue(session, cluster, vhost, queue);
+    const risk = await guard.risk(Math.min(ready, limit));
+    if (risk?.fitting !== undefined) return refusal(risk.text, risk.fitting);
+    if (risk && guard.messageBytes !== undefined)
+      return refusal(risk.text, Math.floor(modestBytes / guard.costOf(guard.messageBytes)));
+    for await (const message of held.read(ready, () => ({ missing: limit - tally.found, skipped: tally.skipped }))) {
+      tally.add(message);
+      if (tally.found === limit) break;
+    }
+    return { tally, memory: risk ? [notChecked(risk.text)] : [], keepsOrder: await held.secureOrder(facts.version) };
+  } catch (error) {
+    if (!(error instanceof LowMemory)) throw error;
+    return refusal(error.message, Math.floor(tally.found / 2));
+  } finally {
+    await held.giveBack();
+  }
+}
+
+export interface Group {
+  readonly queue: string;
+  readonly reason: string;
+  messages: number;
+  bytes: number;
+  /** How many get their expiration back. */
+  waiting: number;
+  needsEntrance: boolean;
+}
+
+/** Counts messages by origin and reason, and those that stay by cause. */
+export class Tally {
+  found = 0;
+  skipped = 0;
+  /** Among those that can return. */
+  fromAmqp10 = 0;
+  readonly #facts: OriginFacts;
+  readonly #groups = new Map<string, Group>();
+  readonly #causes = new Map<string, number>();
+  readonly #advised = new Set<string | undefined>();
+
+  constructor(facts: OriginFacts) {
+    this.#facts = facts;
+  }
+
+  add(message: Delivery): void {
+    const origin = originOf(message, this.#facts);
+    if ('cause' in origin) {
+      this.#causes.set(origin.cause, (this.#causes.get(origin.cause) ?? 0) + 1);
+      this.#advised.add(origin.to);
+      this.skipped++;
+      return;
+    }
+    const { queue, reason, exchange, routingKey, expiration } = origin;
+    const key = JSON.stringify([queue, reason]);
+    const group = this.#groups.get(key) ?? { queue, reason, messages: 0, bytes: 0, waiting: 0, needsEntrance: false };
+    this.#groups.set(key, group);
+    group.messages++;
+    group.bytes += message.body.length;
+    group.needsEntrance ||= exchange !== '' || !fitsDefaultExchange(queue, { ...message, routingKey });
+    if (expiration !== undefined) group.waiting++;
+    if (isFromAmqp10(message) && convertsAmqp10(this.#facts.version)) this.fromAmqp10++;
+    this.found++;
+  }
+
+  get groups(): readonly Group[] {
+    return [...this.#groups].toSorted(([one], [other]) => one.localeCompare(other)).map(([, group]) => group);
+  }
+
+  get staying(): readonly { readonly cause: string; readonly messages: number }[] {
+    return [...this.#causes].map(([cause, messages]) => ({ cause, messages }));
+  }
+
+  /** The queue in which all staying messages belong, if there is one. */
+  get targetOfStaying(): string | undefined {
+    return this.#advised.size === 1 ? [...this.#advised][0] : undefined;
+  }
+}

@@ -1,0 +1,16 @@
+import type { Result } from '../../format/result.js';
+import { type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
+import { lockOfNewMove, lockOfOpenMove } from './lock.js';
+import { moveOptionsOf } from './move-run.js';
+import type { parseMoveInput } from './options.js';
+import { moveMessagesSpec } from './spec.js';
+
+/** Passes a subcommand to the engine. Several moves can be open, so the command line decides which lock counts. */
+export function moveCommand(
+  context: Omit<OperationInput, 'args'>,
+  { action, run, options }: ReturnType<typeof parseMoveInput>,
+): Result {
+  const lock =
+    action === 'plan' || action === 'run' ? lockOfNewMove(action, moveOptionsOf(options())) : lockOfOpenMove(run);
+  return operation({ ...moveMessagesSpec, lock }, withArguments(context, { action, run }), options);
+}

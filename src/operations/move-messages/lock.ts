@@ -1,0 +1,150 @@
+// A move holds the cluster's lock only while it works. A pause leaves every message in a queue, so the move then steps
+// aside, and keeps out only another move from the same queue.
+
+import { commandToType } from '../../advice.js';
+import { TagNeeded } from '../../api/errors.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
+import { asRecord } from '../../api/shapes.js';
+import { listVhosts } from '../../api/vhosts.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { memberNames } from '../../cluster/discovery.js';
+import {
+  clusterParameters,
+  isDeadHere,
+  type LockRecord,
+  lockParameter,
+  lockRecordOf,
+  moveParameter,
+  parentParameters,
+  thisOwner,
+} from '../../cluster/runs/lock-record.js';
+import { CheckFailed, Locked } from '../../errors.js';
+import type { LockedRun, LockKind } from '../../runs/lock/lock-kind.js';
+import { type LockSnapshot, readStoredPlan, rethrowWithStartHint } from '../../runs/lock/read-lock.js';
+import { lockedBy, RunLock } from '../../runs/lock/run-lock.js';
+import type { Action } from '../../runs/options/operation-flags.js';
+import type { Plan } from '../../runs/records/plan.js';
+import type { MoveOptions } from './options.js';
+import { describePausedMove, readPausedMove, readPausedMoves, writePausedMove } from './paused-moves.js';
+
+/** For `status`, `resume` and `abort`. Without `run`, it finds the latest open move, and prefers this user's own. */
+export const lockOfOpenMove = (run?: string): LockKind => ({
+  async read(cluster) {
+    const { names, held } = await readLock(cluster);
+    const paused = (await readPausedMoves(cluster.api)).flatMap(({ lock }) => lockRecordOf(lock, names) ?? []);
+    const open = [...paused, ...(held?.kind === 'move-messages' ? [held] : [])];
+    if (run === undefined) return { names, held: open.findLast(isOwn) ?? open.at(-1) ?? held };
+    const named = open.findLast((one) => one.run === run);
+    if (named !== undefined) return { names, held: named };
+    throw new CheckFailed(`no open move has the id ${run}`, {
+      hint: `To see the open ones: ${commandToType('move-messages', ['status'])}`,
+    });
+  },
+  readRival: readWorkingParent,
+  readPlan: async (cluster, held) =>
+    (await readPausedMove(cluster.api, held.run))?.plan ?? readStoredPlan(cluster, held),
+  open: (locked) => new MoveLock(locked),
+});
+
+/** For `plan` and `run`. A run throws Locked if a paused move has the same source. */
+export const lockOfNewMove = (action: Action, { vhost, source }: MoveOptions): LockKind => ({
+  ...lockOfOpenMove(),
+  read: readLock,
+  async readRival(cluster) {
+    const [names, paused] = await Promise.all([readMemberNames(cluster), readPausedMoves(cluster.api)]);
+    const rival = paused.find(
+      ({ lock, plan: { options } }) =>
+        lockRecordOf(lock, names) && options.move?.vhost === vhost && options.move.source === source,
+    );
+    if (rival === undefined) return readWorkingParent(cluster);
+    if (action === 'plan') return rival.lock;
+    const { run, owner } = rival.lock;
+    const command = (word: string) => commandToType('move-messages', [word, run], { 'take-over': !isOwn(rival.lock) });
+    throw new Locked(describePausedMove(rival), {
+      hint: `To continue it: ${command('resume')}\nTo end it: ${command('abort')}`,
+      details: { run, owner },
+    });
+  },
+});
+
+class MoveLock extends RunLock {
+  readonly #locked: LockedRun;
+
+  constructor(locked: LockedRun) {
+    const { cluster, members, record, clock } = locked;
+    super(
+      members.map(({ name }) => ({ name, node: cluster })),
+      record,
+      clock,
+      { ...clusterParameters, progress: moveParameter },
+    );
+    this.#locked = locked;
+  }
+
+  override async take(plan: Plan, from?: string): Promise<void> {
+    const {
+      cluster,
+      record: { run },
+    } = this.#locked;
+    const { api } = cluster;
+    const parent = await readWorkingParent(cluster);
+    if (parent !== undefined) throw lockedBy(parent);
+    await super.take(plan, from);
+    try {
+      const paused = await readPausedMove(api, run);
+      if (paused === undefined) return;
+      if (paused.progress !== undefined) await putGlobalParameter(api, moveParameter, paused.progress);
+      await writePausedMove(api, run, undefined);
+    } catch (error) {
+      this.drop();
+      throw error;
+    }
+  }
+
+  /** After a failure at any point, the lock or the paused entry still has the run. */
+  override async pause(): Promise<void> {
+    await super.pause();
+    const {
+      cluster: { api },
+      plan,
+      record: { run },
+    } = this.#locked;
+    const [lock, progress] = await Promise.all([this.read(), getGlobalParameter(api, moveParameter)]);
+    if (lock?.run !== run) return;
+    await writePausedMove(api, run, { lock, plan, progress });
+    await this.release();
+  }
+}
+
+/** Like `readClusterLock`, but also for a user without the tag monitoring. */
+export async function readLock(cluster: Cluster, parameter = lockParameter): Promise<LockSnapshot> {
+  const [value, names] = await Promise.all([
+    getGlobalParameter(cluster.api, parameter),
+    readMemberNames(cluster),
+  ]).catch((error) => rethrowWithStartHint(cluster, error));
+  return { names, held: lockRecordOf(value, names) };
+}
+
+/** Without the tag monitoring, only the state of a virtual host names the running members. */
+export async function readMemberNames({ api }: { readonly api: ManagementApi }): Promise<readonly string[]> {
+  try {
+    return await memberNames(api);
+  } catch (error) {
+    if (!(error instanceof TagNeeded)) throw error;
+    const [vhost] = await listVhosts(api);
+    const names = Object.keys(asRecord(vhost?.cluster_state)).toSorted();
+    if (names.length === 0) throw error;
+    return names;
+  }
+}
+
+async function readWorkingParent(cluster: Cluster): Promise<LockRecord | undefined> {
+  const { held } = await readLock(cluster, parentParameters.lock);
+  return held === undefined || held.paused || isDeadHere(held) ? undefined : held;
+}
+
+function isOwn({ owner }: LockRecord): boolean {
+  const { user, host } = thisOwner();
+  return owner.user === user && owner.host === host;
+}

@@ -1,0 +1,39 @@
+import { commandToType } from '../../advice.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
+import { asRecord } from '../../api/shapes.js';
+import { type LockRecord, pausedMovesParameter } from '../../cluster/runs/lock-record.js';
+import { DataError } from '../../errors.js';
+import type { MovePlan } from './options.js';
+
+/** The values that a move had in its three global parameters when it paused. */
+export interface PausedMove {
+  readonly lock: LockRecord;
+  readonly plan: MovePlan;
+  readonly progress?: unknown;
+}
+
+/** In the order of their pauses. Throws DataError if the parameter is damaged, and API errors. */
+export async function readPausedMoves(api: ManagementApi): Promise<readonly PausedMove[]> {
+  const { moves = '[]' } = asRecord(await getGlobalParameter(api, pausedMovesParameter));
+  try {
+    return JSON.parse(String(moves)) as PausedMove[];
+  } catch (cause) {
+    const hint = `To forget the paused moves, which loses no message: ${commandToType('clear_global_parameter', [pausedMovesParameter])}`;
+    throw new DataError(`global parameter ${pausedMovesParameter} is damaged: it is not valid JSON`, { hint, cause });
+  }
+}
+
+export const readPausedMove = async (api: ManagementApi, run: string): Promise<PausedMove | undefined> =>
+  (await readPausedMoves(api)).find(({ lock }) => lock.run === run);
+
+/** Stores or removes the entry of a run. The caller must hold the cluster's lock. */
+export async function writePausedMove(api: ManagementApi, run: string, move: PausedMove | undefined): Promise<void> {
+  const moves = [...(await readPausedMoves(api)).filter(({ lock }) => lock.run !== run), ...(move ? [move] : [])];
+  if (moves.length === 0) await deleteGlobalParameter(api, pausedMovesParameter);
+  // As text, because brokers turn `{}` in a parameter into `[]`.
+  else await putGlobalParameter(api, pausedMovesParameter, { moves: JSON.stringify(moves) });
+}
+
+export const describePausedMove = ({ lock, plan: { options } }: PausedMove): string =>
+  `move ${lock.run} from queue ${options.move?.source} in vhost "${options.move?.vhost}" is paused`;

@@ -1,0 +1,41 @@
+// What consumers can notice about moved messages. The plans of moves and migrations say it beforehand.
+
+import { amqp10Losses, convertsAmqp10, findAmqp10Use } from '../../amqp/amqp10.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { entranceOf, refusedRetries, visiblePermissions } from '../../cluster/queues/entrance.js';
+
+/** Warns of users whose retries the broker would refuse. Throws API errors. */
+export async function checkRetries(
+  api: ManagementApi,
+  vhost: string,
+  queues: readonly string[],
+): Promise<readonly RunFinding[]> {
+  if (queues.length === 0) return [];
+  const permissions = await visiblePermissions(api, vhost);
+  if (permissions === undefined)
+    return [notChecked(`only an administrator can see whether consumers may write to ${exchangeFor(queues)}`)];
+  return refusedRetries(permissions, vhost, queues).map((message) => ({ level: 'warning', message }));
+}
+
+export async function checkAmqp10Clients(
+  cluster: Cluster,
+  ...vhosts: readonly string[]
+): Promise<readonly RunFinding[]> {
+  const use = await findAmqp10Use(cluster, vhosts);
+  if (use === undefined) return [];
+  return [use.isKnown ? { level: 'warning', message: use.text } : notChecked(use.text)];
+}
+
+export const entranceLines = (queues: readonly string[]): readonly string[] =>
+  queues.length === 0
+    ? []
+    : [`Consumers see the exchange ${exchangeFor(queues)} instead of the original one. It stays for their retries.`];
+
+/** The publishers may have left, and not every message shows its protocol. */
+export const amqp10Lines = (version: string): readonly string[] =>
+  convertsAmqp10(version) ? [`A message that came over AMQP 1.0 loses ${amqp10Losses}.`] : [];
+
+const exchangeFor = ([first = '', ...others]: readonly string[]): string =>
+  entranceOf(others.length === 0 ? first : 'QUEUE');
