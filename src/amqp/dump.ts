@@ -1,7 +1,7 @@
 import { commandToType } from '../advice.js';
 import type { Queue } from '../api/queues.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { type DeliveryLimit, findDeliveryLimit } from '../cluster/definitions/quorum/delivery-limit.js';
+import { type DeliveryLimit, findDeliveryLimit } from '../cluster/queues/delivery-limit.js';
 import { CheckFailed, CliError, Unavailable, UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { withoutDeliveryCounts, withoutHeaders } from './added-headers.js';

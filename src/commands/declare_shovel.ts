@@ -13,8 +13,8 @@ import {
   urisWithPasswords,
 } from '../cli/flags/links.js';
 import { checkNewName } from '../cli/flags/topology.js';
-import { findDeliveryLimit } from '../cluster/definitions/quorum/delivery-limit.js';
 import { declareLink } from '../cluster/links.js';
+import { findDeliveryLimit } from '../cluster/queues/delivery-limit.js';
 import { CliError, NotFound, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -4,7 +4,7 @@ import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { byteSize, integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
-import { findDeliveryLimit } from '../cluster/definitions/quorum/delivery-limit.js';
+import { findDeliveryLimit } from '../cluster/queues/delivery-limit.js';
 import { CliError, DataError, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { AmqpTable, type Properties } from '../format/erlang/term.js';
 import { counted } from '../format/prose.js';

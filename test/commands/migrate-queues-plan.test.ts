@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import type { Queue } from '../../src/api/queues.js';
+import type { RoutingExchange } from '../../src/cluster/queues/routes.js';
 import plan from '../../src/commands/migrate-queues/plan.js';
 import { Unavailable } from '../../src/errors.js';
 import { planFromSurvey } from '../../src/operations/migrate-queues/plan/migration-plan.js';
 import { migrationText } from '../../src/operations/migrate-queues/plan/report.js';
-import type { RoutingExchange } from '../../src/operations/migrate-queues/plan/routes.js';
 import { measureSpeed, referenceSpeed } from '../../src/operations/migrate-queues/plan/speed.js';
 import {
   type MigrationSurvey,

@@ -3,9 +3,10 @@ import { listPolicies, type Policy, type PolicyKind } from '../../api/policies.j
 import { listEveryQueue, listQueues, type Queue } from '../../api/queues.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
+import { policyDefinitionOf } from '../queues/policy.js';
+import { lengthLimitsOf } from '../queues/room.js';
 import { isServing } from '../shards.js';
-import { currentPolicy, withDefaults } from './quorum/policies.js';
-import { mergeDefinitions, type Settings } from './quorum/settings.js';
+import type { Settings } from './quorum/settings.js';
 
 /** All policies of one kind in a virtual host. */
 export interface PolicyChange {
@@ -30,15 +31,14 @@ export async function findLosses(api: ManagementApi, change: PolicyChange, versi
     listPolicies(api, vhost, kind === 'policies' ? 'operator-policies' : 'policies'),
   ]);
   const limitsUnder = (own: readonly Policy[]) => {
-    const [policies, operator] = kind === 'policies' ? [own, others] : [others, own];
-    const lists = [policies, operator].map((list) => list.map(withDefaults));
-    return (queue: Queue) => {
-      const user = { name: queue.name ?? '', type: queue.type ?? 'classic', reported: queue.policy ?? undefined };
-      return limitsOf(
+    const [policies, operatorPolicies] = kind === 'policies' ? [own, others] : [others, own];
+    // The queue's present lack of a policy says nothing about the changed ones.
+    return (queue: Queue) =>
+      limitsOf(
         queue,
-        mergeDefinitions(...lists.map((list) => currentPolicy(list, user, version).policy?.definition)),
+        policyDefinitionOf({ ...queue, policy: queue.policy ?? '' }, { policies, operatorPolicies }, version),
+        version,
       );
-    };
   };
   const [before, after] = [limitsUnder(change.before), limitsUnder(change.after)];
   const tightened = queues.flatMap((queue) => {
@@ -86,7 +86,8 @@ type Limits = Readonly<Record<LimitKey, number>> & { readonly deadLetters: boole
 
 const none = Number.POSITIVE_INFINITY;
 
-function limitsOf({ type, arguments: declared = {} }: Queue, policy: Settings): Limits {
+function limitsOf(queue: Queue, policy: Settings, version: string): Limits {
+  const { type, arguments: declared = {} } = queue;
   const given = (key: string) => [policy[key], declared[`x-${key}`]].filter((one) => one !== undefined);
   // For a stream, the policy replaces the argument.
   const inForce = (key: string, parse: (value: unknown) => number = Number) =>
@@ -95,9 +96,7 @@ function limitsOf({ type, arguments: declared = {} }: Queue, policy: Settings): 
         .slice(0, type === 'stream' ? 1 : 2)
         .map(parse),
     );
-  const refusing = type === 'quorum' ? ['reject-publish'] : ['reject-publish', 'reject-publish-dlx'];
-  // The policy decides the overflow of a quorum queue, and the argument that of a classic one.
-  const refuses = refusing.includes(String(given('overflow').at(type === 'quorum' ? 0 : -1)));
+  const refuses = lengthLimitsOf(queue, policy, version).overflow !== 'drop-head';
   return {
     'max-length': refuses ? none : inForce('max-length'),
     'max-length-bytes': refuses ? none : inForce('max-length-bytes'),

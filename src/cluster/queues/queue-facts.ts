@@ -4,9 +4,9 @@ import { asRecord } from '../../api/shapes.js';
 import { CliError, Interrupted, TimedOut } from '../../errors.js';
 import type { Cluster } from '../cluster.js';
 import { typeOfQueue } from '../definitions/quorum/convert.js';
-import { deliveryLimitOf } from '../definitions/quorum/delivery-limit.js';
 import { isAtLeast } from '../definitions/quorum/settings.js';
 import { isServing } from '../shards.js';
+import { deliveryLimitOf } from './delivery-limit.js';
 import { deadLetterRoute, limitOf, policyDefinitionOf, readVhostPolicies } from './policy.js';
 import { hasLimit, type LengthLimits, lengthLimitsOf, refusesExcess } from './room.js';
 

@@ -2,9 +2,9 @@
 // delete its queue in the upstream, where its messages wait.
 
 import { deadLetterRoute } from '../../cluster/queues/policy.js';
+import { federatedExchanges, hasFederationKey, reachedQueues, readRoutes } from '../../cluster/queues/routes.js';
 import { connectionsIn, disconnect, setConnectionLimit } from './access.js';
 import type { MigrationRun } from './migration-run.js';
-import { federatedExchanges, hasFederationKey, reachedQueues, readRoutes } from './plan/routes.js';
 
 /** Returns the names of the queues that federation links can fill, also with dead letters. */
 export async function fedByLinks({ api, record: { vhost, queues } }: MigrationRun): Promise<ReadonlySet<string>> {

@@ -7,6 +7,7 @@ import { getVhost } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/finding.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { deadLetterRoute, limitOf } from '../../cluster/queues/policy.js';
+import { reachedQueues, readRoutes } from '../../cluster/queues/routes.js';
 import { isServing } from '../../cluster/shards.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
@@ -37,7 +38,6 @@ import { removeEntrances, stopShovels } from './move.js';
 import { refuseOverflow, restoreOverflow } from './overflow.js';
 import { directionOf, isTemporary, type Migration } from './plan/record.js';
 import { messagesText } from './plan/report.js';
-import { reachedQueues, readRoutes } from './plan/routes.js';
 import { isDeclarable } from './plan/vhost-plan.js';
 
 /**

@@ -5,6 +5,8 @@ import { sameArguments } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../cluster/definitions/mirroring-policies.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
+import { deadLetterRoute, limitOf } from '../../cluster/queues/policy.js';
+import { reachedQueues, readRoutes } from '../../cluster/queues/routes.js';
 import { changeVhost } from '../../cluster/vhosts.js';
 import { CheckFailed, CliError, Interrupted, Locked } from '../../errors.js';
 import { counted } from '../../format/prose.js';
@@ -34,9 +36,8 @@ import {
 import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { stopShovels } from './move.js';
 import { refreshOverflow, refuseOverflow, restoreOverflow, restoreOverflowEarly } from './overflow.js';
-import { deadLetterRoute, type ExpectedCount, limitOf, type Migration } from './plan/record.js';
+import type { ExpectedCount, Migration } from './plan/record.js';
 import { messagesText } from './plan/report.js';
-import { reachedQueues, readRoutes } from './plan/routes.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { ofType, replaceQueues, restoreQueues, saveBindings } from './replace.js';
 

@@ -15,13 +15,13 @@ import { policyMismatches, typeOfQueue } from '../../cluster/definitions/quorum/
 import { reassignPolicies } from '../../cluster/definitions/quorum/policies.js';
 import { mergeDefinitions } from '../../cluster/definitions/quorum/settings.js';
 import { declareEntrance } from '../../cluster/queues/entrance.js';
+import { bindingText, readRoutes, voidAdvice, voidBindings, voidProblem } from '../../cluster/queues/routes.js';
 import { CheckFailed } from '../../errors.js';
 import { refuseAllConnections, setConnectionLimit } from './access.js';
 import { countAll, declareDurable, moveToHolding } from './holding.js';
 import { isSilent, type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
 import { stopShovels } from './move.js';
 import { isTemporary, temporaryName } from './plan/record.js';
-import { bindingText, readRoutes, voidAdvice, voidBindings, voidProblem } from './plan/routes.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 
 /**

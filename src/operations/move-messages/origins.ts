@@ -7,7 +7,7 @@ import { type CurrentUser, getCurrentUser } from '../../api/users.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import type { QueuesByName } from '../../cluster/queues/queue-facts.js';
-import { type Routes, reachedQueues, readRoutes } from '../migrate-queues/plan/routes.js';
+import { type Routes, reachedQueues, readRoutes } from '../../cluster/queues/routes.js';
 import { unfitness } from './checks.js';
 import type { MoveOptions } from './options.js';
 

@@ -1,12 +1,14 @@
-import type { Verdict } from '../../../checks/preflight/verdict.js';
+import { toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import type { Cluster } from '../../../cluster/cluster.js';
+import { refusedRetries } from '../../../cluster/queues/entrance.js';
 import type { Override } from '../../../cluster/runs/run-options.js';
+import { checkAmqp10Clients } from '../../../runs/steps/moved-messages.js';
 import { loggedPrefetchVerdicts, nextBootVerdicts } from './client-checks.js';
 import { canMeasure, clusterVerdicts } from './cluster-checks.js';
 import { measureSpeed, referenceSpeed, type Speed } from './speed.js';
-import { type MigrationSurvey, takeMigrationSurvey, withMachineFacts } from './survey.js';
+import { type MigrationSurvey, takeMigrationSurvey, type VhostSurvey, withMachineFacts } from './survey.js';
 import { vhostVerdicts } from './vhost-checks.js';
-import { planVhost, type Selection, type VhostPlan } from './vhost-plan.js';
+import { convertedQueues, planVhost, type Selection, type VhostPlan } from './vhost-plan.js';
 import { exchangeShovelWarning } from './window-checks.js';
 
 export interface MigrationPlan {
@@ -34,7 +36,10 @@ export async function planMigration(
 ): Promise<MigrationPlan> {
   const survey = await withMachineFacts(cluster, await takeMigrationSurvey(cluster, selection.vhost));
   const speed = measure && canMeasure(survey) ? await measureSpeed(cluster.api, measure.signal) : referenceSpeed;
-  const plan = planFromSurvey(survey, selection, speed, overrides);
+  const planned = planFromSurvey(survey, selection, speed, overrides);
+  const moving = planned.vhosts.filter((vhost) => convertedQueues(vhost).length > 0).map(({ name }) => name);
+  const protocols = moving.length === 0 ? [] : await checkAmqp10Clients(cluster, ...moving);
+  const plan = { ...planned, verdicts: [...planned.verdicts, ...toVerdicts('protocols', protocols, '')] };
   if (measure === undefined || speed.source === 'measured') return plan;
   const message =
     'the speed was not measured: that needs healthy nodes with the shovel plugin, quorum queues, and free disk and memory';
@@ -58,6 +63,7 @@ export function planFromSurvey(
     ...withWork.flatMap(({ vhost, plan }) => vhostVerdicts(survey, vhost, plan)),
     ...withWork.flatMap(({ vhost, plan }) => (plan.into === undefined ? exchangeShovelWarning(vhost) : [])),
     ...(plans.length === 0 ? [] : nextBootVerdicts(survey, plans)),
+    ...withWork.flatMap(({ vhost, plan }) => retryWarnings(vhost, plan)),
     ...unknownPolicy(survey, selection),
   ];
   const failed = new Set(found.filter(({ level }) => level !== 'ok').map(({ check }) => check));
@@ -72,6 +78,11 @@ export function planFromSurvey(
 
 /** These verdicts of a migration stand first, because they foretell an outage. */
 export const affectsClients = ({ check, level }: Verdict): boolean => check === 'clients' && level !== 'ok';
+
+function retryWarnings({ name, permissions }: VhostSurvey, plan: VhostPlan): readonly Verdict[] {
+  const queues = convertedQueues(plan).map((queue) => queue.name);
+  return refusedRetries(permissions, name, queues).map((message) => ({ check: 'retries', level: 'warning', message }));
+}
 
 /** A misspelt name must not look like a finished migration. */
 function unknownPolicy({ vhosts }: MigrationSurvey, { policy }: Selection): readonly Verdict[] {

@@ -6,7 +6,6 @@ import { asRecord } from '../../../api/shapes.js';
 import type { Binding } from '../../../api/topology.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import type { PolicyCopy } from '../../../cluster/definitions/quorum/policies.js';
-import type { Settings } from '../../../cluster/definitions/quorum/settings.js';
 import { migrationParameterPrefix } from '../../../cluster/runs/lock-record.js';
 import { temporaryPrefix } from '../../../cluster/runs/migration-objects.js';
 import type { ClusterState } from '../../../cluster/runs/state-name.js';
@@ -122,13 +121,3 @@ export function parseMigration(text: unknown, origin = 'the plan of the run'): M
 /** Returns the virtual host that loses its messages in a migration to a new one, and the one that gets them. */
 export const directionOf = ({ way, vhost, into = vhost }: Migration): readonly [from: string, to: string] =>
   way === 'finish' ? [vhost, into] : [into, vhost];
-
-/** Returns a numeric limit of a queue: the smaller of argument and policy, or infinity. */
-export const limitOf = (key: string, args: Settings = {}, policy: Settings = {}): number =>
-  Math.min(...[args[`x-${key}`], policy[key]].map((value) => Number(value ?? Number.POSITIVE_INFINITY)));
-
-/** Returns where a queue sends its dead letters. An argument overrides the policy. */
-export function deadLetterRoute(args: Settings = {}, policy: Settings = {}) {
-  const read = (key: string) => (args[`x-dead-letter-${key}`] ?? policy[`dead-letter-${key}`]) as string | undefined;
-  return { exchange: read('exchange'), routingKey: read('routing-key') };
-}

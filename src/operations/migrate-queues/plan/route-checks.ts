@@ -1,12 +1,18 @@
 import type { Queue } from '../../../api/queues.js';
 import type { RunFinding } from '../../../checks/preflight/verdict.js';
 import { typeOfQueue } from '../../../cluster/definitions/quorum/convert.js';
+import { deadLetterRoute, policyDefinitionOf } from '../../../cluster/queues/policy.js';
+import {
+  bindingText,
+  federatedExchanges,
+  reachedQueues,
+  voidAdvice,
+  voidBindings,
+  voidProblem,
+} from '../../../cluster/queues/routes.js';
 import { about, finding } from './findings.js';
-import { deadLetterRoute } from './record.js';
-import { bindingText, federatedExchanges, reachedQueues, voidAdvice, voidBindings, voidProblem } from './routes.js';
 import type { VhostSurvey } from './survey.js';
 import { convertedQueues, isCopied, type VhostPlan } from './vhost-plan.js';
-import { policyDefinitionOf } from './window-checks.js';
 
 /** Finds the messages that would take another route, or none, during or after a migration. */
 export function routeFindings(vhost: VhostSurvey, plan: VhostPlan, version: string): readonly RunFinding[] {

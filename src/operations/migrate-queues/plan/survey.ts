@@ -30,10 +30,10 @@ import { permitOf, settingsOfTerms } from '../../../checks/tables/config-setting
 import type { Cluster } from '../../../cluster/cluster.js';
 import type { VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
 import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
+import { type Routes, readRoutes } from '../../../cluster/queues/routes.js';
 import { figuresByTool } from '../../../cluster/status/node-figures.js';
 import { collectItems } from '../../../items.js';
 import { dropsWhileKeptOut, entersAs } from './link-uris.js';
-import { type Routes, readRoutes } from './routes.js';
 
 /** The facts that a migration is planned from. */
 export interface MigrationSurvey {

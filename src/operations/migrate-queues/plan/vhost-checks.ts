@@ -12,14 +12,15 @@ import {
   featureOf,
   isAtLeast,
 } from '../../../cluster/definitions/quorum/settings.js';
+import { limitOf } from '../../../cluster/queues/policy.js';
+import { overflowInMove } from '../../../cluster/queues/room.js';
 import { duration } from '../../../format/time-text.js';
 import { clientFindings } from './client-checks.js';
 import { about, finding } from './findings.js';
-import { limitOf } from './record.js';
 import { routeFindings } from './route-checks.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
 import { bytesPerEntry, convertedQueues, type VhostPlan } from './vhost-plan.js';
-import { overflowInMove, windowBlockers } from './window-checks.js';
+import { windowBlockers } from './window-checks.js';
 
 /** Checks that the plan for one virtual host loses no message, and reports what its clients will notice. */
 export function vhostVerdicts(survey: MigrationSurvey, vhost: VhostSurvey, plan: VhostPlan): readonly Verdict[] {

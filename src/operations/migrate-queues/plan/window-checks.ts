@@ -2,10 +2,8 @@ import { commandToType } from '../../../advice.js';
 import type { Queue } from '../../../api/queues.js';
 import { joinNames } from '../../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.js';
-import { typeOfQueue, type VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
-import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policies.js';
-import { isAtLeast, mergeDefinitions, type Settings } from '../../../cluster/definitions/quorum/settings.js';
-import { deadLetterRoute, isTemporary, limitOf } from './record.js';
+import { deadLetterRoute, policyDefinitionOf } from '../../../cluster/queues/policy.js';
+import { isTemporary } from './record.js';
 import type { VhostSurvey } from './survey.js';
 import { convertedQueues, type VhostPlan } from './vhost-plan.js';
 
@@ -42,34 +40,4 @@ export function exchangeShovelWarning({ name, exchangeShovels = [] }: VhostSurve
   if (exchangeShovels.length === 0) return [];
   const message = `shovels with src-exchange lose their backlog, and all that is published, while they are kept out of ${name}: ${joinNames(exchangeShovels)}\nBind a durable queue to the exchange, and make it their src-queue first.`;
   return [{ check: 'links', level: 'warning', message }];
-}
-
-/** Returns the merged keys of a queue's policy and operator policy, without waiting for the statistics. */
-export function policyDefinitionOf(queue: Queue, vhost: Omit<VhostObjects, 'queues'>, version: string): Settings {
-  const user = { name: queue.name ?? '', type: typeOfQueue(queue) };
-  const definition = (policies: VhostObjects['policies'], reported: Queue['policy']) =>
-    currentPolicy(policies.map(withDefaults), { ...user, reported }, version).policy?.definition;
-  return mergeDefinitions(
-    definition(vhost.policies, queue.policy),
-    definition(vhost.operatorPolicies, queue.operator_policy),
-  );
-}
-
-/** Says whether a queue can drop messages that move into it. `policy` includes the keys of the `operator` policy. */
-export function overflowInMove(
-  queue: Queue,
-  policy: Settings,
-  operator: Settings,
-  version: string,
-): 'safe' | 'needs policy' | 'drops' {
-  const limits = ['max-length', 'max-length-bytes'].map((key) => limitOf(key, queue.arguments, policy));
-  if (Math.min(...limits) >= Number.MAX_SAFE_INTEGER) return 'safe';
-  const isQuorum = typeOfQueue(queue) === 'quorum';
-  if (isQuorum && !isAtLeast(version, '3.8.10')) return 'drops';
-  const argument = queue.arguments?.['x-overflow'];
-  // The argument outranks a policy only on a classic queue.
-  const fixed = isQuorum ? operator.overflow : (argument ?? operator.overflow);
-  const mode = fixed ?? policy.overflow ?? argument;
-  if (mode === 'reject-publish') return 'safe';
-  return fixed === undefined ? 'needs policy' : 'drops';
 }

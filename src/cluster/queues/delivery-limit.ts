@@ -1,12 +1,11 @@
-import { type ManagementApi, path } from '../../../api/management-api.js';
-import { listPolicies } from '../../../api/policies.js';
-import type { Queue } from '../../../api/queues.js';
-import { expectObject } from '../../../api/shapes.js';
-import { CliError, Interrupted } from '../../../errors.js';
-import type { Cluster } from '../../cluster.js';
-import { typeOfQueue } from './convert.js';
-import { currentPolicy, withDefaults } from './policies.js';
-import { isAtLeast, mergeDefinitions, type Settings } from './settings.js';
+import { type ManagementApi, path } from '../../api/management-api.js';
+import type { Queue } from '../../api/queues.js';
+import { expectObject } from '../../api/shapes.js';
+import { CliError, Interrupted } from '../../errors.js';
+import type { Cluster } from '../cluster.js';
+import { typeOfQueue } from '../definitions/quorum/convert.js';
+import { isAtLeast, type Settings } from '../definitions/quorum/settings.js';
+import { policyDefinitionOf, readVhostPolicies } from './policy.js';
 
 export interface DeliveryLimit {
   readonly limit: number;
@@ -28,31 +27,13 @@ export async function findDeliveryLimit(
     const queue = await getDefinition(api, vhost, name);
     if (typeOfQueue(queue) !== 'quorum') return undefined;
     const { rabbitmq } = await cluster.version();
-    const limit = deliveryLimitOf(queue, await policyInForce(cluster, vhost, { ...queue, name }), rabbitmq);
+    const policy = policyDefinitionOf({ ...queue, name }, await readVhostPolicies(api, vhost), rabbitmq);
+    const limit = deliveryLimitOf(queue, policy, rabbitmq);
     return limit === undefined ? undefined : { limit, countsNacks: !isAtLeast(rabbitmq, '4.3.0') };
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
     return error;
   }
-}
-
-/** Returns the keys of a queue's policy and operator policy, merged. Throws the errors of the API. */
-export async function policyInForce(
-  cluster: Pick<Cluster, 'api' | 'version'>,
-  vhost: string,
-  queue: Queue,
-): Promise<Settings> {
-  const { rabbitmq } = await cluster.version();
-  const user = { name: queue.name ?? '', type: typeOfQueue(queue) };
-  const definition = async (kind: 'policies' | 'operator-policies', reported: Queue['policy']) => {
-    const policies = (await listPolicies(cluster.api, vhost, kind)).map(withDefaults);
-    return currentPolicy(policies, { ...user, reported }, rabbitmq).policy?.definition;
-  };
-  const definitions = await Promise.all([
-    definition('policies', queue.policy),
-    definition('operator-policies', queue.operator_policy),
-  ]);
-  return mergeDefinitions(...definitions);
 }
 
 /** Asks for no counts, so a busy queue cannot delay the answer. */

@@ -1,8 +1,9 @@
-import type { ManagementApi } from '../../../api/management-api.js';
-import { listPolicies } from '../../../api/policies.js';
-import { type Binding, exchangeItems, hasVoidValue, listBindings } from '../../../api/topology.js';
-import { collectItems } from '../../../items.js';
-import { type deadLetterRoute, isTemporary } from './record.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { listPolicies } from '../../api/policies.js';
+import { type Binding, exchangeItems, hasVoidValue, listBindings } from '../../api/topology.js';
+import { collectItems } from '../../items.js';
+import { temporaryPrefix } from '../runs/migration-objects.js';
+import type { deadLetterRoute } from './policy.js';
 
 /** The exchanges of a virtual host by name, without the default exchange and the temporary ones. */
 export type Routes = ReadonlyMap<string, RoutingExchange>;
@@ -23,7 +24,7 @@ export async function readRoutes(api: ManagementApi, vhost: string): Promise<Rou
   ]);
   const routes = new Map<string, RoutingExchange & { bindings: Binding[] }>();
   for (const { name = '', type = '', arguments: args, policy } of exchanges) {
-    if (name === '' || isTemporary({ name })) continue;
+    if (name === '' || name.startsWith(temporaryPrefix)) continue;
     const keys = policies.find((one) => one.name === policy)?.definition ?? {};
     const alternate = (args?.['alternate-exchange'] ?? keys['alternate-exchange']) as string | undefined;
     routes.set(name, { type, alternate, isFederated: hasFederationKey(keys), bindings: [] });
