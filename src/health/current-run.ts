@@ -12,6 +12,8 @@ import {
   mayStartDuringRun,
   migrationParameterPrefix,
   parentParameters,
+  parsePausedMoves,
+  pausedMovesParameter,
   planParameter,
   thisOwner,
 } from '../cluster/runs/lock-record.js';
@@ -49,7 +51,9 @@ export async function findRuns(nodes: readonly NodeAnswers[]): Promise<Runs> {
     const stored = new Map(
       (await listGlobalParameters(first.node.api)).map(({ name, value }) => [String(name), value]),
     );
-    const held = lockRecordOf(stored.get(lockParameter), members);
+    const held =
+      lockRecordOf(stored.get(lockParameter), members) ??
+      lockRecordOf(parsePausedMoves(stored.get(pausedMovesParameter)).at(-1)?.lock, members);
     // Between its hops, an upgrade with --via has only its own lock.
     const shown = held ?? lockRecordOf(stored.get(parentParameters.lock), members);
     run = shown && runUnderWay(shown);

@@ -34,7 +34,8 @@ withLab('trixie', 'runs that 0.2.0 paused', (lab) => {
 
     expect(await scene.run('resume --state-timeout move=60')).toContain('2400 messages moved');
     expect([await scene.ids('orders'), await scene.ids('dead')]).toEqual([range(2400), range(100, 2400)]);
-    expect(await scene.leftovers()).toEqual([]);
+    // The messages that moved before the pause name this exchange.
+    expect(await scene.leftovers()).toEqual([expect.stringMatching(/^rabbitctl-move\./)]);
   });
 
   test('ends a restart by the record on the machine, and repeats none of its work', async ({ onTestFinished }) => {

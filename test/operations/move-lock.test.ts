@@ -42,8 +42,12 @@ it('a paused move keeps out only its own source, and waits for a move that works
   await expect(take('r1')).rejects.toThrow('r2 has locked');
   await second.pause();
   expect((await lockOfOpenMove().read(cluster)).held?.run).toBe('r2');
-  expect((await lockOfOpenMove('r1').read(cluster)).held?.run).toBe('r1');
-  await expect(lockOfOpenMove('r3').read(cluster)).rejects.toThrow('no open move');
+  expect((await lockOfOpenMove({ action: 'resume', run: 'r1' }).read(cluster)).held?.run).toBe('r1');
+  await expect(lockOfOpenMove({ run: 'r3' }).read(cluster)).rejects.toThrow('no open move');
+  await expect(lockOfOpenMove({ action: 'abort', vhost: 'other' }).read(cluster)).rejects.toThrow('no open move');
+  await expect(lockOfOpenMove({ action: 'resume' }).read(cluster)).rejects.toMatchObject({
+    hint: expect.stringMatching(/resume r1\n.*resume r2/),
+  });
 });
 
 it('keeps the run and its progress, whichever request of a pause or a resume is the last', async () => {

@@ -26,6 +26,7 @@ const facts: OriginFacts = {
     queue('work'),
     queue('wait', 'work'),
     queue('timed', 'work', 50),
+    queue('capped', 'work', 86_400_000),
     queue('broken', 'gone'),
   ]),
   reached: routerOf(
@@ -54,7 +55,8 @@ describe('a dead letter', () => {
   });
 
   it('gets its expiration back only where it would hold up others', () => {
-    expect(find(died(expired('wait')))).toMatchObject({ queue: 'wait', expiration: '200' });
+    for (const name of ['wait', 'capped'])
+      expect(find(died(expired(name)))).toMatchObject({ queue: name, expiration: '200' });
     for (const name of ['orders', 'timed'])
       expect(find(died(expired(name)))).toEqual({
         queue: name,

@@ -6,12 +6,14 @@ import { commandToType } from '../../advice.js';
 import { AccessRefused, LoginRefused } from '../../api/errors.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listVhostPermissions, type Permission } from '../../api/permissions.js';
+import type { Policy } from '../../api/policies.js';
 import { emptyIfNotFound, isFound } from '../../api/refusals.js';
 import { bind, bindingsBetween, type DeclareArguments, declareExchange, deleteExchange } from '../../api/topology.js';
 import { CheckFailed, NotPermitted } from '../../errors.js';
 import { counted } from '../../format/prose.js';
-import { exactPatterns } from '../definitions/quorum/policies.js';
+import { exactPatterns, withDefaults } from '../definitions/quorum/policies.js';
 import { patternMatches } from '../policies.js';
+import { hasFederationKey } from './routes.js';
 
 const suffix = '.rabbitctl';
 
@@ -101,12 +103,33 @@ export function refusedRetries(
       .filter((exchange) => permits(write, exchange) !== true);
     const [first] = closed;
     if (first === undefined) return [];
-    const added = closed.length > 10 ? entrancePattern : exactPatterns(closed)[0]?.pattern;
+    const [added, ...more] = exactPatterns(closed).map(({ pattern }) => pattern);
     const lacks = permits(write, first) === false ? 'lacks' : 'may lack';
     const others = closed.length > 1 ? ` and ${counted(closed.length - 1, 'other')}` : '';
     const grant = commandToType('set_permissions', [user, configure, `${write}|${added}`, read], { vhost });
+    const advice =
+      more.length === 0
+        ? `Grant it: ${grant}`
+        : `Extend its write pattern to ${entranceOf('QUEUE')} for each of its queues.`;
     return [
-      `user ${user} ${lacks} the permission to write to exchange ${first}${others}. If its consumers retry to the exchange of a delivery, as Celery does, they lose the message\nGrant it: ${grant}`,
+      `user ${user} ${lacks} the permission to write to exchange ${first}${others}. If its consumers retry to the exchange of a delivery, as Celery does, they lose the message\n${advice}`,
     ];
   });
+}
+
+/** Warns of a policy that would federate entrances: the same queue upstream has an entrance of the same name. */
+export function federatedEntrances(policies: readonly Policy[], queues: readonly string[]): readonly string[] {
+  const ranked = policies
+    .map(withDefaults)
+    .filter((policy) => ['all', 'exchanges'].includes(policy['apply-to']))
+    .toSorted((one, other) => other.priority - one.priority);
+  const winners = queues.flatMap(
+    (queue) => ranked.find(({ pattern }) => patternMatches(pattern, entranceOf(queue)) !== false) ?? [],
+  );
+  return [...new Set(winners)]
+    .filter(({ definition }) => hasFederationKey(definition))
+    .map(
+      ({ name }) =>
+        `policy ${name} would federate the exchange ${entranceOf('QUEUE')}, so messages that are moved upstream would arrive here too\nExclude the names that end in ${suffix} from its pattern.`,
+    );
 }

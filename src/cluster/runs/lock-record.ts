@@ -1,6 +1,8 @@
 import { hostname } from 'node:os';
 import { accountName } from '../../account.js';
+import { commandToType } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
+import { DataError } from '../../errors.js';
 import { changesMembers, commandOf, mayBeStopped, type RunKind } from './run-kind.js';
 import type { PartOf } from './run-options.js';
 import type { StateName } from './state-name.js';
@@ -74,6 +76,20 @@ export function lockRecordOf(value: unknown, members: readonly string[]): LockRe
   const record = asRecord(value) as Partial<LockRecord>;
   if (typeof record.run !== 'string' || !Array.isArray(record.members)) return undefined;
   return record.members.some((name) => members.includes(name)) ? (record as LockRecord) : undefined;
+}
+
+/** Parses the parameter of the paused moves, which may be absent. Throws DataError if it is damaged. */
+export function parsePausedMoves(value: unknown): readonly { readonly lock: LockRecord }[] {
+  const isWhole = ({ lock, plan }: Readonly<Record<string, unknown>>) => asRecord(lock).owner && asRecord(plan).options;
+  let cause: unknown;
+  try {
+    const moves: unknown = JSON.parse(String(asRecord(value).moves ?? '[]'));
+    if (Array.isArray(moves) && moves.map(asRecord).every(isWhole)) return moves;
+  } catch (error) {
+    cause = error;
+  }
+  const hint = `To forget the paused moves, which loses no message: ${commandToType('clear_global_parameter', [pausedMovesParameter])}`;
+  throw new DataError(`global parameter ${pausedMovesParameter} is damaged`, { hint, cause });
 }
 
 /** `deploy on bastion (process 4711), since 12:03:41, last seen 12:05:02, at rabbit@mq2: drain`. */

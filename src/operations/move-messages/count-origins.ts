@@ -7,9 +7,10 @@ import { fitsDefaultExchange } from '../../amqp/way-in.js';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { QueueFacts } from '../../cluster/queues/queue-facts.js';
-import { blocker } from './checks.js';
+import { allowsLoss, blocker } from './checks.js';
 import { connect, HeldMessages } from './held-messages.js';
-import type { MoveOptions } from './options.js';
+import { moveOptionsOf } from './move-run.js';
+import type { MoveRunOptions } from './options.js';
 import { type OriginFacts, originOf } from './origins.js';
 
 /** The bytes that a plan advises to hold if the broker's free memory is unknown. */
@@ -21,17 +22,20 @@ const modestBytes = 100 * 2 ** 20;
  */
 export async function countOrigins(
   cluster: Cluster,
-  { vhost, limit = Number.POSITIVE_INFINITY }: MoveOptions,
+  options: MoveRunOptions,
   source: QueueFacts,
   facts: OriginFacts,
   signal: AbortSignal,
 ): Promise<{ readonly tally?: Tally; readonly memory: readonly RunFinding[]; readonly keepsOrder?: boolean }> {
+  const { vhost, limit = Number.POSITIVE_INFINITY } = moveOptionsOf(options);
   const queue = { name: source.name, type: source.type };
   const refusal = (problem: string, fitting: number) => {
     const part = commandToType('move-messages', ['run', source.name], {
       vhost,
       'to-origin': true,
       limit: String(fitting),
+      'amqp-url': cluster.amqpUrl,
+      'allow-message-loss': allowsLoss(options),
     });
     const advice = fitting > 0 ? `Return them in parts: ${part}` : 'Move them with --to, which holds only one batch.';
     return { memory: [blocker(`${problem}\n${advice}`)] };

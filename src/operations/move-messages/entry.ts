@@ -7,10 +7,13 @@ import { moveMessagesSpec } from './spec.js';
 
 /** Passes a subcommand to the engine. Several moves can be open, so the command line decides which lock counts. */
 export function moveCommand(
-  context: Omit<OperationInput, 'args'>,
+  context: Omit<OperationInput, 'args'> & { readonly flags: { readonly vhost: string } },
   { action, run, options }: ReturnType<typeof parseMoveInput>,
 ): Result {
+  const vhost = context.givenOptions.includes('vhost') ? context.flags.vhost : undefined;
   const lock =
-    action === 'plan' || action === 'run' ? lockOfNewMove(action, moveOptionsOf(options())) : lockOfOpenMove(run);
+    action === 'plan' || action === 'run'
+      ? lockOfNewMove(action, moveOptionsOf(options()))
+      : lockOfOpenMove({ action, run, vhost, takesOver: context.flags['take-over'] });
   return operation({ ...moveMessagesSpec, lock }, withArguments(context, { action, run }), options);
 }

@@ -26,20 +26,48 @@ import { lockedBy, RunLock } from '../../runs/lock/run-lock.js';
 import type { Action } from '../../runs/options/operation-flags.js';
 import type { Plan } from '../../runs/records/plan.js';
 import type { MoveOptions } from './options.js';
-import { describePausedMove, readPausedMove, readPausedMoves, writePausedMove } from './paused-moves.js';
+import {
+  describePausedMove,
+  type PausedMove,
+  readPausedMove,
+  readPausedMoves,
+  writePausedMove,
+} from './paused-moves.js';
 
-/** For `status`, `resume` and `abort`. Without `run`, it finds the latest open move, and prefers this user's own. */
-export const lockOfOpenMove = (run?: string): LockKind => ({
+/** What the command line of `status`, `resume` or `abort` says about its move. */
+interface Choice {
+  readonly action?: Action;
+  readonly run?: string | undefined;
+  readonly vhost?: string | undefined;
+  readonly takesOver?: boolean;
+}
+
+/** Finds the named move, else the one that has the lock, else a paused one. Only `status` guesses among several. */
+export const lockOfOpenMove = ({ action = 'status', run, vhost, takesOver }: Choice = {}): LockKind => ({
   async read(cluster) {
     const { names, held } = await readLock(cluster);
-    const paused = (await readPausedMoves(cluster.api)).flatMap(({ lock }) => lockRecordOf(lock, names) ?? []);
-    const open = [...paused, ...(held?.kind === 'move-messages' ? [held] : [])];
-    if (run === undefined) return { names, held: open.findLast(isOwn) ?? open.at(-1) ?? held };
-    const named = open.findLast((one) => one.run === run);
-    if (named !== undefined) return { names, held: named };
-    throw new CheckFailed(`no open move has the id ${run}`, {
-      hint: `To see the open ones: ${commandToType('move-messages', ['status'])}`,
-    });
+    if (held?.kind === 'move-messages' && (run ?? held.run) === held.run) return { names, held };
+    const all = (await readPausedMoves(cluster.api)).filter(({ lock }) => lockRecordOf(lock, names));
+    if (all.length === 0 && run === undefined) return { names, held };
+    const matching = all.filter(({ lock, plan }) =>
+      run === undefined ? vhost === undefined || plan.options.move?.vhost === vhost : lock.run === run,
+    );
+    const own = matching.filter(({ lock }) => isOwn(lock));
+    const paused = own.length > 0 && !takesOver ? own : matching;
+    const latest = paused.at(-1) ?? (action === 'status' && run === undefined ? all.at(-1) : undefined);
+    if (latest === undefined)
+      throw new CheckFailed(
+        run === undefined ? `vhost "${vhost}" has no open move` : `no open move has the id ${run}`,
+        {
+          hint: `To see the open ones: ${commandToType('move-messages', ['status'])}`,
+        },
+      );
+    if (action !== 'status' && paused.length > 1)
+      throw new CheckFailed('several moves are paused, so name one', {
+        hint: paused.map((move) => `${describePausedMove(move)}: ${commandFor(action, move)}`).join('\n'),
+      });
+    if (action !== 'status' && !takesOver && !isOwn(latest.lock)) throw pausedError(latest);
+    return { names, held: latest.lock };
   },
   readRival: readWorkingParent,
   readPlan: async (cluster, held) =>
@@ -59,14 +87,20 @@ export const lockOfNewMove = (action: Action, { vhost, source }: MoveOptions): L
     );
     if (rival === undefined) return readWorkingParent(cluster);
     if (action === 'plan') return rival.lock;
-    const { run, owner } = rival.lock;
-    const command = (word: string) => commandToType('move-messages', [word, run], { 'take-over': !isOwn(rival.lock) });
-    throw new Locked(describePausedMove(rival), {
-      hint: `To continue it: ${command('resume')}\nTo end it: ${command('abort')}`,
-      details: { run, owner },
-    });
+    throw pausedError(rival);
   },
 });
+
+const commandFor = (action: Action, { lock }: PausedMove): string =>
+  commandToType('move-messages', [action, lock.run], { 'take-over': !isOwn(lock) });
+
+function pausedError(move: PausedMove): Locked {
+  const { run, owner } = move.lock;
+  return new Locked(`${describePausedMove(move)}. It belongs to ${owner.user} on ${owner.host}`, {
+    hint: `To continue it: ${commandFor('resume', move)}\nTo end it: ${commandFor('abort', move)}`,
+    details: { run, owner },
+  });
+}
 
 class MoveLock extends RunLock {
   readonly #locked: LockedRun;

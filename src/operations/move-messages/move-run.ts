@@ -34,7 +34,7 @@ export interface Batch {
 
 export type CountedQueue = QueueFacts & { readonly counts: NonNullable<QueueFacts['counts']> };
 
-/** The name of every shovel of a move starts like this, as did the temporary exchanges of earlier versions. */
+/** The name of every shovel of a move starts like this. */
 export const movePrefix = 'rabbitctl-move.';
 
 /** The context of the state `move`: the stored progress, and waits that end after `timeout` seconds. */

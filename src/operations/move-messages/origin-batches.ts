@@ -1,5 +1,5 @@
 import { withoutDeliveryCounts } from '../../amqp/added-headers.js';
-import { MemoryGuard } from '../../amqp/memory-guard.js';
+import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.js';
 import type { AmqpSession, Delivery, PublishOutcome } from '../../amqp/session.js';
 import { WayIn } from '../../amqp/way-in.js';
 import { openEntrance } from '../../cluster/queues/entrance.js';
@@ -60,6 +60,12 @@ export async function returnToOrigins(run: MoveRun): Promise<void> {
       }
     }
     if (!(await held.secureOrder(facts.version))) run.engine.emit({ event: 'warning', message: disorderText(name) });
+  } catch (cause) {
+    if (!(cause instanceof LowMemory)) throw cause;
+    throw new CheckFailed(cause.message, {
+      hint: 'The messages that stay need this memory. Resume when more is free, or abort and use --to.',
+      cause,
+    });
   } finally {
     await Promise.all([held.giveBack(), writer?.close()]);
   }

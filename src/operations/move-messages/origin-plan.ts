@@ -37,7 +37,7 @@ export async function planOrigins(
   if ((await readLock(cluster)).held !== undefined) return { verdicts: beforeReading };
 
   const facts = await readOriginFacts(cluster, wanted, queues);
-  const { tally, memory, keepsOrder } = await countOrigins(cluster, wanted, source, facts, signal);
+  const { tally, memory, keepsOrder } = await countOrigins(cluster, options, source, facts, signal);
   if (tally === undefined) return { verdicts: [...beforeReading, ...toVerdicts('memory', memory, '')] };
   const { groups, staying } = tally;
   const entered = [...new Set(groups.filter(({ needsEntrance }) => needsEntrance).map(({ queue }) => queue))];
@@ -60,7 +60,13 @@ export async function planOrigins(
       ...groups.map((group) => line(group.messages, `to ${group.queue} (${group.reason})${expiryText(group)}`)),
       ...(staying.length > 0 ? [`These stay in ${source.name}:`] : []),
       ...staying.map((row) => line(row.messages, row.cause)),
-      ...(staying.length > 0 ? [stayingAdvice(wanted, tally.targetOfStaying)] : []),
+      ...(staying.length > 0
+        ? [
+            messages > 0
+              ? stayingAdvice(wanted, 'QUEUE', 'After this run, to')
+              : stayingAdvice(wanted, tally.targetOfStaying),
+          ]
+        : []),
       ...entranceLines(entered),
       ...(messages > 0 ? amqp10Lines(facts.version) : []),
     ],

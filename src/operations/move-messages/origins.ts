@@ -104,7 +104,7 @@ function namedOrigin(message: Message, facts: OriginFacts): Origin | Stay {
   // Only the head of a queue expires. In a wait queue, one message without an expiration would hold up all later ones.
   const wasWaiting = typeof expiration === 'string' && (reason === 'expired' || reason === 'maxlen');
   const endsHere = next.length === 1 && next[0] === facts.source;
-  if (!wasWaiting || endsHere || home?.messageTtl !== Number.POSITIVE_INFINITY) return death;
+  if (!wasWaiting || endsHere || home === undefined || home.messageTtl <= Number(expiration)) return death;
   const isCycle =
     !isAtLeast(facts.version, '4.0.0') &&
     deaths.some((one) => one.reason !== 'rejected' && next.includes(String(one.queue)));

@@ -1,9 +1,6 @@
-import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
-import { asRecord } from '../../api/shapes.js';
-import { type LockRecord, pausedMovesParameter } from '../../cluster/runs/lock-record.js';
-import { DataError } from '../../errors.js';
+import { type LockRecord, parsePausedMoves, pausedMovesParameter } from '../../cluster/runs/lock-record.js';
 import type { MovePlan } from './options.js';
 
 /** The values that a move had in its three global parameters when it paused. */
@@ -14,15 +11,8 @@ export interface PausedMove {
 }
 
 /** In the order of their pauses. Throws DataError if the parameter is damaged, and API errors. */
-export async function readPausedMoves(api: ManagementApi): Promise<readonly PausedMove[]> {
-  const { moves = '[]' } = asRecord(await getGlobalParameter(api, pausedMovesParameter));
-  try {
-    return JSON.parse(String(moves)) as PausedMove[];
-  } catch (cause) {
-    const hint = `To forget the paused moves, which loses no message: ${commandToType('clear_global_parameter', [pausedMovesParameter])}`;
-    throw new DataError(`global parameter ${pausedMovesParameter} is damaged: it is not valid JSON`, { hint, cause });
-  }
-}
+export const readPausedMoves = async (api: ManagementApi): Promise<readonly PausedMove[]> =>
+  parsePausedMoves(await getGlobalParameter(api, pausedMovesParameter)) as readonly PausedMove[];
 
 export const readPausedMove = async (api: ManagementApi, run: string): Promise<PausedMove | undefined> =>
   (await readPausedMoves(api)).find(({ lock }) => lock.run === run);

@@ -1,8 +1,7 @@
 import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteParameter, listParameters } from '../../api/parameters.js';
-import { emptyIfNotFound, isFound } from '../../api/refusals.js';
-import { deleteExchange, listExchangeNames } from '../../api/topology.js';
+import { isFound } from '../../api/refusals.js';
 import { counted } from '../../format/prose.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import type { ClosingWords, ClusterProcedure } from '../../runs/engine/procedure.js';
@@ -64,8 +63,6 @@ async function cleanUp({ cluster: { api }, plan, lock }: Engine): Promise<void> 
   const isLeft = (name: string) => name.startsWith(movePrefix) && !paused.some((start) => name.startsWith(start));
   for (const name of (await shovelsIn(api, vhost)).filter(isLeft))
     await isFound(deleteParameter(api, { component: 'shovel', vhost, name }));
-  for (const name of await emptyIfNotFound(api, listExchangeNames(api, vhost)))
-    if (isLeft(name)) await isFound(deleteExchange(api, vhost, name));
 }
 
 const shovelsIn = async (api: ManagementApi, vhost: string): Promise<readonly string[]> =>

@@ -52,8 +52,8 @@ export async function reportArrival(run: MoveRun): Promise<ClosingWords> {
   };
 }
 
-export const stayingAdvice = ({ vhost, source }: MoveOptions, to = 'QUEUE'): string =>
-  `To move all that is left to one queue: ${commandToType('move-messages', ['run', source], { vhost, to })}`;
+export const stayingAdvice = ({ vhost, source }: MoveOptions, to = 'QUEUE', start = 'To'): string =>
+  `${start} move all that is left to one queue: ${commandToType('move-messages', ['run', source], { vhost, to })}`;
 
 export const disorderText = (source: string): string =>
   `only a part of quorum queue ${source} was read, which may have changed the order of its messages`;

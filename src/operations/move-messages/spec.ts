@@ -17,5 +17,5 @@ export const moveMessagesSpec: OperationSpec<MovePlan, MoveFlags> = {
   }),
   texts: moveTexts,
   procedure: moveMessages,
-  resumeReads: ['amqp-url'],
+  resumeReads: ['amqp-url', 'vhost'],
 };

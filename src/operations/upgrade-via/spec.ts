@@ -14,7 +14,8 @@ export const upgradeViaSpec: OperationSpec<Plan, UpgradeFlags> = {
   states: ['hop', 'shovel-plugin', 'migrate', 'policies', ...rollingUpgradeSpec.states, ...migrateQueuesSpec.states],
   overrides: {
     ...rollingUpgradeSpec.overrides,
-    'missing-messages':
+    'missing-messages': 'alias of --allow-message-loss',
+    'message-loss':
       'with --migrate-queues: continue even if messages expire, or exceed a length limit, while they move',
   },
   lock: parentLock,

@@ -2,21 +2,25 @@
 
 import { amqp10Losses, convertsAmqp10, findAmqp10Use } from '../../amqp/amqp10.js';
 import type { ManagementApi } from '../../api/management-api.js';
+import { listPolicies } from '../../api/policies.js';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { entranceOf, refusedRetries, visiblePermissions } from '../../cluster/queues/entrance.js';
+import { entranceOf, federatedEntrances, refusedRetries, visiblePermissions } from '../../cluster/queues/entrance.js';
 
-/** Warns of users whose retries the broker would refuse. Throws API errors. */
+/** Warns of users whose retries the broker would refuse, and of federated entrances. Throws API errors. */
 export async function checkRetries(
   api: ManagementApi,
   vhost: string,
   queues: readonly string[],
 ): Promise<readonly RunFinding[]> {
   if (queues.length === 0) return [];
-  const permissions = await visiblePermissions(api, vhost);
-  if (permissions === undefined)
-    return [notChecked(`only an administrator can see whether consumers may write to ${exchangeFor(queues)}`)];
-  return refusedRetries(permissions, vhost, queues).map((message) => ({ level: 'warning', message }));
+  const [permissions, policies] = await Promise.all([visiblePermissions(api, vhost), listPolicies(api, vhost)]);
+  const warnings = [...refusedRetries(permissions ?? [], vhost, queues), ...federatedEntrances(policies, queues)];
+  const unknown = `only an administrator can see whether consumers may write to ${exchangeFor(queues)}`;
+  return [
+    ...warnings.map((message): RunFinding => ({ level: 'warning', message })),
+    ...(permissions ? [] : [notChecked(unknown)]),
+  ];
 }
 
 export async function checkAmqp10Clients(

@@ -1,5 +1,10 @@
 import { expect, it } from 'vitest';
-import { entranceOf, entrancePattern, refusedRetries } from '../../../src/cluster/queues/entrance.js';
+import {
+  entranceOf,
+  entrancePattern,
+  federatedEntrances,
+  refusedRetries,
+} from '../../../src/cluster/queues/entrance.js';
 import { lengthLimitsOf } from '../../../src/cluster/queues/room.js';
 
 it.each([
@@ -31,4 +36,11 @@ it.each([
   ['^amq\\.default$', '^team\\.work$', 1],
 ])('a user who writes %j and reads %j gets %i warnings', (write, read, warnings) => {
   expect(refusedRetries([{ user: 'app', write, read }], '/', ['team.work'])).toHaveLength(warnings);
+});
+
+it('warns of a federation policy only if it wins for the entrance', () => {
+  const federation = { name: 'sites', pattern: '^shop', definition: { 'federation-upstream-set': 'all' } };
+  expect(federatedEntrances([federation], ['shop.a', 'shop.b'])).toEqual([expect.stringContaining('policy sites')]);
+  expect(federatedEntrances([{ ...federation, 'apply-to': 'queues' }], ['shop.a'])).toEqual([]);
+  expect(federatedEntrances([federation, { pattern: entrancePattern, priority: 1 }], ['shop.a'])).toEqual([]);
 });

@@ -1,6 +1,6 @@
 import { toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import type { Cluster } from '../../../cluster/cluster.js';
-import { refusedRetries } from '../../../cluster/queues/entrance.js';
+import { federatedEntrances, refusedRetries } from '../../../cluster/queues/entrance.js';
 import type { Override } from '../../../cluster/runs/run-options.js';
 import { checkAmqp10Clients } from '../../../runs/steps/moved-messages.js';
 import { loggedPrefetchVerdicts, nextBootVerdicts } from './client-checks.js';
@@ -79,9 +79,10 @@ export function planFromSurvey(
 /** These verdicts of a migration stand first, because they foretell an outage. */
 export const affectsClients = ({ check, level }: Verdict): boolean => check === 'clients' && level !== 'ok';
 
-function retryWarnings({ name, permissions }: VhostSurvey, plan: VhostPlan): readonly Verdict[] {
+function retryWarnings({ name, permissions, policies }: VhostSurvey, plan: VhostPlan): readonly Verdict[] {
   const queues = convertedQueues(plan).map((queue) => queue.name);
-  return refusedRetries(permissions, name, queues).map((message) => ({ check: 'retries', level: 'warning', message }));
+  const warnings = [...refusedRetries(permissions, name, queues), ...federatedEntrances(policies, queues)];
+  return warnings.map((message) => ({ check: 'retries', level: 'warning', message }));
 }
 
 /** A misspelt name must not look like a finished migration. */
