@@ -4,7 +4,7 @@ import { publish } from '../lab/repository.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
 import { firstHost, killInEach, withKeptMessages } from './all-at-once.js';
-import { abortUpgrade, expectRunning, startingOnlyOn } from './erlang-hosts.js';
+import { abortUpgrade, expectRunning } from './erlang-hosts.js';
 import { pausedIn } from './run-with-fault.js';
 import { shellOn } from './trial-node.js';
 import { UpgradeOperator } from './upgrade-operator.js';
@@ -36,14 +36,15 @@ withOwnLab({ suite: '3.13', hosts: 2, prefix: 'ma' }, 'a node with moved data an
   });
 
   test('an upgrade needs no override, and abort restores the copy', async () => {
-    await withKeptMessages(lab(), ['classic'], () =>
-      startingOnlyOn([firstHost(lab())], '26.2.5', async () => {
-        const { hint } = pausedIn(await operator.run(...upgrade()), 'start');
-        expect.soft(hint).toContain('/srv/rabbitmq/rabbitctl-copy-');
-        await shell(`rm -r /srv/rabbitmq/${node()}/msg_stores`);
-        await abortUpgrade(operator);
-      }),
+    await shell(
+      `echo 'ExecStartPre=/bin/sh -c "dpkg-query -W rabbitmq-server | grep -F 3.13.7"' >>${dropIns}/short.conf`,
     );
+    await withKeptMessages(lab(), ['classic'], async () => {
+      const { hint } = pausedIn(await operator.run(...upgrade()), 'start');
+      expect.soft(hint).toContain('/srv/rabbitmq/rabbitctl-copy-');
+      await shell(`rm -r /srv/rabbitmq/${node()}/msg_stores`);
+      await abortUpgrade(operator);
+    });
     expect(await shell('ls -d /srv/rabbitmq/rabbitctl-*')).toMatch(/^\S+\.before-1$/);
   });
 
