@@ -43,7 +43,7 @@ function endedBySystemd(log: string): string | undefined {
   const text = systemdLines(log).join('\n');
   if (text.includes("result 'oom-kill'")) return 'the kernel killed it for lack of memory';
   if (!/start operation timed out/i.test(text)) return undefined;
-  return 'systemd ended its boot at the limit TimeoutStartSec; rabbitctl lifts that limit when it starts the node, and generate systemd-override raises it';
+  return 'systemd ended its boot at the limit TimeoutStartSec; generate systemd-override raises that limit, and a start by rabbitctl lifts it, except with --start-command';
 }
 
 /** Returns the text from the last start on that systemd has seen end. */

@@ -60,8 +60,8 @@ withOwnLab({ suite: '3.13', hosts: 2, prefix: 'ma' }, 'a node with moved data an
     await shell(`systemctl stop rabbitmq-server; rm ${dropIns}/short.conf; systemctl daemon-reload
       for wal in /srv/rabbitmq/${node()}/quorum/*/*.wal; do echo damaged-header >$wal; done
       ! systemctl start rabbitmq-server`);
-    const retries = async () => (await shell('systemctl show -p NRestarts --value rabbitmq-server')) !== '0';
-    await until('systemd to try again', retries, { seconds: 60, every: 1000 });
+    const retries = async () => Number(await shell('systemctl show -p NRestarts --value rabbitmq-server')) > 1;
+    await until('systemd to try again', retries, { seconds: 180, every: 1000 });
     for (const argv of [['health'], ['doctor', node()]]) {
       const { stdout } = await operator.run(...argv);
       expect.soft(stdout).toMatch(/unknown_wal_file_format/);

@@ -148,7 +148,8 @@ function dataElsewhere(
   }
   if (disk.moved !== undefined) return [];
   if (packages === 'command' || !isOtherSeries(overview?.rabbitmq_version ?? installed?.rabbitmq, to)) return [];
-  const message = `the upgrade cannot keep a copy beside its data, so a failed start cannot be rolled back. A copy needs all data of the machine in one directory that the user rabbitmq can rename, not a mount point. Make your own backup first`;
+  const directory = member.view?.find((node) => node.name === name)?.db_dir ?? 'its data';
+  const message = `the upgrade cannot keep a copy beside ${directory}, so a failed start cannot be rolled back. A copy needs all data of the machine in that directory, without links or mount points, and a parent directory that the user rabbitmq can write to. Make your own backup first`;
   return [{ level: 'blocker', node: name, message, override: 'no-way-back' }];
 }
 

@@ -45,7 +45,8 @@ export const hookStopped: Step<RestartFacts> = {
 export async function checkPackages({ engine, member, plan }: NodeContext): Promise<string | undefined> {
   const refuse = (problem: string, otherWay = ''): never => {
     // The holds are for the previous versions, so they can stay.
-    const reinstall = member.packages.wayBack(plan.packages).find((argv) => argv.includes('install')) ?? [];
+    const commands = member.packages.wayBack(plan.packages);
+    const reinstall = commands.find((argv) => argv.includes('install')) ?? commands[0] ?? [];
     throw new CheckFailed(`${member.name} must not start, because ${problem}`, {
       node: member.name,
       hint: `Reinstall the previous packages as root ${commandOnMachine(member.name, reinstall)}${otherWay}`,

@@ -25,6 +25,8 @@ export interface NodeFacts {
   readonly drained: boolean;
   /** The states of this run's jobs on the machine. A reboot clears them. */
   readonly jobs: Jobs;
+  /** As in `BrokerProbe`. */
+  readonly bootLoop?: boolean | undefined;
 }
 
 export type Jobs = Readonly<Record<'stop' | 'install' | 'start', JobState>>;
@@ -56,7 +58,13 @@ export async function inspectNode(context: NodeContext): Promise<NodeFacts> {
   const phase = phaseOf(probe, jobs, replaced, willStart);
   const isRunning = phase === 'untouched' || phase === 'replaced';
   const drained = isRunning && context.peers.length > 0 && (await isDrained(member, context.peers));
-  return { phase: drained && phase === 'untouched' ? 'drained' : phase, drained, onTarget, jobs };
+  return {
+    phase: drained && phase === 'untouched' ? 'drained' : phase,
+    drained,
+    onTarget,
+    jobs,
+    bootLoop: probe.bootLoop,
+  };
 }
 
 /**

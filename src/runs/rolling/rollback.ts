@@ -114,13 +114,14 @@ export async function awaitIdle(context: NodeContext): Promise<NodeFacts> {
 
 /** Returns the action in progress, if it will finish. A failed start will not: systemd retries it forever. */
 function actionInProgress(
-  { phase, jobs }: NodeFacts,
+  { phase, jobs, bootLoop }: NodeFacts,
   { kind }: RunOptions,
 ): { readonly what: string; readonly state: NodeState } | undefined {
   if (isUpgrade(kind) && jobs.install.state === 'running')
     return { what: 'packages are being installed', state: 'install' };
   if (phase === 'stopping') return { what: 'it is being stopped', state: 'stop' };
   if (phase !== 'starting' || jobs.start.state === 'failed') return undefined;
+  if (bootLoop && jobs.start.state !== 'running') return undefined;
   return { what: 'it is being started', state: 'start' };
 }
 

@@ -30,9 +30,12 @@ export function changesSeries(plan: NodePlan, { kind, packages }: RunOptions): b
  * stamp (`isDataKept`). Throws CheckFailed.
  */
 export async function prepareDataCopy(context: NodeContext): Promise<void> {
-  const { member, timeout } = context;
+  const { member, engine, plan, timeout } = context;
   const { installedAt } = await member.packages.installed();
-  const { code, stderr } = await runCopyScript(context, prepareScript, timeout, String(installedAt));
+  const argv = ['sh', '-c', prepareScript, 'rabbitctl', copyPath(context), String(installedAt), dataPath(plan)];
+  const { code, stderr } = await engine.stopwatch.waiting(() =>
+    runAsRoot(member.node.host, argv, { deadline: timeout * 1000 }),
+  );
   if (code === 0) return;
   const message = `the data of ${member.name} cannot be marked for a rollback`;
   throw new CheckFailed(message, { node: member.name, hint: stderr.trim() });
@@ -114,11 +117,11 @@ export function restoreDataLines(run: string, plan: NodePlan): readonly (readonl
 
 const dataPath = ({ movedData }: NodePlan): string => movedData?.directory ?? '/var/lib/rabbitmq/mnesia';
 
-/** The copy is beside the data, so that a rollback only renames it. */
-const copyPathForRun = (run: string, { movedData }: NodePlan): string =>
+/** The copy is beside the data, so that a rollback only renames it. Several nodes may share that place. */
+const copyPathForRun = (run: string, { movedData, name }: NodePlan): string =>
   movedData === undefined
     ? `/var/lib/rabbitmq/rabbitctl-${run}`
-    : posix.join(movedData.directory, '..', `rabbitctl-copy-${run}`);
+    : posix.join(movedData.directory, '..', `rabbitctl-copy-${run}-${name.replace('@', '-')}`);
 
 const copyPath = ({ engine, plan }: NodeContext): string => copyPathForRun(engine.run, plan);
 
@@ -136,7 +139,8 @@ const unchangedScript = `
 [ -n "$(ls -A -- "$data_dir")" ] && written=$(find -L "$data_dir" -newermt "@$1" -print -quit) && [ -z "$written" ]
 `;
 
-const prepareScript = 'rm -rf -- "$1" && touch -c -h -d "@$2" -- "$3"';
+// Only root can set the time of a directory that rabbitmq uses through its group.
+const prepareScript = `${wrapAsRabbitmq('rm -rf -- "$1"')} && touch -c -h -d "@$2" -- "$3"`;
 
 const dropScript = 'rm -rf -- "$1" "$1.unfinished" "$1.flags"';
 

@@ -19,7 +19,13 @@ describe.skipIf(process.getuid?.() !== 0)('a moved data directory', () => {
   let machine: BrokerHome;
   let member: Member;
   const shell = (text: string) => execFileSync('sh', ['-ec', text], { cwd: machine.place, encoding: 'utf8' });
-  const survey = async (data: string) => (await machineFacts(member, { db_dir: `${machine.place}/${data}` })).disk;
+  const survey = async (data: string) =>
+    (
+      await machineFacts(member, {
+        db_dir: `${machine.place}/${data}`,
+        config_files: [`${machine.place}/advanced.config`],
+      })
+    ).disk;
 
   beforeEach(() => {
     machine = new BrokerHome();
@@ -60,11 +66,17 @@ describe.skipIf(process.getuid?.() !== 0)('a moved data directory', () => {
     }
     await createDataCopy(context);
     await dropDataCopy(context);
-    expect(shell("cd 'my disk'; echo rabbitctl*")).toBe('rabbitctl-copy-run.before rabbitctl-copy-run.before-1\n');
+    expect(shell("cd 'my disk'; echo rabbitctl*")).toBe(
+      'rabbitctl-copy-run-rabbit-mq1.before rabbitctl-copy-run-rabbit-mq1.before-1\n',
+    );
   });
 
-  test('gets no copy if rabbitmq cannot write beside it', async () => {
-    shell(`touch 'my disk/${name}-feature_flags'`);
+  test.each([
+    ['rabbitmq cannot write beside it', 'chown 0 .'],
+    ['its Raft data is behind a link', `ln -s ../../home ${name}/quorum`],
+    ['a setting moves its Raft data', "echo '[{ra, [{wal_data_dir, x}]}].' >../advanced.config"],
+  ])('gets no copy if %s', async (_why, fault) => {
+    shell(`cd 'my disk'; touch ${name}-feature_flags; chown -R ${nobody} .; ${fault}`);
     const disk = await survey(`my disk/${name}`);
     expect([disk?.canBeKept, disk?.moved]).toEqual([false, undefined]);
   });
