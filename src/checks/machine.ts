@@ -128,6 +128,8 @@ function service(node: string, { probe }: InspectedMachine): Diagnosis {
 }
 
 function metadataFiles(node: string, { probe }: InspectedMachine): readonly Diagnosis[] {
+  if (probe?.runner === 'container' && probe.metadataFiles === undefined)
+    return [skipped('metadata files', "not checked: the container does not show the broker's open files")];
   if (probe?.metadataFiles !== 'deleted') return [];
   const { message, advice } = deletedMetadata(node);
   return [failure('metadata files', `the node ${message}`, advice)];

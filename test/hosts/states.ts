@@ -29,8 +29,8 @@ export async function ensureCluster(first: LabHost, second: LabHost): Promise<vo
   const seen = await Promise.all([runningMembers(first), members(second)]).catch(() => []);
   if (seen.length > 0 && seen.every((names) => String(names) === wanted)) return;
   await ensureAlone(first, second);
-  for (const step of [['stop_app'], ['reset'], ['join_cluster', first.node], ['start_app']])
-    await toolSays(second, ...step);
+  // join_cluster resets the node. A reset before it would damage a node of 4.2.
+  for (const step of [['stop_app'], ['join_cluster', first.node], ['start_app']]) await toolSays(second, ...step);
   await second.awaitBroker();
 }
 

@@ -1,36 +1,61 @@
 import { commandToType } from '../../advice.js';
 import { queueName } from '../../checks/finding.js';
 import { type LaggingReplica, listLaggingReplicas } from '../../cluster/replica-lag.js';
-import { CheckFailed, TimedOut } from '../../errors.js';
+import { CheckFailed, NotPermitted, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import type { NodeContext } from '../engine/node-turn.js';
+import { isRetryableAfterStart } from '../engine/wait-until.js';
 
 /**
  * Waits until the node's replicas have the positions that their leaders had at the first poll. The targets stay fixed,
  * because a replica of a busy queue is always a little behind. Throws TimedOut if a whole time limit passes without
- * progress.
+ * progress, and CheckFailed if the node keeps failing to compare them.
  */
-export async function awaitPositions({ member, wait }: Pick<NodeContext, 'member' | 'wait'>): Promise<void> {
+export async function awaitPositions({ engine, member, wait, warn }: NodeContext): Promise<void> {
   let pending: readonly LaggingReplica[] | undefined;
   let hasAdvanced = false;
+  let blindPolls = 0;
+  let isHopeless = false;
+  /** The override ends a wait only if nothing is left that can be measured. */
+  const unmeasured = (reason: string, advice = ''): true => {
+    if (++blindPolls < maxBlindPolls || !engine.plan.options.overrides.includes('unavailable-queues')) {
+      const hint = `${advice}\nTo continue without this measurement, resume the run with --allow-unavailable-queues.`;
+      throw new CheckFailed(reason, { node: member.name, hint: hint.trim() });
+    }
+    warn(`not checked whether all replicas have caught up: ${reason} (overridden by --allow-unavailable-queues)`);
+    return true;
+  };
   const ask = async (): Promise<true> => {
     const before = pending;
-    const now = await listLaggingReplicas(member.node);
-    pending = before === undefined ? now : stillBehind(before, now);
+    try {
+      const now = await listLaggingReplicas(member.node);
+      pending = before === undefined ? now : stillBehind(before, now);
+    } catch (error) {
+      if (!(error instanceof CheckFailed || error instanceof NotPermitted)) throw error;
+      // Waiting repairs neither a sudoers line nor an expression that this version cannot evaluate.
+      isHopeless = blindPolls + 1 >= maxBlindPolls;
+      return unmeasured(error.message, error.hint);
+    }
     hasAdvanced ||= before !== undefined && isProgress(before, pending);
     const [worst] = pending.toSorted((one, other) => (lagOf(other) ?? unknownLag) - (lagOf(one) ?? unknownLag));
     if (worst === undefined) return true;
-    throw new CheckFailed(describeRest(pending, worst), { node: member.name, hint: adviceFor(worst) });
+    const rest = describeRest(pending, worst);
+    if (pending.every((replica) => lagOf(replica) === undefined)) return unmeasured(rest, adviceFor(worst));
+    blindPolls = 0;
+    throw new CheckFailed(rest, { node: member.name, hint: adviceFor(worst) });
   };
   for (;;) {
     try {
-      return await wait(ask, { every: 5000 });
+      return await wait(ask, { every: 5000, helps: (error) => !isHopeless && isRetryableAfterStart(error) });
     } catch (error) {
       if (!(error instanceof TimedOut && hasAdvanced)) throw error;
       hasAdvanced = false;
     }
   }
 }
+
+/** About a minute, for a replica that is still starting. */
+const maxBlindPolls = 16;
 
 /** A replica that is no longer listed has caught up, or its queue was deleted. */
 function stillBehind(before: readonly LaggingReplica[], now: readonly LaggingReplica[]): readonly LaggingReplica[] {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../../src/clock.js';
 import { listLaggingReplicas } from '../../../src/cluster/replica-lag.js';
-import type { Member } from '../../../src/cluster/runs/member.js';
+import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import { waitUntil } from '../../../src/runs/engine/wait-until.js';
 import { awaitPositions } from '../../../src/runs/rolling/await-positions.js';
 import { seeded } from '../../properties.js';
@@ -22,8 +22,13 @@ function nodeSaying(answers: readonly (string | undefined)[]) {
   return { name: 'rabbit@mq1', tool };
 }
 
-/** Returns the reasons that the run has shown. */
-async function waitFor(...answers: readonly (string | undefined)[]): Promise<readonly string[]> {
+const waitFor = (...answers: readonly (string | undefined)[]) => waitWith([], answers);
+
+/** Returns the reasons and warnings that the run has shown. */
+async function waitWith(
+  overrides: readonly string[],
+  answers: readonly (string | undefined)[],
+): Promise<readonly string[]> {
   const reasons: string[] = [];
   let now = 0;
   const clock: Clock = {
@@ -36,13 +41,16 @@ async function waitFor(...answers: readonly (string | undefined)[]): Promise<rea
   const polling = {
     clock,
     signal: new AbortController().signal,
-    timeout: 10,
+    timeout: 100,
     report: (why: string) => reasons.push(why),
   };
+  const wait: NodeContext['wait'] = (ask, options) => waitUntil(ask, { ...polling, ...options });
   await awaitPositions({
-    member: { name: 'rabbit@mq1', node: nodeSaying(answers) } as unknown as Member,
-    wait: (ask, options) => waitUntil(ask, { ...polling, ...options }),
-  });
+    member: { name: 'rabbit@mq1', node: nodeSaying(answers) },
+    engine: { plan: { options: { overrides } } },
+    wait,
+    warn: polling.report,
+  } as unknown as NodeContext);
   return reasons;
 }
 
@@ -66,12 +74,25 @@ test.each([
   [behind('orders', 5, 100), 'has 5 of 100', 'quorum_status -p shop orders'],
   [behind('orders', 'unknown', 0), 'is not running', 'quorum_status'],
   [behind('events', 5, 'unknown', 'stream'), 'has no leader', 'stream_status -p shop events'],
-  [undefined, 'could not be compared', ''],
 ])('times out on %j', async (answer, reason, advice) => {
   await expect(waitFor(answer)).rejects.toMatchObject({
     message: expect.stringMatching(`^timed out.*${reason}`),
     hint: expect.stringContaining(advice),
   });
+});
+
+test('gives up early if the comparison keeps failing, and names the override', async () => {
+  await expect(waitFor(undefined)).rejects.toMatchObject({
+    message: expect.stringMatching(/^the replicas .* could not be compared/),
+    hint: expect.stringContaining('--allow-unavailable-queues'),
+  });
+});
+
+test('the override waives what cannot be measured, and no measured lag', async () => {
+  const dead = behind('orders', 'unknown', 9);
+  for (const answer of [undefined, dead])
+    expect((await waitWith(['unavailable-queues'], [answer])).at(-1)).toMatch(/^not checked/);
+  await expect(waitWith(['unavailable-queues'], [dead + behind('jobs', 1, 9)])).rejects.toThrow('timed out');
 });
 
 test('reads any queue name', async () => {
