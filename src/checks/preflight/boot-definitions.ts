@@ -93,7 +93,7 @@ export function bootVerdicts({ files, unread }: BootSurvey, next: NextBoot): rea
 function judgeFile(file: SharedBootFile, copy: string, next: NextBoot): readonly RunFinding[] {
   const { path, document, nodes } = file;
   const blockers = (message: string) =>
-    nodes.map(({ name }): RunFinding => ({ level: 'blocker', node: name, message }));
+    nodes.map(({ name }): RunFinding => ({ level: 'blocker', override: 'boot-definitions', node: name, message }));
   if (document === undefined) {
     const message = `each start imports ${path}, which is not valid JSON. Correct or remove it`;
     // The parser of older versions accepts some invalid JSON.

@@ -56,7 +56,7 @@ export async function retainedLoss(members: readonly NamedNode[]): Promise<reado
   );
   if (found.length === 0) return [];
   const message = `enabling khepri_db deletes MQTT's retained messages: ${found.join(', ')}\nThey are gone after each node's next start. Publish them again after that start, not before.`;
-  return [{ level: 'blocker', message }];
+  return [{ level: 'blocker', override: 'retained-loss', message }];
 }
 
 async function countRetained({ node }: NamedNode): Promise<number> {

@@ -9,6 +9,8 @@ export const overrides = {
   'unsupported-erlang': 'continue even if RabbitMQ does not support the Erlang version',
   'flags-off': 'continue even if feature flags that the target requires are disabled',
   'config-blockers': 'continue even if settings or plugins are known to break the target version',
+  'boot-definitions': 'continue even if the definitions that nodes import at boot stop a node or refuse clients',
+  'retained-loss': "continue even if khepri_db deletes MQTT's retained messages",
   'failed-trial': 'continue even if the trial boot fails',
   'unavailable-queues': 'continue even if queues with too few replicas will be temporarily unavailable',
   'deprecated-features': 'continue even if features that the target denies are in use',

@@ -24,6 +24,7 @@ export const rollingUpgradeSpec: OperationSpec<Plan, UpgradeFlags> = {
       'failed-trial',
       'no-way-back',
       'ram-nodes',
+      'retained-loss',
     ),
   },
   lock: { ...clusterLock, readRival: readParentLock },

@@ -1,5 +1,6 @@
 import { commandToType } from '../../advice.js';
 import { canDrainQueues, diskOfMachines, promotion, reachAndInstall } from '../../checks/preflight/all-at-once.js';
+import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { capacity, disk, shape } from '../../checks/preflight/capacity.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';
 import {
@@ -156,6 +157,7 @@ export const rollingChecks: Readonly<Record<string, Check>> = {
     packages,
     'shared-packages': sharedPackages,
     config,
+    'boot-definitions': bootDefinitions,
   },
   ...{ alarms, vhosts, leaders, quorum, unreplicated, mirrors, 'mirror-sync': mirrorSync },
   ...{ 'initial-sync': initialSync, 'metadata-store': metadataStore },

@@ -14,6 +14,7 @@ export const rollingSpec = {
       'low-capacity',
       'small-disk',
       'node-cleanup',
+      'boot-definitions',
       'refused-clients',
     ),
     ...nodeOverrides,

@@ -3,7 +3,7 @@ import { path } from '../../api/management-api.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { listQueues } from '../../api/queues.js';
 import { enableFlagsText } from '../../checks/features.js';
-import { khepriObstacle } from '../../checks/preflight/khepri.js';
+import { khepriObstacle, retainedLoss } from '../../checks/preflight/khepri.js';
 import { computeFaultTolerance, listAllCopies, replicasMissingOn } from '../../checks/survey/queue-copies.js';
 import { viewFrom } from '../../checks/views.js';
 import { type Member, memberNamed, type QueryableMember } from '../../cluster/runs/member.js';
@@ -152,7 +152,10 @@ export async function enableFlags(
     options.khepri ||
     (options.featureFlags === 'ask' && engine.person && (await engine.confirm(khepriQuestion)))
   ) {
-    await enable(engine, 'khepri_db', timeout);
+    const [loss] = engine.plan.options.overrides.includes('retained-loss') ? [] : await retainedLoss(engine.members);
+    if (loss === undefined) return enable(engine, 'khepri_db', timeout);
+    const message = `khepri_db is left disabled: ${loss.message}\n${enableFlagsText([khepri])}`;
+    engine.emit({ event: 'warning', message });
   } else warnLeftDisabled(engine, ['khepri_db']);
 }
 

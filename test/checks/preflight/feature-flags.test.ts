@@ -86,5 +86,7 @@ test.each([
   [{ code: 70 }, ['rabbit@mq3 has an unknown number']],
 ])('retained messages that the nodes count as %j', async (answer, texts) => {
   const found = await retainedLoss(three({ tools: { eval: answer } }).members.map(({ member }) => member));
-  expect(found).toEqual(texts.map((text) => ({ level: 'blocker', message: expect.stringContaining(text) })));
+  expect(found).toEqual(
+    texts.map((text) => ({ level: 'blocker', override: 'retained-loss', message: expect.stringContaining(text) })),
+  );
 });
