@@ -104,6 +104,9 @@ const logScript = `
 export LC_ALL=C
 unit=$1; shift
 date -d "@$(($(date +%s) - 172800))" +%F || exit
+readable=
+for log; do [ ! -f "$log" ] || readable=yes; done
+[ -n "$readable$(journalctl -q -u "$unit" -n 1 --no-pager 2>/dev/null)" ] || { echo "it has neither a log file nor a journal" >&2; exit 1; }
 {
   journalctl -u "$unit" -o cat --since=-3d -n 200000 --no-pager 2>/dev/null
   for log; do for file in "$log" "$log.0" "$log.1"; do [ ! -f "$file" ] || tail -c 200000000 -- "$file"; done; done

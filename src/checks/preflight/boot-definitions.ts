@@ -109,6 +109,7 @@ function judgeFile(file: SharedBootFile, copy: string, next: NextBoot): readonly
     ...(changes.length > 0 ? ['make the broker refuse clients that declare queues without a type (406)'] : []),
   ];
   const types = new Map([...next.planned, ...changes.map(({ vhost, needed }) => [vhost, needed] as const)]);
+  const isEarly = changes.some(({ booted }) => booted === 'quorum');
   const lines = [
     `each start imports ${path}, which would ${effects.join(', and ')}`,
     ...refusals.map((one) => `${joinNames(one.objects)}: ${one.problem}.${isCorrected(one) ? '' : ` ${one.remedy}`}`),
@@ -116,7 +117,7 @@ function judgeFile(file: SharedBootFile, copy: string, next: NextBoot): readonly
       ({ vhost, needed, booted }) =>
         `virtual host ${vhost}: the file sets the default queue type to ${booted}, and ${next.planned.has(vhost) ? 'the migration needs' : 'it is'} ${needed}.`,
     ),
-    ...(changes.length > 0 || refusals.some(isCorrected) ? correctionLines(file, copy, types, next.to) : []),
+    ...(changes.length > 0 || refusals.some(isCorrected) ? correctionLines(file, copy, types, next.to, isEarly) : []),
   ];
   return blockers(lines.join('\n'));
 }
@@ -174,6 +175,7 @@ function correctionLines(
   copy: string,
   types: ReadonlyMap<string, string>,
   to: string | undefined,
+  isEarly: boolean,
 ): readonly string[] {
   const write = commandToType('export_definitions', [copy], {
     node: nodes[0]?.name,
@@ -181,16 +183,23 @@ function correctionLines(
     'target-version': to,
     'default-queue-type': [...types].map(([vhost, type]) => `${vhost}=${type}`),
   });
+  // The broker would import a saved file inside its directory.
+  const isInDirectory = nodes.some(({ boot }) => !boot.paths.includes(path));
+  const saved = `${isInDirectory ? `${posix.dirname(path)}.${posix.basename(path)}` : path}.original`;
   const install = ({ name, node: { host } }: BootingNode) => {
-    if (!/^\w[\w.@:-]*$/.test(host.name)) return `Copy ${copy} to ${path} of ${name}.`;
+    if (!/^\w[\w.@:-]*$/.test(host.name))
+      return `On the machine of ${name}, save ${path} as ${saved}, and replace it with ${copy}.`;
     const destination = /^[^:]+:\d+$/.test(host.name) ? `ssh://${host.name}` : host.name;
-    const remote = `${commandHere(['sudo', 'tee', path])} >/dev/null`;
+    const save = commandHere(['sudo', 'cp', '-p', '--backup=numbered', path, saved]);
+    const remote = `${save} && ${commandHere(['sudo', 'tee', path])} >/dev/null`;
     return `${commandHere(['ssh', destination, remote])} < ${commandHere([copy])}`;
   };
   return [
-    'Write a corrected copy:',
+    isEarly
+      ? `If you installed this file for a migration that has not run yet, put ${saved} back. Otherwise write a corrected copy:`
+      : 'Write a corrected copy:',
     `  ${write}`,
-    'Install it last, just before this run, because any start of a node applies it. Also update the source of the file.',
+    'Install it last, after any restart that this plan advises, because each start of a node applies it. Also update its source.',
     ...nodes.map((node) => `  ${install(node)}`),
   ];
 }

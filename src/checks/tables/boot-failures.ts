@@ -114,7 +114,7 @@ const bootFailures: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /Applying definitions from file at '(.+)'\n(?:(?!.*(?:Applying definitions|Ready to start client)).*\n){0,50}?.*"ha-.*not recognised policy settings/,
-    'it imports $1 at boot (load_definitions), and RabbitMQ 4 refuses the ha-* keys of its policies; correct that file on every node',
+    'it imports $1 at boot (load_definitions), and RabbitMQ 4 refuses the ha-* keys of its policies; replace it on every node with the copy from export_definitions --boot-file $1 --target-version 4.0.0 COPY, with --default-queue-type VHOST=quorum for each migrated virtual host',
   ],
   [
     /Applying definitions from file at '(.+)'\n(?:(?=.*(?:[Ii]mport|\[(?:error|warning|debug)\])).*\n){0,50}?.*BOOT FAILED/,

@@ -1,3 +1,4 @@
+import { commandToType } from '../../advice.js';
 import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
 import { path } from '../../api/management-api.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
@@ -8,7 +9,7 @@ import { computeFaultTolerance, listAllCopies, replicasMissingOn } from '../../c
 import { viewFrom } from '../../checks/views.js';
 import { type Member, memberNamed, type QueryableMember } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { type CliError, TimedOut } from '../../errors.js';
+import { CheckFailed, type CliError, TimedOut } from '../../errors.js';
 import { allowsUnreachedNode, type Engine, maySkipNode, runClusterState } from '../engine/engine.js';
 import { jobName } from '../engine/job.js';
 import { nodeContext } from '../engine/node-turn.js';
@@ -154,8 +155,11 @@ export async function enableFlags(
   ) {
     const [loss] = engine.plan.options.overrides.includes('retained-loss') ? [] : await retainedLoss(engine.members);
     if (loss === undefined) return enable(engine, 'khepri_db', timeout);
-    const message = `khepri_db is left disabled: ${loss.message}\n${enableFlagsText([khepri])}`;
-    engine.emit({ event: 'warning', message });
+    if (options.khepri) {
+      const accept = commandToType('rolling-upgrade', ['resume'], { 'allow-retained-loss': true });
+      throw new CheckFailed(loss.message, { hint: `To accept the loss: ${accept}` });
+    }
+    engine.emit({ event: 'warning', message: `khepri_db is left disabled: ${loss.message}` });
   } else warnLeftDisabled(engine, ['khepri_db']);
 }
 

@@ -135,3 +135,15 @@ it('excludes existing quorum queues from a copy, or reports that later queues la
   expect(beside(1)).toMatchObject({ copies: [{ pattern: '^(?!(?:orders\\.0)$)orders' }], notInherited: [] });
   expect(beside(3000)).toMatchObject({ copies: [{ pattern: '^(?:orders)$' }], notInherited: [{ name: 'ha' }] });
 });
+
+it.each([
+  ['^qq', 'ha-quorum', 0],
+  ['qq', undefined, 1],
+])('the policy for the quorum queues %s keeps its later queues', (pattern, ofOthers, warnings) => {
+  const own = { name: 'qq', pattern, 'apply-to': 'quorum_queues', definition: { 'delivery-limit': 3 } };
+  const policies = [{ ...ha, pattern: '.*' }, own].map(withDefaults);
+  const { copies, notInherited } = convert('3.13.7', [{ name: 'orders' }, { name: 'qq.a', type: 'quorum' }], policies);
+  const policyOf = (name: string) =>
+    currentPolicy([...policies, ...copies], { name, type: 'quorum' }, '3.13.7').policy?.name;
+  expect([policyOf('qq.b'), policyOf('new'), notInherited.length]).toEqual(['qq', ofOthers, warnings]);
+});

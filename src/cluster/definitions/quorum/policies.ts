@@ -134,9 +134,16 @@ export function patternWithout(
   policies: readonly FullPolicy[],
   version: string,
 ): string | undefined {
-  const names = queues.filter((queue) => wouldCapture(copy, queue, policies, version)).map(({ name }) => name);
-  if (names.length === 0) return copy.pattern;
-  const pattern = `^(?!${anyOf(names.toSorted())}${afterExclusions(copy.pattern)}`;
+  const captured = queues.filter((queue) => wouldCapture(copy, queue, policies, version));
+  if (captured.length === 0) return copy.pattern;
+  const names = captured.map(({ name }) => name);
+  // The user's policies for quorum queues keep their later queues too. Only a prefix tells those from the others.
+  const reserved = [...new Set(captured.flatMap((queue) => candidatesFor(policies, queue, version).slice(0, 1)))]
+    .filter((policy) => !('kind' in policy) && !fitsType(policy, 'classic', version))
+    .map(({ pattern }) => pattern);
+  if (!reserved.every((pattern) => /^\^\w[^|]*$/.test(pattern))) return undefined;
+  const prefixes = reserved.length === 0 ? '' : `(?!(?:${reserved.toSorted().join('|')}))`;
+  const pattern = `^${prefixes}(?!${anyOf(names.toSorted())}${afterExclusions(copy.pattern)}`;
   const fits = Buffer.byteLength(pattern) + names.length <= namesPerPattern * 255;
   return fits && names.every((name) => patternMatches(pattern, name) === false) ? pattern : undefined;
 }

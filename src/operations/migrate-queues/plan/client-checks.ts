@@ -65,6 +65,13 @@ export function loggedPrefetchVerdicts({ globalPrefetch, version }: MigrationSur
   const message = `clients have used global prefetch, and a converted queue will refuse such consumers with error 540. Logged by ${joinNames(logged)}\n${globalPrefetchAdvice(version)}`;
   const found = [
     ...finding(logged.length > 0, 'warning', message),
+    ...(isAtLeast(version, '3.13.0')
+      ? []
+      : [
+          notChecked(
+            `whether consumers that are stopped use global prefetch, as Celery does: ${version} does not log it`,
+          ),
+        ]),
     ...unread.map(({ node, reason }) => notChecked(`its log was not searched for global prefetch: ${reason}`, node)),
   ];
   return toVerdicts('clients', found, '');
