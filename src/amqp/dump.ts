@@ -5,7 +5,7 @@ import { type DeliveryLimit, findDeliveryLimit } from '../cluster/queues/deliver
 import { CheckFailed, CliError, Unavailable, UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { withoutDeliveryCounts, withoutHeaders } from './added-headers.js';
-import { findAmqp10Use } from './amqp10.js';
+import { amqp10Losses, convertsAmqp10, findAmqp10Use } from './amqp10.js';
 import { countQueue } from './count-queue.js';
 import { DumpFile } from './dump-file.js';
 import { findQueue } from './find-queue.js';
@@ -27,6 +27,8 @@ export interface DumpRequest {
   readonly limit: number | undefined;
   readonly offset: number | undefined;
   readonly allowsInexact: boolean;
+  /** Omits remarks, but no warnings. */
+  readonly isQuiet: boolean;
   readonly amqpUrl: string | undefined;
 }
 
@@ -123,16 +125,17 @@ export class Dump {
   /** Not every AMQP 1.0 message can be recognised. */
   async #checkClients(): Promise<void> {
     const { vhost, removes, allowsInexact } = this.#request;
-    const use = removes ? await findAmqp10Use(this.#context.cluster, [vhost]) : undefined;
-    if (use !== undefined) await this.#warn(use.text, { asks: use.isKnown && !allowsInexact });
+    const { cluster, note } = this.#context;
+    if (!removes || !convertsAmqp10((await cluster.version()).rabbitmq)) return;
+    const use = await findAmqp10Use(cluster, [vhost]);
+    if (use?.isKnown) await this.#warn(use.text, { asks: this.#context.interactive && !allowsInexact });
+    else if (!this.#request.isQuiet) note(`If a message came over AMQP 1.0, its copy lacks ${amqp10Losses}.`);
   }
 
-  /** A script gets only the warning. */
   async #warn(text: string, { asks }: { readonly asks: boolean }): Promise<void> {
-    const { note, interactive, confirm } = this.#context;
+    const { note, confirm } = this.#context;
     note(`Warning: ${text}`);
-    if (asks && interactive && !(await confirm('Dump the queue?')))
-      throw new UsageError('not confirmed, so nothing was read');
+    if (asks && !(await confirm('Dump the queue?'))) throw new UsageError('not confirmed, so nothing was read');
   }
 
   async #chunks(session: AmqpSession, reader: QueueReader, definition: Queue, guard: MemoryGuard) {
@@ -155,7 +158,9 @@ export class Dump {
     const risk = this.#request.removes ? undefined : await guard.risk(count);
     if (risk !== undefined) {
       const end = risk.fitting === undefined ? 'can stop only once the alarm is on' : 'stops before the alarm';
-      await this.#warn(`${risk.text} The dump ${end}.\n${memoryAdvice(risk.fitting)}`, { asks: true });
+      // A script may go on if the guard can stop it in time, or if the estimate is only the worst case.
+      const asks = this.#context.interactive || (risk.fitting === undefined && guard.messageBytes !== undefined);
+      await this.#warn(`${risk.text} The dump ${end}.\n${memoryAdvice(risk.fitting)}`, { asks });
     }
     return reader.read(count, { polls });
   }

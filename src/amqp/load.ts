@@ -19,6 +19,7 @@ import { LoadBudget } from './load-budget.js';
 import type { Message } from './message.js';
 import { parseLine } from './message-line.js';
 import { openAmqp } from './open.js';
+import { OversizedHeaders } from './oversized-headers.js';
 import type { AmqpSession } from './session.js';
 import { WayIn } from './way-in.js';
 import { withProgress } from './with-progress.js';
@@ -37,8 +38,8 @@ export interface LoadRequest {
   readonly amqpUrl: string | undefined;
   /** How long to wait for a confirm, in ms. */
   readonly timeout: number | undefined;
-  /** Returns the advice on how to continue at a line. */
-  readonly resumeAt: (line: number) => string;
+  /** Returns the advice on how to continue at a line. `filter` is a command that the rest must pass first. */
+  readonly resumeAt: (line: number, filter?: string) => string;
 }
 
 export interface LoadContext {
@@ -157,7 +158,11 @@ async function publishLines(request: LoadRequest, { session, way, budget, user, 
   const next = Math.max(fromLine, open?.line ?? line);
   const loaded = `${counted(confirms.confirmed, 'message')} ${confirms.confirmed === 1 ? 'was' : 'were'} loaded.`;
   const repeats = open?.repeats ? [`Continuing can duplicate up to ${counted(open.repeats, 'message')}.`] : [];
-  const progress = [[loaded, ...repeats].join(' '), ...(next > 1 ? [request.resumeAt(next)] : [])].join('\n');
+  const filter = error instanceof OversizedHeaders ? error.filter : undefined;
+  const progress = [
+    [loaded, ...repeats].join(' '),
+    ...(next > 1 || filter ? [request.resumeAt(next, filter)] : []),
+  ].join('\n');
   throw withProgress(error, signal, progress, { loaded: confirms.confirmed, next_line: next });
 }
 

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { DataError } from '../errors.js';
 import type { HeaderTypes, Message, Properties } from './message.js';
-import { adviceOnOversizedHeaders } from './oversized-headers.js';
+import { filterForOversizedHeaders, OversizedHeaders } from './oversized-headers.js';
 import { fromBase64, isShortString, isTable, isText } from './publish-options.js';
 
 const version = 1;
@@ -76,8 +76,8 @@ export function parseLine(text: string): Message {
     inexact: inexact && { reasons: inexact, rawProperties: fromBase64(line.raw_properties) ?? Buffer.of() },
     body: parseBody(line.payload, line.payload_encoding ?? 'string'),
   };
-  const hint = inexact && adviceOnOversizedHeaders(message);
-  if (hint) throw new DataError('the headers are larger than 64 KiB', { hint });
+  const filter = inexact && filterForOversizedHeaders(message);
+  if (filter) throw new OversizedHeaders(filter);
   return message;
 }
 

@@ -1,12 +1,19 @@
 import { commandHere } from '../advice.js';
+import { DataError } from '../errors.js';
 import { type Message, maxHeaderBytes } from './message.js';
 import { isTable, publishOptions } from './publish-options.js';
 
+export class OversizedHeaders extends DataError {
+  constructor(readonly filter: string) {
+    super('the headers are larger than 64 KiB', { hint: 'The line loads only without its largest headers.' });
+  }
+}
+
 /**
- * Says how to load a line whose headers the AMQP client cannot send, such as one with a long stack trace. Undefined if
- * they fit. Throws like `publishOptions`.
+ * Returns the jq command that deletes the headers that the AMQP client cannot send, such as a long stack trace.
+ * Undefined if they fit. Throws like `publishOptions`.
  */
-export function adviceOnOversizedHeaders(message: Message): string | undefined {
+export function filterForOversizedHeaders(message: Message): string | undefined {
   const sizes = entrySizes(publishOptions(message).headers ?? {}).toSorted((one, other) => other.bytes - one.bytes);
   let excess = sizes.reduce((sum, { bytes }) => sum + bytes, 4) - maxHeaderBytes;
   const paths: string[] = [];
@@ -16,8 +23,7 @@ export function adviceOnOversizedHeaders(message: Message): string | undefined {
     excess -= bytes;
   }
   if (paths.length === 0) return undefined;
-  const filter = commandHere(['jq', '-c', `if .inexact then del(${paths.join(', ')}) else . end`]);
-  return `load-messages takes such a line only with --allow-inexact, and after this filter: ${filter}`;
+  return commandHere(['jq', '-c', `if any(.inexact[]?; contains("64 KiB")) then del(${paths.join(', ')}) else . end`]);
 }
 
 const entrySizes = (table: object) =>

@@ -11,6 +11,8 @@ export interface Chunk {
 }
 
 const batchSize = 2000;
+/** A guarded batch ends early once the broker needs this many bytes to hold it. */
+const batchCost = 16 * 2 ** 20;
 /** Each needs its own ack. A channel defers those beyond 32 to a quorum queue, and drops them when it closes. */
 const consumersPerBatch = 8;
 /** Small chunks let the reader work while the broker sends the rest of the batch. */
@@ -48,7 +50,6 @@ export class QueueReader {
     this.#queue = queue;
     this.#inbox = new Inbox(session, queue, signal, guard);
     this.#guard = guard;
-    this.#messageBytes = guard?.messageBytes;
   }
 
   /**
@@ -59,7 +60,7 @@ export class QueueReader {
     const inbox = this.#inbox;
     while (inbox.received < count) {
       const end = Math.min(count, inbox.received + batchSize);
-      await this.#guard?.admit(this.#heldCost, (end - inbox.received) * this.#messageCost);
+      await this.#guard?.admit(this.#heldCost, Math.min(batchCost, (end - inbox.received) * this.#messageCost));
       const isEmpty = yield* this.#readBatch(end, polls);
       while (inbox.isFull) yield { deliveries: inbox.take(), endsBatch: false };
       yield { deliveries: inbox.take(), endsBatch: true };
@@ -87,9 +88,15 @@ export class QueueReader {
   /** Returns true if the queue ran empty. */
   async *#readBatch(batchEnd: number, polls: boolean): AsyncGenerator<Chunk, boolean> {
     const [inbox, guard] = [this.#inbox, this.#guard];
+    const lastCost = inbox.receivedCost + batchCost;
     for (let turn = 0; turn < consumersPerBatch && inbox.received < batchEnd; turn++) {
       const { received: start, receivedBytes: bytesBefore, receivedCost: costBefore } = inbox;
-      const end = guard === undefined ? batchEnd : Math.min(batchEnd, start + prefetchFor(this.#messageBytes));
+      const affordable = Math.ceil((lastCost - costBefore) / this.#messageCost);
+      if (affordable <= 0) break;
+      const end =
+        guard === undefined
+          ? batchEnd
+          : Math.min(batchEnd, start + affordable, start + prefetchFor(this.#messageBytes));
       while (inbox.size > 0) yield { deliveries: inbox.take(), endsBatch: false };
       try {
         yield* polls ? this.#poll(end) : this.#consume(end);

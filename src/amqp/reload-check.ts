@@ -4,7 +4,7 @@ import type { Cluster } from '../cluster/cluster.js';
 import { DataError } from '../errors.js';
 import { amqp10Losses, convertsAmqp10, isFromAmqp10 } from './amqp10.js';
 import { maxBodyBytes } from './message-line.js';
-import { adviceOnOversizedHeaders } from './oversized-headers.js';
+import { filterForOversizedHeaders } from './oversized-headers.js';
 import type { Delivery } from './session.js';
 
 interface ReloadOptions {
@@ -49,14 +49,17 @@ export class ReloadCheck {
     const isConverted = this.#convertsAmqp10 && isFromAmqp10(delivery);
     if (!isConverted && delivery.inexact === undefined) return delivery;
     const reasons = [...(delivery.inexact?.reasons ?? []), ...(isConverted ? [amqp10Reason] : [])];
-    const advice = adviceOnOversizedHeaders(delivery);
-    const problem = `message ${position} cannot be loaded again${advice ? '' : ' exactly'}: ${reasons.join('; ')}`;
-    const adviceLine = advice === undefined ? '' : `\n${advice}`;
+    const filter = filterForOversizedHeaders(delivery);
+    const problem = `message ${position} cannot be loaded again${filter ? '' : ' exactly'}: ${reasons.join('; ')}`;
+    const adviceLine =
+      filter === undefined
+        ? ''
+        : `\nload-messages takes such a line only with --allow-inexact, and after this filter: ${filter}`;
     if (this.#options.removes && !this.#options.allowsInexact) {
       const effect = isConverted ? 'these properties are lost' : 'its line keeps the original bytes in raw_properties';
       throw new DataError(problem, { hint: `With --allow-inexact, it is removed too, and ${effect}.${adviceLine}` });
     }
-    if (this.#isFirst(advice ? 'headers' : isConverted ? 'protocol' : 'value'))
+    if (this.#isFirst(filter ? 'headers' : isConverted ? 'protocol' : 'value'))
       this.#note(`Warning: ${problem}. Such lines have the key "inexact".${adviceLine}`);
     return { ...delivery, inexact: { ...delivery.inexact, reasons } };
   }

@@ -54,8 +54,9 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
     const { vhost, limit, offset } = flags;
     const [queue, file] = [args.queue, this.#file];
     const options = { removes: flags.remove, allowsInexact: flags['allow-inexact'], amqpUrl: flags['amqp-url'] };
+    const isQuiet = flags.quiet || flags.silent || outputFormat !== 'text';
     const { Dump } = await import('../amqp/dump.js');
-    const dump = new Dump({ vhost, queue, file, limit, offset, ...options }, this.context);
+    const dump = new Dump({ vhost, queue, file, limit, offset, isQuiet, ...options }, this.context);
     if (file === undefined) return { kind: 'bytes', chunks: this.#toStdout(dump) };
     // With a file, it yields nothing.
     await dump.run().next();

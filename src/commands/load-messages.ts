@@ -1,5 +1,5 @@
 import { open } from 'node:fs/promises';
-import { commandToType } from '../advice.js';
+import { commandHere, commandToType } from '../advice.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, optional, parsedOption, parsePositiveInteger, text, vhost } from '../cli/flags/input.js';
 import { amqpUrl } from '../cli/flags/queues.js';
@@ -69,7 +69,7 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
         allowsOverflow: flags['allow-message-loss'] || flags['allow-overflow'],
         amqpUrl: flags['amqp-url'],
         timeout: timeoutInMs(settings.timeout.value),
-        resumeAt: (line) => this.#resumeAt(file, line),
+        resumeAt: (line, filter) => this.#resumeAt(file, line, filter),
       },
       this.context,
     );
@@ -79,20 +79,23 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
     return value(`Loaded ${counted(loaded, 'message')} into ${target}.`);
   }
 
-  #resumeAt(file: string | undefined, line: number): string {
+  #resumeAt(file: string | undefined, line: number, filter: string | undefined): string {
     const { flags } = this;
-    const command = commandToType('load-messages', file === undefined ? [] : [file], {
+    const command = commandToType('load-messages', file === undefined || filter ? [] : [file], {
       vhost: flags.vhost,
       to: flags.to,
       queue: flags.queue,
       exchange: flags.exchange,
       'routing-key': flags['routing-key'],
-      'allow-inexact': flags['allow-inexact'],
+      'allow-inexact': flags['allow-inexact'] || filter !== undefined,
       'allow-message-loss': flags['allow-message-loss'],
       'allow-overflow': flags['allow-overflow'],
       'amqp-url': flags['amqp-url'],
-      'from-line': String(line),
+      'from-line': filter ? undefined : String(line),
     });
-    return `To continue${file === undefined ? ' with the same input' : ''}: ${command}`;
+    // jq drops empty lines, so --from-line would count differently behind it.
+    const rest = commandHere(['tail', '-n', `+${line}`, ...(file === undefined ? [] : ['--', file])]);
+    const pipeline = filter ? `${rest} | ${filter} | ${command}` : command;
+    return `To continue${file === undefined ? ' with the same input' : ''}: ${pipeline}`;
   }
 }

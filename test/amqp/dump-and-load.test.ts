@@ -49,7 +49,7 @@ function fakeSession(overrides: Partial<AmqpSession> = {}): void {
 const remove = () =>
   runCommand(dumpMessages, {
     args: { queue: 'q' },
-    flags: { remove: true, file },
+    flags: { remove: true, quiet: true, file },
     answers: { ...administrator, 'GET connections': [], 'GET queues/%2F/q': { name: 'q', type: 'classic' } },
   });
 
@@ -76,7 +76,45 @@ it('dump-messages asks for few large messages at a time, and names a foreign use
     hold: (isHeld) => expect(isHeld).toBe(false),
   });
   expect((await remove()).notes).toEqual([expect.stringContaining('message 1 has the user_id "ann"')]);
-  expect([Math.max(...prefetches), readFileSync(file, 'utf8').split('\n').length - 1]).toEqual([336, 2500]);
+  expect([Math.max(...prefetches), readFileSync(file, 'utf8').split('\n').length - 1]).toEqual([111, 2500]);
+});
+
+it('dump-messages --remove holds few messages with large headers, and names the limit for AMQP 1.0', async () => {
+  let tag = 0;
+  const delivery = {
+    redelivered: false,
+    size: 60_000,
+    exchange: '',
+    routingKey: '',
+    properties: {},
+    body: Buffer.of(),
+  };
+  fakeSession({
+    consume: async (_, { prefetch }, receive) => {
+      for (let sent = 0; sent < prefetch; sent++) receive({ ...delivery, tag: ++tag });
+      return async () => {};
+    },
+  });
+  const answers = { ...administrator, 'GET queues/%2F/q': { type: 'classic', messages: 2500, message_bytes: 2500 } };
+  const { notes } = await runCommand(dumpMessages, {
+    args: { queue: 'q' },
+    flags: { remove: true, file, limit: 200 },
+    answers,
+  });
+  expect(steps).toEqual(['ack 16', 'ack 93', 'ack 186', 'ack 200']);
+  expect(notes).toEqual([expect.stringContaining('its copy lacks subject')]);
+});
+
+it('dump-messages needs a confirmation for a large queue if it cannot measure the memory', async () => {
+  fakeSession({ count: async () => ({ ready: 1e6, consumers: 0 }) });
+  const answers = { 'GET queues/%2F/q': { type: 'classic', messages: 1e6, message_bytes: 1e9 } };
+  const { error } = await runCommand(dumpMessages, {
+    args: { queue: 'q' },
+    flags: { file },
+    answers,
+    confirm: async () => false,
+  });
+  expect(error?.message).toBe('not confirmed, so nothing was read');
 });
 
 it('dump-messages fails if the broker may have missed the last acknowledgement', async () => {

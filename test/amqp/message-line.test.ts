@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Message } from '../../src/amqp/message.js';
 import { formatLine, parseLine } from '../../src/amqp/message-line.js';
-import { adviceOnOversizedHeaders } from '../../src/amqp/oversized-headers.js';
+import { filterForOversizedHeaders } from '../../src/amqp/oversized-headers.js';
 import { PropertyTap } from '../../src/amqp/property-tap.js';
 import { publishOptions } from '../../src/amqp/publish-options.js';
 import { readProperties } from '../../src/amqp/read-properties.js';
@@ -137,9 +137,9 @@ it('advises a filter exactly for the headers that the client cannot send', () =>
   );
   const sized = (excess: number) =>
     messageOf(withHeaders(others, short('a'), 'S', long('a'.repeat(65_525 - others.length + excess))));
-  expect([sized(0).inexact, adviceOnOversizedHeaders(sized(0))]).toEqual([undefined, undefined]);
+  expect([sized(0).inexact, filterForOversizedHeaders(sized(0))]).toEqual([undefined, undefined]);
   expect(() => parseLine(formatLine(sized(1), origin))).toThrow(
-    expect.objectContaining({ hint: expect.stringContaining('del(.properties.headers["a"])') }),
+    expect.objectContaining({ filter: expect.stringContaining('del(.properties.headers["a"])') }),
   );
 });
 

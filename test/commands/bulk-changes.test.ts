@@ -7,6 +7,7 @@ import deleteQueue from '../../src/commands/delete_queue.js';
 import deleteVhost from '../../src/commands/delete_vhost.js';
 import purgeQueue from '../../src/commands/purge_queue.js';
 import updatePolicy from '../../src/commands/update_policy.js';
+import { TimedOut } from '../../src/errors.js';
 import { serve, serveRaw } from '../api/servers.js';
 import { run } from '../cli/world.js';
 import { administrator, requests, rowsOf, runCommand } from './fakes.js';
@@ -124,6 +125,17 @@ describe('update_policy', () => {
       given(limit, { set: [[key, value]] }, [{ ...full, ...queue }]),
     );
     expect([notes.join('\n'), writes(seen).length]).toEqual([expect.stringMatching(says), 1]);
+  });
+
+  it('in a script, warns and writes if a hung queue blocks the counts', async () => {
+    const tighter = given(limit, { set: [['max-length', 0]] });
+    const list = ({ query }: { query: object }) =>
+      'enable_queue_totals' in query ? Promise.reject(new TimedOut('no answer')) : [full];
+    const { notes, seen } = await runCommand(updatePolicy, {
+      ...tighter,
+      answers: { ...tighter.answers, 'GET queues/%2F': list },
+    });
+    expect([notes.at(-1), writes(seen).length]).toEqual([expect.stringContaining('is unknown'), 1]);
   });
 
   it('asks on a terminal before it deletes messages', async () => {

@@ -1,11 +1,13 @@
-import type { ManagementApi } from '../../api/management-api.js';
+import { type ManagementApi, path, type RequestOptions } from '../../api/management-api.js';
 import { listPolicies, type Policy, type PolicyKind } from '../../api/policies.js';
-import { listEveryQueue, listQueues, type Queue } from '../../api/queues.js';
+import { listQueues, type Queue } from '../../api/queues.js';
+import { expectList } from '../../api/shapes.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import { policyDefinitionOf } from '../queues/policy.js';
 import { lengthLimitsOf } from '../queues/room.js';
 import { isServing } from '../shards.js';
+import { orUnknown } from './import-preview.js';
 import type { Settings } from './quorum/settings.js';
 
 /** All policies of one kind in a virtual host. */
@@ -44,17 +46,16 @@ export async function findLosses(api: ManagementApi, change: PolicyChange, versi
   const tightened = queues.flatMap((queue) => {
     const [old, limits] = [before(queue), after(queue)];
     const keys = limitKeys.filter((key) => limits[key] < old[key]);
-    return keys.length === 0 ? [] : [{ name: queue.name, limits, keys }];
+    return keys.length === 0 ? [] : [{ name: queue.name, type: queue.type ?? 'classic', limits, keys }];
   });
   if (tightened.length === 0) return [];
   const needsSamples = tightened.some(({ keys }) => keys.includes('max-length-bytes'));
   const [counts, samples] = await Promise.all([
-    listEveryQueue(api, vhost, ['type', 'state', 'messages_ready']).then(byName),
-    needsSamples ? listQueues(api, vhost, ['messages_ready', 'message_bytes_ready']).then(byName) : undefined,
+    listInTime(api, vhost, { columns: 'name,state,messages_ready', disable_stats: true, enable_queue_totals: true }),
+    needsSamples ? listInTime(api, vhost, { columns: 'name,messages_ready,message_bytes_ready' }) : undefined,
   ]);
-  return tightened.flatMap(({ name, limits, keys }) => {
-    const queue = counts.get(name);
-    const losses = keys.flatMap((key) => (queue && lossAt(key, limits, queue, samples?.get(name))) ?? []);
+  return tightened.flatMap(({ name, type, limits, keys }) => {
+    const losses = keys.flatMap((key) => lossAt(key, limits, { ...counts.get(name), type }, samples?.get(name)) ?? []);
     if (losses.length === 0) return [];
     const isKnown = losses.every(({ messages }) => messages !== undefined);
     return {
@@ -77,7 +78,11 @@ export function describeLosses(losses: readonly Loss[], shown: number): readonly
   ];
 }
 
-const byName = (queues: readonly Queue[]) => new Map(queues.map((queue) => [queue.name, queue]));
+/** Returns the queues by name, or none after 10 s: one hung queue blocks the list, and must not block the change. */
+async function listInTime(api: ManagementApi, vhost: string, query: NonNullable<RequestOptions['query']>) {
+  const answer = await orUnknown(api.request('GET', path`queues/${vhost}`, { query, deadline: 10_000 }));
+  return new Map(expectList<Queue>(api, answer ?? []).map((queue) => [queue.name, queue]));
+}
 
 const limitKeys = ['max-length', 'max-length-bytes', 'message-ttl', 'expires', 'max-age'] as const;
 type LimitKey = (typeof limitKeys)[number];

@@ -14,12 +14,13 @@ withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) 
   let scene: MessageScene;
   const ends = async (code: number, line: string, input?: string) => {
     const ran = await scene.run(line, input);
-    expect(ran.code, `${line}: ${ran.stderr}`).toBe(code);
+    expect(ran.code, `${line}: ${ran.stderr}${ran.stdout.slice(0, 2000)}`).toBe(code);
     return ran.stderr;
   };
-  const sampled = (queue: string, bytes: number) =>
+  const sampled = (queue: string, count: number, size: number) =>
     until(`the statistics of ${queue}`, async () => {
-      return ((await scene.ask('GET', `queues/V/${queue}`)) as { message_bytes?: number }).message_bytes === bytes;
+      const sample = (await scene.ask('GET', `queues/V/${queue}`)) as Record<string, number>;
+      return sample.messages === count && Number(sample.message_bytes) >= count * size;
     });
 
   beforeAll(async () => {
@@ -32,7 +33,7 @@ withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) 
     const evaluate = async (code: string) => (await toolSays(scene.host, 'eval', code)).trim();
     await scene.declare('heavy', 'classic');
     await scene.fill('heavy', 50_000, 3000);
-    await sampled('heavy', 150e6);
+    await sampled('heavy', 50_000, 3000);
     const usual = await evaluate(`Usual = vm_memory_monitor:get_vm_memory_high_watermark(),
       vm_memory_monitor:set_vm_memory_high_watermark({absolute, vm_memory_monitor:get_rss_memory() + 150000000}), Usual.`);
     onTestFinished(async () => void (await evaluate(`vm_memory_monitor:set_vm_memory_high_watermark(${usual}).`)));
@@ -94,6 +95,7 @@ withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) 
 
   test('a long stack trace is named, and the advised filter makes its line load', async () => {
     await scene.declare('traces', 'classic');
+    await scene.fill('traces', 2);
     const properties = { headers: { 'x-exception-stacktrace': 'at '.repeat(37_000), kept: 1 } };
     await scene.ask('POST', 'exchanges/V/amq.default/publish', {
       routing_key: 'traces',
@@ -102,12 +104,11 @@ withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) 
       properties,
     });
     const dump = 'dump-messages traces --remove --file @traces';
-    expect(await ends(65, dump)).toMatch(/message 1 cannot be loaded again: .*x-exception-stacktrace/s);
+    expect(await ends(65, dump)).toMatch(/message 3 cannot be loaded again: .*x-exception-stacktrace/s);
     await ends(0, `${dump} --allow-inexact`);
-    const filter = /jq .*/.exec(await ends(65, 'load-messages @traces --queue traces'))?.[0];
-    const { stdout } = await scene.operator.shell(`${filter} ${scene.file('traces')}`);
-    await ends(0, 'load-messages --queue traces --allow-inexact', stdout);
-    expect(await scene.drain('traces')).toEqual([7]);
+    const [, advice = ''] = /To continue: (.*)/.exec(await ends(65, 'load-messages @traces --queue traces')) ?? [];
+    expect(await scene.operator.shell(advice.replace('| rabbitctl', '| "$@"'))).toMatchObject({ code: 0 });
+    expect(await scene.drain('traces')).toEqual([0, 1, 7]);
   });
 
   test('update_policy counts what the broker then deletes', async () => {
@@ -117,25 +118,27 @@ withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) 
     await scene.declare('cut-refusing', 'classic', { 'x-overflow': 'reject-publish' });
     const queues = ['cut-classic', 'cut-quorum', 'cut-refusing'];
     for (const queue of queues) await scene.fill(queue, 500, 100);
-    for (const queue of queues) await sampled(queue, 50_000);
+    for (const queue of queues) await sampled(queue, 500, 100);
     const counts = () => Promise.all(queues.map((queue) => scene.count(queue)));
     expect(await ends(0, 'update_policy limit --set max-length=50 --dry-run')).toMatch(
       /900 messages from 2 queues.*450 of 500/s,
     );
     expect(await ends(0, 'update_policy limit --set max-length-bytes=2GB')).toBe('');
     expect(await ends(0, 'update_policy limit --set message-ttl=1ms')).toContain('new messages');
-    expect(await ends(0, 'update_policy limit --set max-length-bytes=10kB')).toMatch(
-      /800 messages from 2 queues.*about 400 of 500/s,
-    );
-    await sampled('cut-classic', 10_000);
-    await sampled('cut-quorum', 10_000);
-    expect(await counts()).toEqual([100, 100, 500]);
+    const said = await ends(0, 'update_policy limit --set max-length-bytes=10kB');
+    // A quorum queue of 4.3 counts the properties too.
+    const left = 500 - Number(/"cut-quorum".*about (4\d\d) of 500/.exec(said)?.[1]);
+    expect(said).toMatch(/"cut-classic".*about 400 of 500/);
+    await expect.poll(counts, { timeout: 30_000 }).toEqual([100, left, 500]);
   });
 
   test('a copy of a virtual host names its shovels and upstreams, and can omit them', async () => {
     const plugins = async (verb: string) =>
       outputOf(verb, await scene.host.run(['rabbitmq-plugins', verb, 'rabbitmq_shovel', 'rabbitmq_federation']));
     await plugins('enable');
+    await until('the statistics to list the plugins', async () =>
+      JSON.stringify(await scene.ask('GET', 'nodes?columns=enabled_plugins')).includes('shovel'),
+    );
     await scene.ask('PUT', 'vhosts/live', { default_queue_type: 'quorum' });
     onTestFinished(async () => {
       await scene.ask('DELETE', 'vhosts/live');
