@@ -12,6 +12,9 @@ function remediesFor({ cause, user, vhost = '/' }: Refusal): readonly string[] {
     return [
       `If the clients declare no type, and all durable queues of ${vhost} are quorum queues: ${setDefaultQueueType(vhost, 'quorum')}`,
       putSetting(relaxedCheckSetting, 'true', 'Otherwise'),
+      ...(cause.includes('received none')
+        ? [`That setting also needs a default type: ${setDefaultQueueType(vhost, 'classic')}`]
+        : []),
     ];
   if (cause.includes('does not support global qos'))
     return [putSetting('deprecated_features.permit.global_qos', 'false', 'To give each consumer its own prefetch')];

@@ -39,9 +39,9 @@ export function parseRefusal(line: string, zone: string): Refusal | undefined {
   const user = /user:? '(.*?)'(?:[,): ]|$)/.exec(text)?.[1];
   const vhost = /(?:vhost:?|virtual host) '(.*?)'(?:[,): ]|$)/.exec(text)?.[1];
   const argument = /arg '(.*?)'/.exec(cause)?.[1];
-  const isLasting = operation !== '' && (['403', '406', '540'].includes(code) || cause.includes('is deprecated'));
+  const isLasting = operation !== '' && (['403', '540'].includes(code) || lastingCauses.test(cause));
   return {
-    key: JSON.stringify([user, vhost, code, operation, stableObject, argument]),
+    key: JSON.stringify([user, vhost, code, operation, stableObject.replace(/\d{4,}/g, '*'), argument]),
     user,
     vhost,
     code,
@@ -51,7 +51,10 @@ export function parseRefusal(line: string, zone: string): Refusal | undefined {
   };
 }
 
-const generatedName = /\.gen-[\w-]+|[\da-f]{8}[\da-f-]*/g;
+/** Other causes of 406 can stem from a restart, such as a stream whose local replica has not started yet. */
+const lastingCauses = /inequivalent arg|invalid (arg|property)|message size|user_id|is deprecated/;
+
+const generatedName = /\.(?:gen-|anonymous\.)[\w-]+|[\da-f]{8}[\da-f-]*/g;
 
 /** Acknowledgements for a former channel, standby consumers, slow consumers, and clients that tidy up. */
 const ofReconnects = /unknown delivery tag|in exclusive use|acknowledgement on channel|' (in use|not empty)$/;

@@ -15,6 +15,8 @@ export interface ApplicationNotes {
   readonly latest: Usage;
   /** The keys of the refusals that are older than the run, or that the operator has accepted. */
   readonly known: readonly string[];
+  /** The refusals, as text, if the last comparison paused the run. */
+  readonly pausedFor?: string | undefined;
   /** The nodes whose old refusals are in `known`. */
   readonly readNodes: readonly string[];
   /** The virtual hosts that a migration has kept clients out of. `until` is in ms, and absent if it stays closed. */

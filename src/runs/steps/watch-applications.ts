@@ -50,7 +50,17 @@ export async function watchApplications(engine: Engine): Promise<void> {
   const { notes, usage, repeated, current } = seen;
   const pauses = repeated.length > 0 && !engine.plan.options.overrides.includes('refused-clients');
   const accepted = pauses ? [] : repeated;
-  saveNotes(engine, { ...notes, latest: usage, known: [...notes.known, ...accepted.map(({ key }) => key)] });
+  if (notes.pausedFor !== undefined && repeated.length === 0) {
+    const message = `the run has not seen these refusals again; check that their clients still run:\n${notes.pausedFor}`;
+    engine.emit({ event: 'warning', message });
+  }
+  saveNotes(engine, {
+    ...notes,
+    latest: usage,
+    expected: withoutAdvisedTypes(notes.expected, repeated),
+    pausedFor: pauses ? refusalsText(repeated) : undefined,
+    known: [...notes.known, ...accepted.map(({ key }) => key)],
+  });
   if (accepted.length > 0) {
     const message = `accepted that clients are refused:\n${refusalsText(accepted)}`;
     engine.emit({ event: 'override', override: 'refused-clients', message });
@@ -61,6 +71,15 @@ export async function watchApplications(engine: Engine): Promise<void> {
     ...unreadWarnings(unread),
   ]);
   if (pauses) throw refusedClients(engine, repeated);
+}
+
+/** The remedy for a refused queue type is the default `quorum`, so the run must not advise setting that back. */
+function withoutAdvisedTypes(usage: Usage, refusals: readonly Refusal[]): Usage {
+  const advised = new Set(refusals.filter(({ cause }) => cause.includes('x-queue-type')).map(({ vhost }) => vhost));
+  const kept = Object.entries(usage.defaultQueueTypes ?? {}).filter(
+    ([vhost, type]) => type === 'quorum' || !advised.has(vhost),
+  );
+  return { ...usage, defaultQueueTypes: usage.defaultQueueTypes && Object.fromEntries(kept) };
 }
 
 /** Time in ms for clients to reconnect, and for the statistics to list them. */
@@ -150,7 +169,15 @@ function refusedClients({ plan: { options } }: Engine, refusals: readonly Refusa
     command === 'migrate-queues'
       ? commandToType('migrate-queues resume', [], { 'allow-refused-clients': true })
       : commandToType(command, ['resume'], { 'allow-refused-clients': true });
-  const hint = ['Remove the cause, then resume.', ...refusalAdvice(refusals), `To accept the refusals: ${accept}`];
+  const order =
+    command === 'migrate-queues'
+      ? 'first end this run by accepting the refusals: its work is complete.'
+      : 'first abort this run, and repeat its command afterwards.';
+  const hint = [
+    `Remove the cause, then resume. If that takes a restart, ${order}`,
+    ...refusalAdvice(refusals),
+    `To accept the refusals: ${accept}`,
+  ];
   return new Paused('watch-clients', `clients are refused that were not refused before:\n${refusalsText(refusals)}`, {
     hint: hint.join('\n'),
   });

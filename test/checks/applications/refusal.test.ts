@@ -50,6 +50,7 @@ it.each([
   ],
   ['530', true, connection("user: 'app', state: opening"), "access to vhost 'shop' refused for user 'app'"],
   ['403', true, connection('state: starting'), "PLAIN login refused: user 'app' - invalid credentials"],
+  ['406', true, channelError(), exception('tx.commit', 'precondition_failed', 'partial tx completion')],
   ['404', true, channelError(), nodeDown],
   ['MQTT', true, "MQTT connection failed: access refused for user 'app' to vhost 'shop'", 'another entry'],
 ])('recognises %s', (code, mayPass, head, detail) => {

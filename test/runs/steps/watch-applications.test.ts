@@ -66,6 +66,7 @@ it.each([
   client.end();
   expect(await scene.use('resume')).toMatchObject({ code: 0 });
   expect(warnings(scene)).toEqual([]);
+  expect(JSON.stringify(scene.events)).toContain('check that their clients still run');
 });
 
 it('a resumed run waits for a client that retries slowly', async () => {
