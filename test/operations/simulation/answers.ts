@@ -76,7 +76,7 @@ function overview(world: World, node: SimulatedNode) {
     },
     object_totals: { connections: 2 * world.nodes.length, queues: world.queues.length },
     queue_totals: { messages: 100 },
-    listeners: [],
+    listeners: node.retained === undefined ? [] : [{ protocol: 'mqtt' }],
     exchange_types: [{ name: 'direct' }],
   };
 }

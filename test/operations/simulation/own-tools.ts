@@ -37,6 +37,7 @@ export function runOwnTool(
       if (words.some((word) => word.includes('replicas_compared'))) return { stdout: laggingReplicas(world, node) };
       if (words.some((word) => word.includes('names.dets'))) return { stdout: 'true\n' };
       if (words.some((word) => word.includes('[Members, Online]'))) return { stdout: replicaAnswers(world) };
+      if (words.some((word) => word.includes('mqtt_retained_'))) return { stdout: `${node.retained}\n` };
       return { stdout: `${node.leaderless ?? 0}\n` };
     case 'export_definitions':
       return json({ queues: node.ownQueues.map((name) => ({ name, vhost: '/' })), users: [{ name: 'guest' }] });

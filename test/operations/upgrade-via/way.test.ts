@@ -162,6 +162,18 @@ describe('a run', () => {
     expectArrived(scene);
   });
 
+  it('pauses before Khepri if messages were retained after the plan, until their loss is accepted', async () => {
+    const scene = open(wayFrom('3.13.7-1'));
+    const retain = () => {
+      for (const node of scene.world.nodes) node.retained = 2;
+    };
+    expect((await scene.use('run', { meanwhile: { stop: retain } })).code).toBe(75);
+    expect(endedOf(scene)).toContain('has 2 retained messages');
+    expect(milestones(scene)).not.toContain('khepri_db');
+    expect((await scene.use('resume', { changed: { timeouts: {}, overrides: ['retained-loss'] } })).code).toBe(0);
+    expectArrived(scene);
+  });
+
   it('waits for a blocker that passes', async () => {
     const scene = open();
     const { alarms, timeline } = scene.world;
