@@ -71,6 +71,7 @@ describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
     const plan = await type(`rolling-upgrade plan ${way}`, 69);
     expect(plan).toMatch(/definitions\.json, which would keep 4\.3\.6 from starting.*\n.*policy ha in shop/);
     expect(plan).toMatch(/rabbit@bo1 has 1 retained message\n.*\n +--allow-retained-loss/);
+    expect(plan).toMatch(/! dead-letters: .*orders\.retry in shop/);
     await typeAdvice(lab, plan, /corrected-/);
   });
 
@@ -86,15 +87,22 @@ describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
     await type('rolling-restart --yes');
   });
 
-  test('stage 6: the unchanged applications run, and have every message', async () => {
+  test('stage 6: the unchanged applications run, and lack only what the plans announced', async () => {
     await expectWorkingApplications();
     await applications.stop('traffic');
     const queues = [...busyQueues, 'invoices'];
     const missing = async () => {
       await applications.run('drain');
-      return queues.flatMap((queue) => applications.missing(queue).map((key) => `${queue} ${key}`));
+      return queues
+        .filter((queue) => queue !== 'orders.retry')
+        .flatMap((queue) => applications.missing(queue).map((key) => `${queue} ${key}`));
     };
     await expect.poll(missing, { timeout: 120_000 }).toEqual([]);
+    // One message expires each second, and an election takes less. The plans warn that RabbitMQ drops such a message.
+    expect(await awaitUnblocked('rolling-restart plan')).toMatch(/! dead-letters: .*orders\.retry in shop/);
+    const dropped = () => applications.run('drain').then(() => applications.missing('orders.retry').length);
+    await expect.poll(dropped, { timeout: 120_000 }).toBeLessThanOrEqual(3);
+    report(`  dropped dead letters: ${applications.missing('orders.retry').length}`);
     for (const queue of queues) report(`  ${queue}: ${applications.notes(`${queue}.sent`).length} confirmed`);
     expect(JSON.parse(await applications.run('device'))).toHaveLength(50);
     const complaints = [...applications.notes('errors'), ...applications.notes('worker.log')];

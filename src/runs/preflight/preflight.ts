@@ -15,6 +15,7 @@ import {
   unreplicated,
   vhosts,
 } from '../../checks/preflight/cluster-health.js';
+import { deadLetters } from '../../checks/preflight/dead-letters.js';
 import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
 import { khepri } from '../../checks/preflight/khepri.js';
@@ -163,6 +164,7 @@ export const rollingChecks: Readonly<Record<string, Check>> = {
   ...{ 'initial-sync': initialSync, 'metadata-store': metadataStore },
   'metadata-files': metadataFiles,
   ...{ 'deprecated-features': deprecatedFeatures, 'ram-nodes': ramNodes, capacity, disk, 'node-cleanup': nodeCleanup },
+  'dead-letters': deadLetters,
   'partition-handling': partitionHandling,
   ...{ clients, declarations },
 };

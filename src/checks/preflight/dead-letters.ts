@@ -1,0 +1,23 @@
+import type { Queue } from '../../api/queues.js';
+import { asRecord } from '../../api/shapes.js';
+import { joinNames, queueName } from '../finding.js';
+import { pendingMembers } from '../survey/survey.js';
+import { type Check, toVerdicts } from './verdict.js';
+
+/** Warns of queues that dead-letter without confirms. Even a drain leaves their target without a leader for a moment. */
+export const deadLetters: Check = (survey, options) => {
+  const names = (survey.queues ?? []).filter(mayLoseDeadLetters).map(({ vhost, name }) => queueName(vhost, name));
+  if (names.length === 0 || survey.members.length === 1 || pendingMembers(survey, options).length === 0) return [];
+  const message = `RabbitMQ drops messages that these queues dead-letter while the target queue changes its leader or is down: ${joinNames(names)}
+From 3.10, a quorum queue keeps them if its policy has "dead-letter-strategy":"at-least-once" and "overflow":"reject-publish".`;
+  return toVerdicts('dead-letters', [{ level: 'warning', message }], '');
+};
+
+function mayLoseDeadLetters({ type, arguments: args, effective_policy_definition: policy }: Queue): boolean {
+  const setting = (key: string) => args?.[`x-${key}`] ?? asRecord(policy)[key];
+  const confirms =
+    type === 'quorum' &&
+    setting('dead-letter-strategy') === 'at-least-once' &&
+    setting('overflow') === 'reject-publish';
+  return setting('dead-letter-exchange') !== undefined && !confirms;
+}
