@@ -59,8 +59,8 @@ export const runParameters: ReadonlySet<string> = new Set([
   ...Object.values(parentParameters),
 ]);
 
-/** The command that resumes the holder of a lock. */
-export const commandOfLock = ({ kind, partOf }: LockRecord): string =>
+/** The command that resumes a run. A part is resumed through its parent. */
+export const commandOfRun = ({ kind, partOf }: Pick<LockRecord, 'kind' | 'partOf'>): string =>
   commandOf[partOf === undefined ? kind : 'upgrade-via'] ?? kind;
 
 /** The record of each open queue migration is a global parameter whose name starts like this. */

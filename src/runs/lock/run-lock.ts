@@ -4,7 +4,7 @@ import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '.
 import type { Clock } from '../../clock.js';
 import {
   clusterParameters,
-  commandOfLock,
+  commandOfRun,
   describeLockHolder,
   heartbeatIntervalMs,
   type LockParameters,
@@ -177,7 +177,7 @@ export class RunLock {
 
 /** Returns the error for a lock that another run holds. */
 export function lockedBy(held: LockRecord): Locked {
-  const command = commandOfLock(held);
+  const command = commandOfRun(held);
   const title = held.target === undefined ? command : `${command} to ${held.target}`;
   const takeOver = commandToType(command, ['resume'], { 'take-over': true });
   return new Locked(`${title} ${held.run} has locked this cluster: ${describeLockHolder(held)}`, {

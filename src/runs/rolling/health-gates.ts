@@ -6,7 +6,6 @@ import { raisedAlarms } from '../../checks/resources.js';
 import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { type Member, memberNamed } from '../../cluster/runs/member.js';
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { isSameInstance } from '../../ssh/broker-service.js';
 import { erlangRuntime } from '../../ssh/packages/erlang-packages.js';
@@ -34,7 +33,7 @@ export const gate: Step = {
 
 /** The node may have been upgraded further during a long pause of this run. */
 export async function assertNoDowngrade({ member, plan, engine }: NodeContext): Promise<void> {
-  if (!isUpgrade(engine.plan.options.kind) || plan.candidate === undefined) return;
+  if (!engine.spec.upgradesPackages || plan.candidate === undefined) return;
   const { rabbitmq, version, packages } = await member.packages.installed();
   const downgrade = (from: string, to: string) =>
     new CheckFailed(`${member.name} has ${from}, and this run would install ${to}: a downgrade`, {

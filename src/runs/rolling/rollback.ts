@@ -82,7 +82,7 @@ async function chooseRollback(context: NodeContext, facts: NodeFacts): Promise<R
   const { engine, plan: node } = context;
   if (facts.drained) return 'revive';
   if (facts.phase === 'untouched' || facts.phase === 'replaced') return 'nothing';
-  if (!isUpgrade(engine.plan.options.kind) || node.standing === 'done') return 'start';
+  if (!engine.spec.upgradesPackages || node.standing === 'done') return 'start';
   if (node.wasUp) return 'start';
   // If a data copy exists, the old packages may come from a half-finished rollback.
   if ((await hasOldPackages(context)) && !(await hasDataCopy(context))) return 'start';

@@ -4,7 +4,6 @@ import { explainFailedBoot } from '../../checks/failed-boot.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
 import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';
 import { slowBootWarning } from '../../ssh/boot-time.js';
 import { type BrokerProbe, brokerUnit, uncleanStop } from '../../ssh/broker-service.js';
@@ -127,7 +126,7 @@ async function hasBooted({ member, engine, peers }: NodeContext): Promise<true |
   if (node !== member.name) return `${node} answers instead`;
   // A node that booted without its data does not count as up: the data copy still allows a rollback.
   if (peers.length > 0 && (await viewFrom(member)).length === 1) return 'it lists no other member';
-  if (!isUpgrade(engine.plan.options.kind) || version === undefined) return true;
+  if (!engine.spec.upgradesPackages || version === undefined) return true;
   const { rabbitmq } = await member.packages.installed();
   return version === rabbitmq ? true : `it still runs ${version}`;
 }
@@ -149,7 +148,7 @@ async function isSeenDrained(member: Member, peers: readonly Member[]): Promise<
  * version.
  */
 async function noteUp({ member, plan, engine }: NodeContext): Promise<boolean> {
-  if (!isUpgrade(engine.plan.options.kind)) return false;
+  if (!engine.spec.upgradesPackages) return false;
   if (!startsNewVersion(await member.packages.installed(), plan)) return false;
   engine.lock.noteUp(member.name);
   return true;
@@ -168,7 +167,7 @@ async function handleFailedStart(context: NodeContext, error: CheckFailed): Prom
   await stopFailedBroker({ member, engine });
   const { reason, excerpt } = explainFailedBoot(log);
   const copy = wantsDataCopy(context) ? await findDataCopy(context) : undefined;
-  const data = isUpgrade(engine.plan.options.kind)
+  const data = engine.spec.upgradesPackages
     ? ` The new version may have changed its data${copy === undefined ? '' : `; a copy of the old data is in ${copy}`}.`
     : '';
   return new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {

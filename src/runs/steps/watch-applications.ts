@@ -13,7 +13,7 @@ import { missingConsumers, usageWarnings } from '../../checks/applications/usage
 import { asUnknown } from '../../checks/as-unknown.js';
 import { joinNames } from '../../checks/finding.js';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
-import { commandOf } from '../../cluster/runs/run-kind.js';
+import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import { CliError, Interrupted } from '../../errors.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { type ApplicationNotes, loadNotes, saveNotes } from './application-notes.js';
@@ -164,7 +164,7 @@ function report(engine: Engine, findings: readonly RunFinding[]): void {
 }
 
 function refusedClients({ plan: { options } }: Engine, refusals: readonly Refusal[]): Paused {
-  const command = commandOf[options.partOf === undefined ? options.kind : 'upgrade-via'];
+  const command = commandOfRun(options);
   const accept =
     command === 'migrate-queues'
       ? commandToType('migrate-queues resume', [], { 'allow-refused-clients': true })

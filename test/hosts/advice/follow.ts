@@ -38,7 +38,6 @@ export interface Sizes {
 
 /**
  * Adds hooks for an operator who reads findings and types the commands that they advise.
- * test/surface/advice.test.ts requires a `follow` for each variant of a command that a finding advises.
  */
 export function adviceFollower(lab: () => Lab, { members, configured = members }: Sizes = {}) {
   let operator: Operator;
