@@ -25,5 +25,5 @@ const units: Readonly<Record<string, number>> = { ms: 0.001, s: 1, min: 60, h: 3
 /** rabbitctl lifts the limit only for its own starts. Returns a warning if another start may reach it. */
 export function slowBootWarning(boot: BootTime | undefined): string | undefined {
   if (boot?.seconds === undefined || boot.limit === undefined || boot.seconds < boot.limit * 0.8) return undefined;
-  return `its last boot took ${Math.ceil(boot.seconds)} s, and after a reboot or a crash systemd allows ${boot.limit} s (TimeoutStartSec). To raise the limit, install the output of: ${commandToType('generate', ['systemd-override'])}`;
+  return `its last boot took ${Math.ceil(boot.seconds)} s, and after a reboot or a crash systemd allows ${boot.limit} s (TimeoutStartSec). To raise the limit, install the output of: ${commandToType('generate systemd-override')}`;
 }

@@ -154,6 +154,8 @@ ${calmEnvironment}`;
     await until(`systemd on ${this.name}`, async () => (await this.run(['systemctl', 'is-active', 'dbus'])).code === 0);
     await this.killBroker();
     await this.run(['find', '/var/lib/rabbitmq/mnesia', '-mindepth', '1', '-delete']);
+    // doctor would report the refusals that an earlier test provoked.
+    await this.run(['truncate', '--no-create', '--size=0', `/var/log/rabbitmq/${this.node}.log`]);
     writeBrokerFiles(this.#lab, this.#record);
     await Promise.all([this.startSsh(), this.startBroker()]);
     await this.addAdministrator();

@@ -29,6 +29,8 @@ it('a command that a finding advises ends its line, so that it can be copied', (
   expect(advised.filter(({ isOfFinding, endsLine }) => isOfFinding && !endsLine).map(({ place }) => place)).toEqual([]);
 });
 
+const samples: Record<string, string> = { 'target-version': '4.2.0', 'default-queue-type': 'shop=quorum' };
+
 /** Parses the line as the command does. */
 async function parse(name: string, words: readonly string[], options: Advised['options']): Promise<void> {
   expect(table.names).toContain(name);
@@ -36,7 +38,10 @@ async function parse(name: string, words: readonly string[], options: Advised['o
   const specs = allFlags(definition);
   const given = Object.entries(options).map(([key, value]) => {
     expect(Object.keys(specs)).toContain(key);
-    return [key, value ?? (specs[key]?.type === 'boolean' ? true : (specs[key]?.choices?.[0] ?? sample))] as const;
+    return [
+      key,
+      value ?? (specs[key]?.type === 'boolean' ? true : (specs[key]?.choices?.[0] ?? samples[key] ?? sample)),
+    ] as const;
   });
   if (requiresNodeName(definition)) expect('node' in options || 'all-nodes' in options).toBe(true);
   const [line = []] = commandLinesIn(commandToType(name, words, Object.fromEntries(given) as AdviceOptions));

@@ -1,7 +1,6 @@
 import { getFullOverview, getOverview } from '../../api/overview.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { CheckFailed } from '../../errors.js';
-import { counted } from '../../format/prose.js';
 import { askEach, type NamedNode } from '../node-queries.js';
 import { hasKhepri, pendingMembers, targetVersion } from '../survey/survey.js';
 import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';
@@ -50,7 +49,7 @@ export async function retainedLoss(members: readonly NamedNode[]): Promise<reado
     members,
     async (member) => {
       const count = await countRetained(member);
-      return count === 0 ? [] : [`${member.name} has ${counted(count, 'retained message')}`];
+      return count === 0 ? [] : [`${member.name} has ${count} retained message${count === 1 ? '' : 's'}`];
     },
     ({ name }, error) => `${name} has an unknown number (${error.message})`,
   );

@@ -34,13 +34,13 @@ export function planJson(plan: Plan, verdicts: readonly Verdict[]): Json {
   const { baseline: _, ...fields } = plan;
   const blocked = verdicts.some(({ level }) => level === 'blocker');
   const programs = Object.entries(plan.options)
-    .filter(([, value]) => asRecord(value).where !== undefined)
-    .map(([name, value]) => [name, redactPrograms(value)]);
+    .filter(([name, value]) => name === 'commands' || asRecord(value).argv !== undefined)
+    .map(([name, value]) => [name, value && redactPrograms(value)]);
   const options = { ...plan.options, ...Object.fromEntries(programs) };
   return plainJson({ version: 1, blocked, ...fields, options, verdicts });
 }
 
-/** An option with `where` is a hook or the custom commands. Every list in it is an argv. */
+/** Every list in a hook or in the custom commands is an argv. */
 const redactPrograms = (programs: object): object =>
   Object.fromEntries(
     Object.entries(programs).map(([key, value]) => [key, Array.isArray(value) ? redactArguments(value) : value]),

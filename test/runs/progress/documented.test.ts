@@ -58,7 +58,9 @@ it('every check is described', () => {
 });
 
 it('every override is listed with the checks', () => {
-  const options = rows.map((cells) => cells[3]?.match(/`--allow-([a-z-]+)`$/)?.[1]).filter(Boolean);
+  const options = rows.flatMap((cells) =>
+    [...(cells[3] ?? '').matchAll(/`--allow-([a-z-]+)`(?=$| or )/g)].map(([, name]) => name),
+  );
   expect([...new Set(options)].toSorted()).toEqual(Object.keys(overrides).toSorted());
 });
 
