@@ -1,10 +1,10 @@
 import { commandToType } from '../../advice.js';
 import { queueName } from '../../checks/finding.js';
-import { type LaggingReplica, listLaggingReplicas } from '../../cluster/replica-lag.js';
 import { CheckFailed, NotPermitted, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { type LaggingReplica, listLaggingReplicas } from './replica-lag.js';
 
 /**
  * Waits until the node's replicas have the positions that their leaders had at the first poll. The targets stay fixed,

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../../src/clock.js';
-import { listLaggingReplicas } from '../../../src/cluster/replica-lag.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import { waitUntil } from '../../../src/runs/engine/wait-until.js';
 import { awaitPositions } from '../../../src/runs/rolling/await-positions.js';
+import { listLaggingReplicas } from '../../../src/runs/rolling/replica-lag.js';
 import { seeded } from '../../properties.js';
 
 type Position = number | 'unknown';

@@ -1,6 +1,6 @@
-import { CheckFailed } from '../errors.js';
-import { script } from '../ssh/script.js';
-import type { ToolNode } from './ask-queues.js';
+import type { ToolNode } from '../../cluster/ask-queues.js';
+import { CheckFailed } from '../../errors.js';
+import { script } from '../../ssh/script.js';
 
 /** A replica that is not known to have its leader's position. Positions count log entries. */
 export interface LaggingReplica {
@@ -20,7 +20,7 @@ export interface LaggingReplica {
  * of `Node.tool`.
  */
 export async function listLaggingReplicas(node: ToolNode): Promise<readonly LaggingReplica[]> {
-  const expression = script('cluster/scripts/replica-lag.erl').replace(/\n\s*/g, ' ').trim();
+  const expression = script('runs/rolling/scripts/replica-lag.erl').replace(/\n\s*/g, ' ').trim();
   const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', expression], {
     quiet: true,
     deadline: 120_000,
