@@ -62,7 +62,7 @@ withOwnLab({ suite: '4.2', hosts: 1, prefix: 'bod' }, 'definitions that a node i
     });
     const input = `definitions.import_backend = local_filesystem\ndefinitions.local.path = ${directory}\n`;
     await host().run(['tee', '-a', '/etc/rabbitmq/rabbitmq.conf'], { input });
-    await type('plugins enable rabbitmq_shovel');
+    await type('plugins enable --all-nodes rabbitmq_shovel');
     await restart();
     expect([await keptOfTwenty('orders', lazy), await keptOfTwenty('payments', quorum)]).toEqual([5, 20]);
     await consumeWithGlobalPrefetch();
