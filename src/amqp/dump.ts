@@ -129,7 +129,8 @@ export class Dump {
     if (!removes || !convertsAmqp10((await cluster.version()).rabbitmq)) return;
     const use = await findAmqp10Use(cluster, [vhost]);
     if (use?.isKnown) await this.#warn(use.text, { asks: this.#context.interactive && !allowsInexact });
-    else if (!this.#request.isQuiet) note(`If a message came over AMQP 1.0, its copy lacks ${amqp10Losses}.`);
+    else if (use !== undefined || !this.#request.isQuiet)
+      note(`If a message came over AMQP 1.0, its copy lacks ${amqp10Losses}.`);
   }
 
   async #warn(text: string, { asks }: { readonly asks: boolean }): Promise<void> {

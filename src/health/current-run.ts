@@ -51,11 +51,11 @@ export async function findRuns(nodes: readonly NodeAnswers[]): Promise<Runs> {
     const stored = new Map(
       (await listGlobalParameters(first.node.api)).map(({ name, value }) => [String(name), value]),
     );
-    const held =
-      lockRecordOf(stored.get(lockParameter), members) ??
-      lockRecordOf(parsePausedMoves(stored.get(pausedMovesParameter)).at(-1)?.lock, members);
+    const held = lockRecordOf(stored.get(lockParameter), members);
     // Between its hops, an upgrade with --via has only its own lock.
-    const shown = held ?? lockRecordOf(stored.get(parentParameters.lock), members);
+    const betweenHops = held === undefined ? lockRecordOf(stored.get(parentParameters.lock), members) : undefined;
+    const shown =
+      held ?? betweenHops ?? lockRecordOf(parsePausedMoves(stored.get(pausedMovesParameter)).at(-1)?.lock, members);
     run = shown && runUnderWay(shown);
     const options = asRecord(asRecord(stored.get(planParameter)).options);
     const planned = asRecord(options.migration).vhost;
@@ -63,7 +63,7 @@ export async function findRuns(nodes: readonly NodeAnswers[]): Promise<Runs> {
       .flatMap(([name, value]) => (name.startsWith(migrationParameterPrefix) ? closedBy(name, value, members) : []))
       .map((one) => ({ ...one, hasLock: held?.kind === 'migrate-queues' && (planned ?? one.source) === one.source }));
     const blocksPublishers = options.drainQueues === true && blockingStates.includes(held?.state);
-    return { run, closed, blocksPublishers, ...(shown !== held && { isBetweenHops: true }) };
+    return { run, closed, blocksPublishers, ...(betweenHops && { isBetweenHops: true }) };
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
     return { run, unknown: error instanceof NotPermitted ? runsHidden : error.message };

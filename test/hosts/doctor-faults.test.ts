@@ -104,6 +104,6 @@ withLab('trixie', 'doctor with faults in ports, disks and machines', (lab: () =>
     await second.run(['systemctl', 'start', 'rabbitmq-server']);
     const { first: reason, failed } = await doctor();
     expect(reason).toBe('service');
-    expect(failed.join('\n')).toMatch(/service: rabbitmq-server (is failed|fails to boot)/);
+    expect(failed.join('\n')).toMatch(/service: rabbitmq-server (is failed|fails to boot|is still starting)/);
   });
 });

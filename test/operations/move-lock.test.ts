@@ -78,3 +78,9 @@ it('a user who may not list the nodes sees the lock too', async () => {
   };
   expect(await blocking('other')).toMatchObject({ run: 'r1' });
 });
+
+it('-p never selects the move of another virtual host, even if that has the lock', async () => {
+  const { cluster } = await working();
+  expect((await lockOfOpenMove({ action: 'abort', vhost: 'shop' }).read(cluster)).held?.run).toBe('r1');
+  await expect(lockOfOpenMove({ action: 'abort', vhost: 'other' }).read(cluster)).rejects.toThrow('r1 has locked');
+});

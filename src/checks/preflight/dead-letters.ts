@@ -9,7 +9,8 @@ export const deadLetters: Check = (survey, options) => {
   const names = (survey.queues ?? []).filter(mayLoseDeadLetters).map(({ vhost, name }) => queueName(vhost, name));
   if (names.length === 0 || survey.members.length === 1 || pendingMembers(survey, options).length === 0) return [];
   const message = `RabbitMQ drops messages that these queues dead-letter while the target queue changes its leader or is down: ${joinNames(names)}
-From 3.10, a quorum queue keeps them if its policy has "dead-letter-strategy":"at-least-once" and "overflow":"reject-publish".`;
+From 3.10, a quorum queue keeps them if its policy has "dead-letter-strategy":"at-least-once" and "overflow":"reject-publish". When it is full, it then refuses publishers.
+Put these keys only into a policy that matches no classic queue: a classic queue would lose that whole policy.`;
   return toVerdicts('dead-letters', [{ level: 'warning', message }], '');
 };
 
@@ -18,6 +19,7 @@ function mayLoseDeadLetters({ type, arguments: args, effective_policy_definition
   const confirms =
     type === 'quorum' &&
     setting('dead-letter-strategy') === 'at-least-once' &&
-    setting('overflow') === 'reject-publish';
+    // For this key, the policy outranks the argument.
+    (asRecord(policy).overflow ?? args?.['x-overflow']) === 'reject-publish';
   return setting('dead-letter-exchange') !== undefined && !confirms;
 }

@@ -9,6 +9,7 @@ import {
   mirrors,
   quorum,
 } from '../../checks/preflight/cluster-health.js';
+import { deadLetters } from '../../checks/preflight/dead-letters.js';
 import { metadataFiles } from '../../checks/preflight/metadata-files.js';
 import { reach } from '../../checks/preflight/reach.js';
 import type { Check } from '../../checks/preflight/verdict.js';
@@ -127,6 +128,7 @@ const checks: Readonly<Record<string, Check>> = {
     ),
   ...{ leaders, quorum, mirrors },
   ...{ 'initial-sync': initialSync, 'metadata-store': metadataStore, capacity },
+  'dead-letters': deadLetters,
   'metadata-files': metadataFiles,
 };
 

@@ -25,7 +25,7 @@ import { type LockSnapshot, readStoredPlan, rethrowWithStartHint } from '../../r
 import { lockedBy, RunLock } from '../../runs/lock/run-lock.js';
 import type { Action } from '../../runs/options/operation-flags.js';
 import type { Plan } from '../../runs/records/plan.js';
-import type { MoveOptions } from './options.js';
+import type { MoveOptions, MovePlan } from './options.js';
 import {
   describePausedMove,
   type PausedMove,
@@ -46,7 +46,10 @@ interface Choice {
 export const lockOfOpenMove = ({ action = 'status', run, vhost, takesOver }: Choice = {}): LockKind => ({
   async read(cluster) {
     const { names, held } = await readLock(cluster);
-    if (held?.kind === 'move-messages' && (run ?? held.run) === held.run) return { names, held };
+    if (held?.kind === 'move-messages' && (run ?? held.run) === held.run) {
+      if (vhost !== undefined && action !== 'status') await assertIsInVhost(cluster, held, vhost);
+      return { names, held };
+    }
     const all = (await readPausedMoves(cluster.api)).filter(({ lock }) => lockRecordOf(lock, names));
     if (all.length === 0 && run === undefined) return { names, held };
     const matching = all.filter(({ lock, plan }) =>
@@ -74,6 +77,12 @@ export const lockOfOpenMove = ({ action = 'status', run, vhost, takesOver }: Cho
     (await readPausedMove(cluster.api, held.run))?.plan ?? readStoredPlan(cluster, held),
   open: (locked) => new MoveLock(locked),
 });
+
+/** Throws Locked if the move that has the lock belongs to another virtual host. */
+async function assertIsInVhost(cluster: Cluster, held: LockRecord, vhost: string): Promise<void> {
+  const { options }: MovePlan = await readStoredPlan(cluster, held);
+  if ((options.move?.vhost ?? vhost) !== vhost) throw lockedBy(held);
+}
 
 /** For `plan` and `run`. A run throws Locked if a paused move has the same source. */
 export const lockOfNewMove = (action: Action, { vhost, source }: MoveOptions): LockKind => ({

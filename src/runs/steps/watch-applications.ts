@@ -172,7 +172,7 @@ function refusedClients({ plan: { options } }: Engine, refusals: readonly Refusa
   const order =
     command === 'migrate-queues'
       ? 'first end this run by accepting the refusals: its work is complete.'
-      : 'first abort this run, and repeat its command afterwards.';
+      : 'first end this run. If nodes are left, abort it and repeat its command afterwards. If all are done, accept the refusals, so that its last steps run.';
   const hint = [
     `Remove the cause, then resume. If that takes a restart, ${order}`,
     ...refusalAdvice(refusals),
