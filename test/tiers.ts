@@ -61,6 +61,7 @@ export const sweepFiles = [
   'hosts/sudo-pam.test.ts',
   'hosts/version-faults.test.ts',
   'lab/local-brokers.test.ts',
+  'parity/membership.test.ts',
   'upgrade-hosts/apt.test.ts',
   'upgrade-hosts/company.test.ts',
   'upgrade-hosts/install.test.ts',

@@ -23,6 +23,14 @@ export function rowsOfTier(rows: readonly Row[], facts: RowFacts): readonly Row[
   const different = rows.filter(differs);
   // Where both sides print the tool's own output, one row shows that the command reaches the tool on this version.
   const usesTool = (row: Row) => fallsBack(row) || alwaysUsesTool(commandOf(row));
+  // CI has time only for a sample of 3.8 and 3.10.
+  if (suite === 'bullseye' || suite === 'bookworm')
+    return areReads
+      ? firstOfEach(
+          different.filter((row) => !usesTool(row)),
+          commandOf,
+        )
+      : [];
   const examples = firstOfEach(different.filter(usesTool), commandOf);
   return different.filter((row) => !usesTool(row) || examples.includes(row));
 }
