@@ -144,16 +144,19 @@ export class Scene {
     return this.client(async (channel) => {
       const messages: Message[] = [];
       await channel.prefetch(1000);
-      await channel.consume(queue, (message) => {
+      const { consumerTag } = await channel.consume(queue, (message) => {
         if (message === null) return;
         messages.push(message);
-        channel.ack(message);
+        // A channel holds back many single acknowledgements from a busy quorum queue, and drops them when it closes.
+        if (messages.length % 500 === 0 || message.content.toString() === 'end') channel.ack(message, true);
       });
       channel.sendToQueue(queue, Buffer.from('end'));
       await until(`the end of ${queue}`, () => messages.at(-1)?.content.toString() === 'end', {
         seconds: 600,
         every: 20,
       });
+      // The queue answers this after it has applied the acknowledgements.
+      await channel.cancel(consumerTag);
       return messages.slice(0, -1);
     }, vhost);
   }
