@@ -1,13 +1,14 @@
 # $1 is the node. Prints what its machine and its data say about who the node is, one fact per line.
 node=$1
 . ssh/scripts/locate-broker.sh
+. ssh/scripts/read-cookie.sh
 locate_own_broker
 data=$data_dir
 printf 'directory %s\n' "$data"
 [ ! -d "$data" ] || echo 'present yes'
 for name in "$(hostname)" "$(hostname -s 2>/dev/null)" "$(hostname -f 2>/dev/null)"; do echo "hostname $name"; done
 echo "named $(path_in_settings NODENAME '')"
-[ ! -r "$cookie_file" ] || echo "cookie $(sha256sum < "$cookie_file" | cut -d' ' -f1)"
+[ ! -r "$cookie_file" ] || echo "cookie $(hash_cookie)"
 # The runtime parameter internal_cluster_id is plain text in Mnesia's tables and logs, and in Khepri's Raft files.
 timeout 20 grep -rhaos 'rabbitmq-cluster-id-[A-Za-z0-9_-]\{22\}' -- \
   "$data"/rabbit_runtime_parameters.* "$data"/*.LOG "$data/coordination" | sort -u | sed 's/^/cluster /'

@@ -10,6 +10,7 @@ import { commandOf } from '../../cluster/runs/run-kind.js';
 import { type DeclaredOverrides, nodeOverrides } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { runAsKeeper } from '../../ssh/broker-scripts.js';
+import { script } from '../../ssh/script.js';
 import { Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
@@ -179,13 +180,18 @@ export async function copyCookie(
   { from, sha256 }: { readonly from: Member; readonly sha256: string | undefined },
   to: Member,
 ): Promise<void> {
-  const read = await runAsKeeper(from.node, ['sh', '-c', 'cat "$cookie_file"'], { deadline: 30_000 });
+  const read = await runAsKeeper(from.node, ['sh', '-c', readCookieScript], { deadline: 30_000 });
   if (read.code !== 0 || createHash('sha256').update(read.stdout).digest('hex') !== sha256) {
     const hint = read.stderr.trim() || 'The value received does not match the cookie file on that machine.';
     throw new CheckFailed(`the cookie of ${from.name} cannot be read`, { node: from.name, hint });
   }
+  await writeCookie(to, read.stdout);
+}
+
+/** Replaces the cookie of a stopped node. Throws CheckFailed and the errors of `runAsKeeper`. */
+export async function writeCookie(to: Member, cookie: string): Promise<void> {
   const argv = ['sh', '-c', writeCookieScript];
-  const written = await runAsKeeper(to.node, argv, { input: read.stdout, deadline: 30_000 });
+  const written = await runAsKeeper(to.node, argv, { input: cookie, deadline: 30_000 });
   if (written.code !== 0) {
     throw new CheckFailed(`the cookie cannot be written on the machine of ${to.name}`, {
       node: to.name,
@@ -193,6 +199,8 @@ export async function copyCookie(
     });
   }
 }
+
+const readCookieScript = `${script('ssh/scripts/read-cookie.sh')}print_cookie || exit`;
 
 // Writes atomically; the file is never readable by other users.
 const writeCookieScript = `

@@ -117,7 +117,7 @@ const scripts: readonly (readonly [string, Program])[] = [
       ].join('\n'),
     }),
   ],
-  ['cat "$cookie_file"', (_world, node) => ({ stdout: cookieOf(node) })],
+  ['print_cookie || exit', (_world, node) => ({ stdout: cookieOf(node) })],
   [
     'chmod 400',
     (world, node) => {

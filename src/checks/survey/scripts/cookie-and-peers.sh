@@ -2,8 +2,9 @@
 # missing.
 node=$1; shift
 . ssh/scripts/locate-broker.sh
+. ssh/scripts/read-cookie.sh
 locate_own_broker
-[ ! -r "$cookie_file" ] || echo "cookie $(sha256sum < "$cookie_file" | cut -d' ' -f1)"
+[ ! -r "$cookie_file" ] || echo "cookie $(hash_cookie)"
 echo "plugins $(tr -d '\n' 2>/dev/null <"$plugins_file")"
 echo "port $(epmd -names 2>/dev/null | sed -n "s/^name $head at port //p")"
 while [ $# -gt 1 ]; do
