@@ -1,6 +1,7 @@
 import { relative } from 'node:path';
 import type { TestSpecification } from 'vitest/node';
 import { BaseSequencer } from 'vitest/node';
+import { runsTier } from './tiers.js';
 
 /**
  * Runs the projects in order. Tests without hosts come first to report failures early. Upgrades come last because they
@@ -14,12 +15,14 @@ export default class LongestFirst extends BaseSequencer {
       const at = longest.findIndex((start) => relative(import.meta.dirname, moduleId).startsWith(start));
       return at === -1 ? longest.length : at;
     };
-    const turn = ({ project }: TestSpecification): number => projects.indexOf(project.name);
+    const turn = ({ project }: TestSpecification): number => projectsInOrder().indexOf(project.name);
     return others.toSorted((one, other) => turn(one) - turn(other) || place(one) - place(other));
   }
 }
 
-const projects = ['unit-alone', 'unit', 'hosts', 'upgrade'];
+/** The quick tier has a lab for each of its host files. They start first, so that unit tests run while they wait. */
+const projectsInOrder = () =>
+  runsTier('ci') ? ['unit-alone', 'unit', 'hosts', 'upgrade'] : ['upgrade', 'hosts', 'unit-alone', 'unit'];
 
 /** Path prefixes of the slow files, longest first. */
 const longest = [

@@ -5,31 +5,29 @@ const tiers = ['quick', 'ci', 'all'] as const;
 export type Tier = (typeof tiers)[number];
 
 /** Minutes that a whole run may take on two cores. */
-export const budgets: Readonly<Partial<Record<Tier, number>>> = { quick: 15, ci: 40 };
+export const budgets: Readonly<Partial<Record<Tier, number>>> = { quick: 8, ci: 40 };
 
 /** Host test files that `npm test` runs, by the start of their path below test/. They use RabbitMQ 4.0.5 only. */
-export const quickFiles = [
-  'parity/commands.test.ts',
-  'parity/definitions.test.ts',
-  'parity/lists.test.ts',
-  'parity/node.test.ts',
-  'parity/plugin-commands.test.ts',
-  'parity/plugins.test.ts',
-  'hosts/backup.test.ts',
-  'hosts/http-faults.test.ts',
-  'hosts/main-job.test.ts',
-  'hosts/queues-and-messages.test.ts',
-  'hosts/sshd-releases.test.ts',
-  'upgrade-hosts/patch-upgrade.test.ts',
-];
+export const quickFiles = ['hosts/main-job.test.ts', 'upgrade-hosts/patch-upgrade.test.ts'];
 
-/** Unit test files that take a minute each. `npm test` leaves them to CI. */
+/** Unit test files that start the program many times or simulate many runs. `npm test` leaves them to CI. */
 export const slowUnitFiles = [
   'api/program.test.ts',
+  'api/stream.test.ts',
+  'cli/called-by-tool-name.test.ts',
+  'cli/links.test.ts',
+  'cli/pager.test.ts',
+  'cli/process.test.ts',
   'cli/shells.test.ts',
+  'operations/all-at-once.test.ts',
   'operations/every-run-can-be-ended.test.ts',
+  'operations/rolling/restart-work.test.ts',
   'operations/simulation/every-step.test.ts',
+  'operations/simulation/rolling.test.ts',
+  'operations/upgrade-via/way.test.ts',
   'release/install.test.ts',
+  'surface/shellcheck.test.ts',
+  'test-journal.test.ts',
 ];
 
 /** Host test files that only the sweeps run. */

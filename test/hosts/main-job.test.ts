@@ -6,8 +6,6 @@ import { runsTier } from '../tiers.js';
 import { Operator } from './operator.js';
 import { ensureAlone, members, outputOf, runningMembers, toolSays } from './states.js';
 
-const inSweeps = test.runIf(runsTier('all'));
-
 for (const suite of runsTier('all') ? ['bookworm', 'trixie'] : ['trixie']) withLab(suite, 'the main job', mainJob);
 
 /** Each test continues from the state that the previous one left. */
@@ -58,14 +56,14 @@ function mainJob(lab: () => Lab): void {
     await expect.poll(ours, soon).toEqual(theirs);
   });
 
-  inSweeps('cluster_status prints the same JSON as the node tool', async () => {
+  test('cluster_status prints the same JSON as the node tool', async () => {
     const argv = ['cluster_status', '--formatter', 'json'];
     const theirs = comparable(await toolSays(second, ...argv));
     const ours = async () => comparable(outputOf('ours', await operator.run('-n', second.node, ...argv)));
     await expect.poll(ours, soon).toEqual(theirs);
   });
 
-  inSweeps('cluster_status prints the Erlang term of the node tool, or the classic term over HTTP', async () => {
+  test('cluster_status prints the Erlang term of the node tool, or the classic term over HTTP', async () => {
     const argv = ['cluster_status', '--formatter', 'erlang'];
     const [ours, theirs, classic] = await Promise.all([
       operator.run('-n', second.node, ...argv),
@@ -81,6 +79,12 @@ function mainJob(lab: () => Lab): void {
     const [name] = /\{cluster_name,<<.*?>>\}/.exec(theirs) ?? [];
     expect(text).toContain(`${name},{partitions,[]},{alarms,[`);
     expect(classic).toMatchObject({ code: 0, stderr: '' });
+  });
+
+  test('set_policy on one node sets the policy on the others', async () => {
+    await done('-n', first.node, 'set_policy', 'short', '^short[.]', '{"max-length":10}', '--apply-to', 'queues');
+    expect(await toolSays(third, 'list_policies')).toContain('/\tshort\t^short[.]\tqueues\t{"max-length":10}\t0');
+    await done('-n', first.node, 'clear_policy', 'short');
   });
 
   test('a node leaves by reset', async () => {

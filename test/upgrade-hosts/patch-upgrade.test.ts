@@ -18,7 +18,7 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
     // HTTP cannot export the definitions of a cluster with such a name.
     if (runsTier('all')) await lab().hosts[0]?.ctl('set_cluster_name', 'Köln');
     operator = new UpgradeOperator(lab());
-    operator.withTrial = true;
+    operator.withTrial = runsTier('ci');
   });
   beforeAll(() => hurryTrials(lab().hosts));
   afterAll(() => operator?.leave());
@@ -42,9 +42,9 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
     expect(events.at(-1)).toMatchObject({ event: 'ended', outcome: 'done' });
     expect(events.at(-1)).not.toHaveProperty('applicationWarnings');
     const states = events.flatMap((event) => (event.event === 'state' ? [event.state] : []));
-    expect(states.slice(0, 3)).toEqual(['stage', 'trial', 'export']);
+    if (operator.withTrial) expect(states.slice(0, 3)).toEqual(['stage', 'trial', 'export']);
     const tried = events.filter((event) => event.event === 'verdict' && event.check === 'trial');
-    expect(tried).toMatchObject(Array(3).fill({ level: 'ok' }));
+    if (operator.withTrial) expect(tried).toMatchObject(Array(3).fill({ level: 'ok' }));
     printShare('4.0.5 upgrade', events);
     const wanted = `install ok installed ${versions.patch1}`;
     expect(await Promise.all(lab().hosts.map(installedOn))).toEqual([wanted, wanted, wanted]);
