@@ -30,7 +30,7 @@ export async function layOut(root, tree, executable, info) {
   }
   const doc = 'usr/share/doc/rabbitctl';
   // The pages keep their paths, because they link to each other; help names some (`guide` in a command).
-  for (const page of ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', ...pagesIn(root)]) {
+  for (const page of ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'SECURITY.md', ...pagesIn(root)]) {
     put(`${doc}/${page}`, readFileSync(join(root, page)));
   }
   put(`${doc}/copyright`, copyright(readFileSync(join(dirname(executable), 'licences.txt'), 'utf8')));

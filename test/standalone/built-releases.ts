@@ -27,7 +27,10 @@ export async function committedSources(place: string): Promise<string> {
 /** Builds all release files as docs/installation.md describes, in a clone of `repository` in `place`, with this umask. */
 export async function buildReleases(repository: string, place: string, umask: string): Promise<Releases> {
   const clone = await cloneOf(repository, place, umask);
-  return { npm: await pack(clone, place, umask), ...(await buildDebian(clone, umask, 'x64')) };
+  await run(as(umask, ['npm', '--prefix', clone, 'run', 'build:release', '--', 'x64']), { deadline: 640 });
+  const directory = join(clone, 'dist/release');
+  const file = (end: string) => join(directory, readdirSync(directory).find((name) => name.endsWith(end)) ?? end);
+  return { npm: file('.tgz'), standalone: file('-linux-x64'), debian: file('.deb') };
 }
 
 /** Builds the npm package of `clone` and resolves to its tarball in `place`. */

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { run, tryRun } from '../lab/child-process.js';
 import type { Lab } from '../lab/lab.js';
@@ -27,6 +27,12 @@ withLab('trixie', 'releases', (lab: () => Lab) => {
     built = await buildReleases(repository, join(place, 'one'), '022');
   });
   afterAll(() => rmSync(place, { recursive: true, force: true }));
+
+  test('sha256sum verifies every release file', async () => {
+    const checked = await run(['env', '-C', dirname(built.npm), 'LC_ALL=C', 'sha256sum', '--check', 'SHA256SUMS']);
+    for (const file of [...Object.values(built), 'bom.cdx.json', 'licences.txt'])
+      expect(checked).toContain(`${basename(file)}: OK`);
+  });
 
   // This builds everything a second time, so only `npm run test:standalone` runs it.
   const buildsTwice = process.env.RABBITCTL_BIN !== undefined;

@@ -1,0 +1,67 @@
+# Untried: actionlint accepts this file, but it has not run on GitHub.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    # New advisories appear without a commit.
+    - cron: '17 4 * * 1'
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  unit:
+    if: github.event_name != 'schedule'
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest]
+        node: [20, 22, 24]
+        include:
+          - { os: macos-latest, node: 24 }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@v5
+        with:
+          node-version: ${{ matrix.node }}
+      - run: npm ci
+      - run: npm run test:unit
+
+  real-nodes:
+    if: github.event_name != 'schedule'
+    runs-on: ubuntu-latest
+    timeout-minutes: 100
+    # The test hosts need root on Debian, namespaces, and a directory that is not on overlayfs.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init --cgroupns=host
+      volumes: [/var/cache/rabbitctl-lab]
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - uses: mamba-org/setup-micromamba@v2
+      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Fail if the tests would skip the real nodes
+        run: unshare --mount --net true && micromamba --version
+      - run: .ci/run
+
+  audit:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@v5
+        with: { node-version: 24 }
+      # The bundled libraries are devDependencies, so the audit must include those.
+      - run: npm audit --include=dev --audit-level=moderate
