@@ -107,6 +107,7 @@ const forAll = [
   'hide-secrets.ts',
   'on-abort.ts',
   'quantities.ts',
+  'side-by-side.ts',
   'text-input.ts',
   'text-lines.ts',
 ];

@@ -76,10 +76,10 @@ export const orPutBackAtAlarm = (step: Step): Step => ({
     let since: number | undefined;
     let lasting: Paused | undefined;
     const wait: NodeContext['wait'] = (ask, options) =>
-      context.wait(async () => {
+      context.wait(async (progressed) => {
         const alarm = await checkNoAlarm(context).catch(ifUnreachable(true as const));
         since = alarm === true ? undefined : (since ?? engine.clock.now());
-        if (alarm === true || engine.clock.now() - (since ?? 0) < limitMs) return ask();
+        if (alarm === true || engine.clock.now() - (since ?? 0) < limitMs) return ask(progressed);
         lasting = new Paused(state, alarm);
         throw lasting;
       }, options);

@@ -7,7 +7,7 @@ import type { NodePlan, Plan } from '../records/plan.js';
 import { type Engine, Paused } from './engine.js';
 import type { NodeFacts } from './node-facts.js';
 import type { TakeTurn } from './procedure.js';
-import { type PollOptions, waitUntil } from './wait-until.js';
+import { type Poll, type PollOptions, waitUntil } from './wait-until.js';
 
 /** One state of a node. A step must be safe to repeat: it checks the actual state before any action that is not idempotent. */
 export interface Step<Facts = NodeFacts> {
@@ -175,13 +175,15 @@ export interface NodeContext<P extends Plan = Plan> {
   /** All other members. */
   readonly peers: readonly Member[];
   readonly state: NodeState;
-  /** Timeout of the current state in seconds. */
+  /** Seconds that the current state may go without progress. */
   readonly timeout: number;
   /**
    * Polls until `ask` returns true, within the state's timeout, and shows the reason for waiting. Throws the errors of
    * `waitUntil`.
    */
-  wait(ask: () => Promise<true | string>, options?: WaitOptions): Promise<void>;
+  wait(ask: Poll, options?: WaitOptions): Promise<void>;
+  /** Shows what the state is doing or waiting for. It is not journaled. */
+  report(text: string): void;
   note(message: string): void;
   warn(message: string): void;
 }
@@ -196,6 +198,7 @@ export function nodeContext(engine: Engine, member: Member, plan: NodePlan, stat
     ...{ engine, member, plan, state, timeout },
     peers: engine.members.filter((other) => other !== member),
     wait: (ask, options) => stopwatch.waiting(() => waitUntil(ask, { clock, signal, timeout, report, ...options })),
+    report,
     note: (message) => engine.emit({ event: 'note', node, message }),
     warn: (message) => engine.emit({ event: 'warning', node, message }),
   };

@@ -6,7 +6,7 @@ import { Paused } from './engine.js';
 export interface PollOptions {
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** Seconds. */
+  /** Seconds without progress. */
   readonly timeout: number;
   /** Called after each unsuccessful poll. */
   readonly report: (reason: string) => void;
@@ -18,34 +18,96 @@ export interface PollOptions {
   readonly helps?: (error: CliError) => boolean;
 }
 
+/** A reason to keep waiting, with a measure of the remaining work. */
+export interface Remaining {
+  readonly reason: string;
+  /** Only a new lowest value is progress, so a number that rises and falls cannot prolong a wait for ever. */
+  readonly left: number;
+  /** What `left` counts, if one wait counts different things. */
+  readonly unit?: string;
+}
+
+/** True ends a wait; anything else is the reason to keep waiting. */
+export type PollAnswer = true | string | Remaining;
+
+/** Calls `progressed` for progress that no falling number describes. */
+export type Poll = (progressed: () => void) => Promise<PollAnswer>;
+
+export const reasonOf = (answer: string | Remaining): string => (typeof answer === 'string' ? answer : answer.reason);
+
 /**
- * Polls until `ask` returns true; a string is the reason to keep waiting. Retries if a node does not answer, but not
- * after a refused login. Throws TimedOut with the last reason and hint, and any error of `ask` that waiting cannot fix.
+ * Polls until `ask` returns true. Progress renews the time limit. Retries if a node does not answer, but not after a
+ * refused login. Throws TimedOut with the last reason and hint, and any error of `ask` that waiting cannot fix.
  */
-export async function waitUntil(ask: () => Promise<true | string>, options: PollOptions): Promise<void> {
+export async function waitUntil(ask: Poll, options: PollOptions): Promise<void> {
   const { clock, signal, timeout, report, every = 2000, times = 1, helps = isRetryable } = options;
-  let end = clock.now() + timeout * 1000;
+  const limit = new TimeLimit(clock, timeout);
   let pause = Math.min(200, every);
-  let hint: string | undefined;
   for (let successes = 0; ; ) {
     signal.throwIfAborted();
-    hint = undefined;
-    const answer = await ask().catch((error: unknown) => {
-      if (!(error instanceof CliError && helps(error))) throw error;
-      hint = error.hint;
-      return error.message;
+    const askedAt = clock.now();
+    const answer = await ask(limit.renew).catch((error: unknown) => {
+      if (error instanceof CliError && helps(error)) return error;
+      throw error;
     });
     successes = answer === true ? successes + 1 : 0;
     if (successes >= times) return;
-    if (answer !== true) {
-      report(answer);
-      if (clock.now() >= end)
-        throw new TimedOut(`timed out after ${timeout} s: ${answer}`, hint === undefined ? {} : { hint });
+    if (answer instanceof CliError) {
+      report(answer.message);
+      limit.check(clock.now(), answer.message, answer.hint);
+    } else if (answer !== true) {
+      report(reasonOf(answer));
+      limit.measure(answer);
+      // A slow poll describes the past, so only one that began after the limit can end the wait.
+      limit.check(askedAt, reasonOf(answer));
     }
-    const begun = clock.now();
-    await clock.sleep(pause, signal);
-    end += suspendedMs(clock, begun, pause);
+    await limit.sleep(pause, signal);
     pause = answer === true ? Math.min(500, every) : Math.min(every, pause * 1.5);
+  }
+}
+
+/** Counts the time since the last progress, except while this machine is suspended. */
+class TimeLimit {
+  readonly #lowest = new Map<string | undefined, number>();
+  #end: number;
+  #isRenewed = false;
+
+  constructor(
+    readonly clock: Clock,
+    readonly seconds: number,
+  ) {
+    this.#end = clock.now() + seconds * 1000;
+  }
+
+  get end(): number {
+    return this.#end;
+  }
+
+  get message(): string {
+    return `timed out after ${this.seconds} s${this.#isRenewed ? ' without progress' : ''}`;
+  }
+
+  readonly renew = (): void => {
+    this.#end = this.clock.now() + this.seconds * 1000;
+    this.#isRenewed = true;
+  };
+
+  measure(answer: string | Remaining): void {
+    if (typeof answer === 'string') return;
+    const lowest = this.#lowest.get(answer.unit) ?? answer.left;
+    if (answer.left < lowest) this.renew();
+    this.#lowest.set(answer.unit, Math.min(lowest, answer.left));
+  }
+
+  /** Throws TimedOut if the limit had passed at that time. */
+  check(time: number, reason: string, hint?: string): void {
+    if (time >= this.#end) throw new TimedOut(`${this.message}: ${reason}`, hint === undefined ? {} : { hint });
+  }
+
+  async sleep(ms: number, signal: AbortSignal): Promise<void> {
+    const begun = this.clock.now();
+    await this.clock.sleep(ms, signal);
+    this.#end += suspendedMs(this.clock, begun, ms);
   }
 }
 
@@ -56,15 +118,23 @@ export const isRetryableAfterStart = (error: CliError): boolean =>
 const isRetryable = (error: CliError): boolean =>
   error instanceof NoTokenNow || (!(error instanceof NotPermitted) && isRetryableAfterStart(error));
 
-/** Awaits `work` for at most `seconds`, then throws TimedOut. The work may keep running. */
-export async function withTimeLimit<T>(clock: Clock, seconds: number, work: Promise<T>): Promise<T> {
+/** Awaits `work`, and throws TimedOut after `seconds` in which it has not called `progressed`. The work may keep running. */
+export async function withTimeLimit<T>(
+  clock: Clock,
+  seconds: number,
+  work: Promise<T> | ((progressed: () => void) => Promise<T>),
+): Promise<T> {
   const finished = new AbortController();
-  const expiry = clock.sleep(seconds * 1000, finished.signal).then(() => {
-    throw new TimedOut(`timed out after ${seconds} s`);
-  });
-  expiry.catch(() => {});
+  const limit = new TimeLimit(clock, seconds);
+  const expire = async (): Promise<never> => {
+    for (let end: number | undefined; end !== limit.end; ) {
+      end = limit.end;
+      await clock.sleep(Math.max(0, end - clock.now()), finished.signal);
+    }
+    throw new TimedOut(limit.message);
+  };
   try {
-    return await Promise.race([work, expiry]);
+    return await Promise.race([typeof work === 'function' ? work(limit.renew) : work, expire()]);
   } finally {
     finished.abort();
   }

@@ -72,3 +72,44 @@ it('stops when interrupted', async () => {
   controller.abort(new Error('Ctrl-C'));
   await expect(waitUntil(answers('never'), waiting({ signal: controller.signal }).options)).rejects.toThrow('Ctrl-C');
 });
+
+it('waits beyond the limit while the remaining work shrinks', async () => {
+  const { options, clock } = waiting();
+  const begun = clock.now();
+  let left = 300;
+  await waitUntil(async () => --left === 0 || { reason: `${left} to go`, left }, options);
+  expect(clock.now() - begun).toBeGreaterThan(500_000);
+});
+
+it('does not take a number that rises and falls for progress', async () => {
+  let polls = 0;
+  await expect(waitUntil(async () => ({ reason: 'busy', left: ++polls % 2 }), waiting().options)).rejects.toThrow(
+    'timed out after 60 s without progress: busy',
+  );
+  expect(polls).toBeLessThan(40);
+});
+
+it('measures each unit on its own', async () => {
+  let left = 300;
+  const first = [{ reason: 'closing', left: 1, unit: 'connections' }];
+  await waitUntil(async () => first.pop() ?? (--left === 0 || { reason: 'moving', left }), waiting().options);
+  expect(left).toBe(0);
+});
+
+it('counts the limit from the last progress that a poll has announced', async () => {
+  const { options, clock } = waiting();
+  const begun = clock.now();
+  const ask = async (progressed: () => void) => {
+    if (clock.now() - begun < 100_000) progressed();
+    return 'copying';
+  };
+  await expect(waitUntil(ask, options)).rejects.toThrow(TimedOut);
+  expect((clock.now() - begun) / 1000).toBeCloseTo(160, -1);
+});
+
+it('looks again after a poll that outlasted the limit', async () => {
+  const { options, clock, reasons } = waiting();
+  const next = answers('clients are still connected', true);
+  await waitUntil(() => clock.sleep(90_000).then(next), options);
+  expect(reasons).toEqual(['clients are still connected']);
+});
