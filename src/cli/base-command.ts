@@ -42,6 +42,7 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
   declare static examples: string[];
   declare static needs: Needs;
   static guide?: string;
+  static preview?: NonNullable<CommandClass['preview']>;
   static risky = false;
 
   static override args: Arguments = {};

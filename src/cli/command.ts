@@ -87,6 +87,8 @@ export interface CommandSpec {
   readonly toolFormatter?: 'plugins' | 'msacc';
   /** `run` handles --dry-run itself. Other commands print only their banner. */
   readonly showsDryRun: boolean;
+  /** For an operation without the action `plan`: the command that --dry-run advises, and the options that both take. */
+  readonly preview?: { readonly command: string; readonly options?: readonly string[] };
   /** `--dry-run --json` prints "ok", as released. Other commands print nothing, because nothing was changed. */
   readonly dryRunAnswersOk: boolean;
 }
@@ -115,6 +117,8 @@ export type Tag = 'management' | 'monitoring' | 'policymaker' | 'administrator';
 
 /** A command that is ready to run. */
 export interface CommandInstance {
+  /** The command line without the command's name. */
+  readonly argv: readonly string[];
   settings: Settings;
   cluster: Cluster;
   context: Context<object, object>;

@@ -24,21 +24,26 @@ export function withCorrectedLine(
   const wrong = options.find((option) => option.startsWith(`--${correction.option}=`));
   // The value came from the environment.
   if (wrong === undefined) return error;
-  const words = [
-    ...options.flatMap((option) => (option === wrong ? correction.words : asTyped(option))),
-    ...(args.some((word) => /^-./s.test(word)) ? ['--'] : []),
-    ...args,
-  ];
+  const corrected = options.flatMap((option) => (option === wrong ? correction.words : asTyped(option)));
+  const line = lineToRetype(name, [...corrected, ...asArguments(args)]);
+  return line === undefined ? error : Object.assign(error, { hint: `${error.hint}\n${line}` });
+}
+
+/** Returns a command line with words that the user typed, or undefined if it would repeat a secret or a long text. */
+export function lineToRetype(name: string, words: readonly string[]): string | undefined {
   if (
     words.some((word) => hideInUri(word) !== word || word.length > 200 || word.includes('\n')) ||
     redactedLine(['rabbitmqctl', name, ...words]).includes('***')
   )
-    return error;
-  const line = commandHere([programName(), ...displayedCommandName(name).split(' '), ...words]);
-  return Object.assign(error, { hint: `${error.hint}\n${line}` });
+    return undefined;
+  return commandHere([programName(), ...displayedCommandName(name).split(' '), ...words]);
 }
 
-function asTyped(option: string): readonly string[] {
+export const asArguments = (args: readonly string[]): readonly string[] =>
+  args.some((word) => /^-./s.test(word)) ? ['--', ...args] : args;
+
+/** Turns an option in oclif's spelling back into words. */
+export function asTyped(option: string): readonly string[] {
   const [, name, escaped] = /^(.*?)=(.*)$/s.exec(option) ?? [];
   if (name === undefined || escaped === undefined) return [option];
   const value = unescapeValue(escaped);

@@ -83,7 +83,8 @@ export class Run {
   async #dryRun(): Promise<number> {
     const { command, input, cluster, plan, terminal } = this.#invocation;
     if (onManyNodes(command, input.flags) || command.tool === undefined || input.flags.output !== undefined) {
-      terminal.note('--dry-run: nothing was run.');
+      const { dryRunNote } = await import('./dry-run.js');
+      terminal.note(dryRunNote(this.#invocation, this.#instance(undefined).argv));
       return 0;
     }
     const instance = this.#instance(command.target === 'node' ? await cluster.target() : undefined);

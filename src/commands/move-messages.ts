@@ -1,5 +1,14 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, naming, option, parsedOption, parsePositiveInteger, vhost, words } from '../cli/flags/input.js';
+import {
+  flag,
+  naming,
+  option,
+  parsedOption,
+  parsePositiveInteger,
+  vhost,
+  withAction,
+  words,
+} from '../cli/flags/input.js';
 import { overrideFlags } from '../cli/flags/operations.js';
 import { amqpUrl } from '../cli/flags/queues.js';
 import { rollingFlags } from '../cli/flags/rolling.js';
@@ -26,7 +35,9 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
   static override args = {
     name: naming(
       'queue',
-      words('the source queue; or plan QUEUE; or status, resume, abort or history, each with an optional RUN'),
+      withAction(
+        words('the source queue; or plan QUEUE; or status, resume, abort or history, each with an optional RUN'),
+      ),
     ),
   };
   static override flags = {
@@ -35,6 +46,7 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
     'to-origin': flag('return each message to the queue in which it died or failed; needs AMQP'),
     'amqp-url': amqpUrl,
     limit: parsedOption('move at most this many messages from the head of the queue', parsePositiveInteger),
+    progress: rollingFlags.progress,
     'state-timeout': { ...rollingFlags['state-timeout'], description: 'seconds without progress: move=600' },
     'take-over': rollingFlags['take-over'],
     'detailed-exit-codes': rollingFlags['detailed-exit-codes'],

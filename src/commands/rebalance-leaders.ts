@@ -1,5 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { argument, oneOf, option, optional, rabbitctlOnly, seconds } from '../cli/flags/input.js';
+import { argument, oneOf, option, optional, rabbitctlOnly, seconds, withAction } from '../cli/flags/input.js';
 import { httpTo } from '../cli/support/access.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
@@ -18,14 +18,16 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
   };
   static override guide = 'docs/rebalance-leaders.md';
   static override args = {
-    action: optional(
-      argument(
-        'plan, run',
-        (word) => {
-          if (word === 'plan' || word === 'run') return word;
-          throw new UsageError(`unknown action ${word}`, { hint: 'Use plan or run.' });
-        },
-        ['plan', 'run'],
+    action: withAction(
+      optional(
+        argument(
+          'plan, run',
+          (word) => {
+            if (word === 'plan' || word === 'run') return word;
+            throw new UsageError(`unknown action ${word}`, { hint: 'Use plan or run.' });
+          },
+          ['plan', 'run'],
+        ),
       ),
     ),
   };

@@ -1,4 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { grouped } from '../cli/flags/groups.js';
 import { flag, oneOf, parsedOption, rabbitctlOnly, versionOption, withDefault } from '../cli/flags/input.js';
 import { overrideFlags } from '../cli/flags/operations.js';
 import { commandOption, integerOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
@@ -31,22 +32,28 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override flags = {
     to: rabbitctlOnly(versionOption("RabbitMQ version, or the package's exact version; omit it to list the versions")),
     erlang: rabbitctlOnly(versionOption('Erlang version, such as 27 or 27.3.4; without --to, upgrade only Erlang')),
-    via: rabbitctlOnly(parsedOption('versions on the way to --to, comma-separated; auto chooses them', parseVia)),
+    via: rabbitctlOnly(
+      parsedOption('versions on the upgrade path before --to, comma-separated; auto chooses them', parseVia),
+    ),
     'migrate-queues': rabbitctlOnly(
       flag('before the hop to 4.x, convert mirrored queues; keeps clients out of one virtual host at a time'),
     ),
     ...rollingFlags,
-    'all-at-once': rabbitctlOnly(flag('stop all nodes, upgrade them and start them: one outage, no mixed versions')),
-    'drain-queues': rabbitctlOnly(
-      flag('with --all-at-once: first block publishers and wait until the queues are empty'),
-    ),
+    ...grouped('FULL STOP', {
+      'all-at-once': rabbitctlOnly(flag('stop all nodes, upgrade them and start them: one outage, no mixed versions')),
+      'drain-queues': rabbitctlOnly(
+        flag('with --all-at-once: first block publishers and wait until the queues are empty'),
+      ),
+    }),
     trial: rabbitctlOnly(flag('with plan: also boot the target version in isolation on each node, as a run does')),
     'skip-trial': rabbitctlOnly(flag('run without the trial boot of the target version')),
-    packages: rabbitctlOnly(oneOf('package manager', ['auto', 'apt', 'dnf', 'command'], 'auto')),
-    'install-command': rabbitctlOnly(commandOption('with --packages command: installs {version} on {host}')),
-    'stage-command': rabbitctlOnly(commandOption('command to download the packages in advance')),
-    hold: rabbitctlOnly(flag('leave the package on hold afterwards')),
-    'parallel-stage': rabbitctlOnly(withDefault(integerOption('how many hosts download at a time', 1), 5)),
+    ...grouped('PACKAGES', {
+      packages: rabbitctlOnly(oneOf('package manager', ['auto', 'apt', 'dnf', 'command'], 'auto')),
+      'install-command': rabbitctlOnly(commandOption('with --packages command: installs {version} on {host}')),
+      'stage-command': rabbitctlOnly(commandOption('command to download the packages in advance')),
+      hold: rabbitctlOnly(flag('leave the package on hold afterwards')),
+      'parallel-stage': rabbitctlOnly(withDefault(integerOption('how many hosts download at a time', 1), 5)),
+    }),
     'feature-flags': rabbitctlOnly(
       oneOf('what to do with disabled feature flags afterwards', ['ask', 'enable', 'leave'], 'ask'),
     ),

@@ -15,6 +15,8 @@ test.runIf(isWanted)(
     });
     expect(code, stdout + stderr).toBe(0);
     expect(stdout).toMatch(/\b[1-9]\d+ messages were confirmed: 0 lost/);
+    expect(stderr.match(/node done in/g)).toHaveLength(3);
+    expect(stderr).not.toContain('drain: done');
   },
   1_900_000,
 );

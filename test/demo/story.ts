@@ -3,10 +3,8 @@ import { type QueueReport, startTraffic } from '../traffic/traffic.js';
 import type { DemoCluster } from './demo-cluster.js';
 import { Shell } from './shell.js';
 
-/** A terminal shows the progress in place. A pipe or a log would get two lines for each state of each node. */
-const withoutStates = process.stdout.isTTY
-  ? ''
-  : " \\\n    2>&1 | grep --line-buffered -Ev '^[0-9:]{8} .*(: |feature flag)|^ {12}'";
+/** In a pipe, a run prints every step unless it is told otherwise. */
+const brief = process.stderr.isTTY && process.env.TERM !== 'dumb' ? '' : ' --progress brief';
 
 /** Clusters three nodes, upgrades them under traffic, and removes one. Throws at the first unexpected result. */
 export async function tellStory(cluster: DemoCluster): Promise<void> {
@@ -23,20 +21,21 @@ export async function tellStory(cluster: DemoCluster): Promise<void> {
   shell.say(`${cluster.description} Two of them join the first.`);
   for (const node of [two, three]) {
     await shell.run(`rabbitctl -q -n ${node} stop_app`);
+    await shell.run(`rabbitctl -n ${node} reset`, /Resetting node/);
     await shell.run(`rabbitctl -n ${node} join_cluster ${one}`, /Clustering node/);
     await shell.run(`rabbitctl -q -n ${node} start_app`);
   }
 
   shell.say('The status of the cluster as text, as an Erlang term and as JSON.');
   await showRunning(...nodes);
-  await shell.run('rabbitctl cluster_status --formatter erlang | sed 3q', /\{/);
-  await shell.run('rabbitctl cluster_status -o json | sed 3q', /^\{/);
+  await shell.run('rabbitctl cluster_status --formatter erlang | sed 8q', /\{/);
+  await shell.run('rabbitctl cluster_status -o json | sed 8q', /^\{/);
 
   shell.say('A virtual host, a user and a policy for an application.');
   await shell.run('rabbitctl -q add_vhost shop');
   await shell.run('echo "$PASSWORD" | rabbitctl -q add_user alice');
   await shell.run("rabbitctl -q set_permissions -p shop alice '.*' '.*' '.*'");
-  await shell.run(`rabbitctl -q set_policy -p shop limit '^orders$' '{"max-length":1000000}' --apply-to queues`);
+  await shell.run(`rabbitctl set_policy -p shop limit '^orders$' '{"max-length":1000000}'`, /Setting policy/);
   await shell.run('rabbitctl -q list_policies -p shop', /shop\tlimit\t/);
 
   shell.say(
@@ -44,7 +43,7 @@ export async function tellStory(cluster: DemoCluster): Promise<void> {
   );
   const queues = [{ name: 'orders', arguments: { 'x-queue-type': 'quorum' } }];
   const traffic = await startTraffic({ addresses, username: 'alice', password, vhost: 'shop', queues });
-  const [rolled] = await Promise.allSettled([shell.run(rollingRun.line + withoutStates)]);
+  const [rolled] = await Promise.allSettled([shell.run(rollingRun.line + brief)]);
   const [report] = (await traffic.stop()) as [QueueReport];
   if (rolled.status === 'rejected') throw rolled.reason;
   const { confirmed, missing, duplicates, longestGap } = report;

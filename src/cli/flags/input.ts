@@ -16,6 +16,8 @@ export type Argument = Command.Arg & {
   readonly choices?: readonly string[];
   /** The kind of objects whose names completion offers, if the name of the argument does not say it. */
   readonly names?: NameKind;
+  /** Its first word may be the action of an operation, such as `plan`. */
+  readonly takesAction?: boolean;
   /** Option parsing stops at this argument. */
   readonly verbatim?: boolean;
   /** Never shown and never forwarded in argv: the node tool reads it from stdin. */
@@ -64,6 +66,8 @@ export const json = (description: string): Arg<JsonText> => argument(description
 export const optional = <T>(arg: Arg<T>) => ({ ...arg, required: false }) as Arg<T | undefined>;
 
 export const secret = <A extends Argument>(arg: A): A => ({ ...arg, secret: true });
+
+export const withAction = <A extends Argument>(arg: A): A => ({ ...arg, takesAction: true });
 
 export const naming = <A extends Argument>(kind: NameKind, arg: A): A => ({ ...arg, names: kind });
 

@@ -1,10 +1,11 @@
 import type { DeclaredOverrides } from '../../cluster/runs/run-options.js';
-import { flag, rabbitctlOnly, words } from './input.js';
+import { grouped } from './groups.js';
+import { flag, rabbitctlOnly, withAction, words } from './input.js';
 import { rollingFlags } from './rolling.js';
 
 /** `drain-node NODE`, `drain-node plan NODE`, `drain-node status`. */
 export const nodeArguments = {
-  node: words('the node; or plan NODE; or status, resume, abort, history [RUN]'),
+  node: withAction(words('the node; or plan NODE; or status, resume, abort, history [RUN]')),
 } as const;
 
 const { nodes: _, canary: __, ...singleNodeFlags } = rollingFlags;
@@ -14,6 +15,7 @@ export const restartNodeFlags = singleNodeFlags;
 
 /** Options of every operation. */
 export const runFlags = {
+  progress: rollingFlags.progress,
   'state-timeout': rollingFlags['state-timeout'],
   'take-over': rollingFlags['take-over'],
   'detailed-exit-codes': rollingFlags['detailed-exit-codes'],
@@ -31,19 +33,22 @@ export const syncCookie = rabbitctlOnly(flag("copy the cluster's Erlang cookie t
 
 /** `create-cluster NODE NODE`, `create-cluster status`. */
 export const clusterArguments = {
-  node: words('the nodes (the others join the first); or plan NODE…; or status, resume, abort, history [RUN]'),
+  node: withAction(
+    words('the nodes (the others join the first); or plan NODE…; or status, resume, abort, history [RUN]'),
+  ),
 } as const;
 
 /** `replace-node OLD NEW`, `replace-node plan OLD NEW`, `replace-node status`. */
 export const replaceArguments = {
-  node: words('the old node and the new one; or plan OLD NEW; or status, resume, abort, history [RUN]'),
+  node: withAction(words('the old node and the new one; or plan OLD NEW; or status, resume, abort, history [RUN]')),
 } as const;
 
 export const shardedQueueArguments = {
-  name: words('name of the sharded queue; or plan NAME; or status, resume, abort, history [RUN]'),
+  name: withAction(words('name of the sharded queue; or plan NAME; or status, resume, abort, history [RUN]')),
 } as const;
 
 export const shardedQueueFlags = {
+  progress: runFlags.progress,
   'state-timeout': {
     ...rollingFlags['state-timeout'],
     description: 'timeouts in seconds per state: await-empty-shards=3600',
@@ -54,20 +59,24 @@ export const shardedQueueFlags = {
 
 /** `backup DIRECTORY`, `backup plan DIRECTORY`, `backup status`. */
 export const backupArguments = {
-  directory: words('a new local directory; or plan DIRECTORY; or status, resume, abort, history [RUN]'),
+  directory: withAction(words('a new local directory; or plan DIRECTORY; or status, resume, abort, history [RUN]')),
 } as const;
 
 /** `restore DIRECTORY`, `restore plan DIRECTORY`, `restore status`. */
 export const restoreArguments = {
-  directory: words('the backup directory; or plan DIRECTORY; or status, resume, abort, history [RUN]'),
+  directory: withAction(words('the backup directory; or plan DIRECTORY; or status, resume, abort, history [RUN]')),
 } as const;
 
 /** The `--allow-…` options that an operation declares. */
 export const overrideFlags = ({ overrides }: { readonly overrides: DeclaredOverrides }): object =>
-  Object.fromEntries(Object.entries(overrides).map(([name, help]) => [`allow-${name}`, rabbitctlOnly(flag(help))]));
+  grouped(
+    'OVERRIDES',
+    Object.fromEntries(Object.entries(overrides).map(([name, help]) => [`allow-${name}`, rabbitctlOnly(flag(help))])),
+  );
 
 /** Options of a command that only starts a run. */
 export const newRunFlags = {
+  progress: runFlags.progress,
   'state-timeout': runFlags['state-timeout'],
   'detailed-exit-codes': runFlags['detailed-exit-codes'],
 } as const;

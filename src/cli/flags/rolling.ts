@@ -1,5 +1,6 @@
 import { UsageError } from '../../errors.js';
 import { likelyMeaning, parseDuration } from '../../quantities.js';
+import { grouped } from './groups.js';
 import {
   type Arg,
   accumulates,
@@ -15,16 +16,17 @@ import {
   rabbitctlOnly,
   suggestValue,
   text,
+  withAction,
   withDefault,
 } from './input.js';
 
 /** The subcommands of a rolling operation. */
-const operationActions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;
+export const operationActions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;
 export type OperationAction = (typeof operationActions)[number];
 
 /** `rolling-upgrade [plan|run|status|resume|abort|history] [RUN]`. */
 export const rollingArguments = {
-  action: optional(actionArgument()),
+  action: withAction(optional(actionArgument())),
   run: optional(text('with history: a run id')),
 } as const;
 
@@ -56,23 +58,32 @@ export const rollingFlags = {
   nodes: rabbitctlOnly(nameListOption('only these nodes, comma-separated')),
   canary: rabbitctlOnly(integerOption('ask for confirmation after this many nodes', 1)),
   soak: rabbitctlOnly(integerOption('seconds to watch each node before the next', 0, parseWholeDuration)),
-  'backup-dir': rabbitctlOnly(option('directory for saved definitions and --cold-backup data')),
-  'cold-backup': rabbitctlOnly(flag("also back up each stopped node's data directory")),
-  'hook-before': rabbitctlOnly(
-    commandOption('program to run before each node; NODE and CLUSTER are set, a non-zero exit pauses the run'),
-  ),
-  'hook-after': rabbitctlOnly(commandOption('like --hook-before, but after each node')),
-  'hook-on': rabbitctlOnly(oneOf('where hooks run', ['local', 'node'], 'local')),
+  ...grouped('BACKUPS AND HOOKS', {
+    'backup-dir': rabbitctlOnly(option('directory for saved definitions and --cold-backup data')),
+    'cold-backup': rabbitctlOnly(flag("also back up each stopped node's data directory")),
+    'hook-before': rabbitctlOnly(
+      commandOption('program to run before each node; NODE and CLUSTER are set, a non-zero exit pauses the run'),
+    ),
+    'hook-after': rabbitctlOnly(commandOption('like --hook-before, but after each node')),
+    'hook-on': rabbitctlOnly(oneOf('where hooks run', ['local', 'node'], 'local')),
+  }),
   'sync-mirrors': rabbitctlOnly(
     flag('up to 3.13: sync mirrors that do not sync automatically; blocks their queues meanwhile'),
   ),
-  'detailed-exit-codes': rabbitctlOnly(flag('exit with 2 if there was nothing to do')),
-  'take-over': rabbitctlOnly(flag("with resume or abort: take over another machine's abandoned run")),
-  'state-timeout': rabbitctlOnly(accumulates(stateTimeouts())),
-  'stop-command': rabbitctlOnly(commandOption('command to stop {node} if rabbitctl cannot, as in a container')),
-  'start-command': rabbitctlOnly(commandOption('command to start {node}')),
-  'version-command': rabbitctlOnly(commandOption('command to print the installed version')),
-  'commands-on': rabbitctlOnly(oneOf('where custom commands run', ['node', 'local'], 'node')),
+  ...grouped('OUTPUT, TIME LIMITS AND RESUMING', {
+    progress: rabbitctlOnly(
+      oneOf('how much a run prints; auto is brief on a terminal and full in a pipe', ['auto', 'brief', 'full'], 'auto'),
+    ),
+    'detailed-exit-codes': rabbitctlOnly(flag('exit with 2 if there was nothing to do')),
+    'take-over': rabbitctlOnly(flag("with resume or abort: take over another machine's abandoned run")),
+    'state-timeout': rabbitctlOnly(accumulates(stateTimeouts())),
+  }),
+  ...grouped('YOUR OWN COMMANDS', {
+    'stop-command': rabbitctlOnly(commandOption('command to stop {node} if rabbitctl cannot, as in a container')),
+    'start-command': rabbitctlOnly(commandOption('command to start {node}')),
+    'version-command': rabbitctlOnly(commandOption('command to print the installed version')),
+    'commands-on': rabbitctlOnly(oneOf('where custom commands run', ['node', 'local'], 'node')),
+  }),
 } as const;
 
 function actionArgument(): Arg<OperationAction> {

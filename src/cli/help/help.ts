@@ -3,6 +3,7 @@ import type { CommandClass } from '../command.js';
 import { displayedFlagName, ownFlags, usageLine } from '../command-syntax.js';
 import type { CommandSummary, CommandTable } from '../command-table.js';
 import { globalFlags } from '../flags/global.js';
+import { optionGroups } from '../flags/groups.js';
 import type { Flag } from '../flags/input.js';
 import { displayedCommandName, programName } from '../program.js';
 import { commandRequirements } from './requirements.js';
@@ -146,7 +147,9 @@ class RabbitCommandHelp extends CommandHelp {
     return Object.entries({
       USAGE: this.wrap(page.usage.replace('Usage: ', '')),
       ARGUMENTS: renderColumns(this, this.opts.maxWidth, page.arguments),
-      OPTIONS: renderColumns(this, this.opts.maxWidth, page.options),
+      ...Object.fromEntries(
+        page.groups.map(({ title, options }) => [title, renderColumns(this, this.opts.maxWidth, options)]),
+      ),
       NEEDS: page.needs.map((need) => this.wrap(need, 4).replaceAll('\n', '\n  ')).join('\n'),
       EXAMPLES: page.examples.join('\n'),
       GUIDE: locateGuide(page.guide),
@@ -182,6 +185,8 @@ export interface HelpPage {
   readonly usage: string;
   readonly arguments: readonly (readonly [string, string])[];
   readonly options: readonly (readonly [string, string])[];
+  /** The same options under their headings. */
+  readonly groups: readonly { readonly title: string; readonly options: HelpPage['options'] }[];
   readonly needs: readonly string[];
   readonly examples: readonly string[];
   /** A URL or a file in docs/. */
@@ -190,11 +195,18 @@ export interface HelpPage {
 
 /** Collects a command's help for the terminal, the manual page and docs/reference. */
 export function helpPage(name: string, command: CommandClass): HelpPage {
+  const flags = Object.entries(ownFlags(command));
+  // A few options need no headings.
+  const titleOf = ({ helpGroup }: Flag) => (flags.length > 4 && helpGroup) || optionGroups[0];
+  const groups = optionGroups
+    .map((title) => ({ title, options: flags.filter(([, flag]) => titleOf(flag) === title).map(optionLine) }))
+    .filter(({ options }) => options.length > 0);
   return {
     summary: command.summary,
     usage: usageLine(name, command),
     arguments: Object.entries(command.args).map(([key, spec]) => [key.toUpperCase(), spec.description ?? '']),
-    options: Object.entries(ownFlags(command)).map(optionLine),
+    options: groups.flatMap(({ options }) => options),
+    groups,
     needs: commandRequirements(name, command),
     examples: command.examples.map((line) =>
       line.replaceAll(/\brabbitctl /g, `${programName()} `).replace(` ${name}`, ` ${displayedCommandName(name)}`),

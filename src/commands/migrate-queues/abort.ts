@@ -26,6 +26,7 @@ export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueues
     ...runFlags,
     ...overrideFlags(migrateQueuesSpec),
   };
+  static override preview = { command: 'migrate-queues status' };
   static override stopsGracefully = true;
   // Per request.
   static override timeout = 60;

@@ -20,6 +20,7 @@ export default class MigrateQueuesFinish extends BaseCommand<typeof MigrateQueue
   };
   static override guide = 'docs/migrate-queues.md';
   static override flags = { vhost, ...newRunFlags, ...overrideFlags(migrateQueuesSpec) };
+  static override preview = { command: 'migrate-queues status' };
   static override stopsGracefully = true;
   // Per request.
   static override timeout = 60;

@@ -19,6 +19,7 @@ export default class MigrateQueuesResume extends BaseCommand<typeof MigrateQueue
   };
   static override guide = 'docs/migrate-queues.md';
   static override flags = { ...runFlags, ...overrideFlags(migrateQueuesSpec) };
+  static override preview = { command: 'migrate-queues status' };
   static override stopsGracefully = true;
   // Per request.
   static override timeout = 60;

@@ -22,6 +22,7 @@ export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRu
   };
   static override guide = 'docs/migrate-queues.md';
   static override flags = { ...selectionFlags, vhost, ...newRunFlags, ...overrideFlags(migrateQueuesSpec) };
+  static override preview = { command: 'migrate-queues plan', options: Object.keys(selectionFlags) };
   static override stopsGracefully = true;
   // Per request.
   static override timeout = 60;

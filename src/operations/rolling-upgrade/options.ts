@@ -76,7 +76,7 @@ function viaOf(flags: UpgradeFlags): RunOptions['via'] {
   const via = flags.via ?? (flags['migrate-queues'] ? [] : undefined);
   if (via === undefined) return undefined;
   const option = flags.via === undefined ? '--migrate-queues' : '--via';
-  if (!flags.to) throw new UsageError(`${option} needs --to, the version at the end of the way`);
+  if (!flags.to) throw new UsageError(`${option} needs --to, the version at the end of the upgrade path`);
   const conflicts = [
     flags.nodes !== undefined && '--nodes: all nodes must finish a hop before the next step',
     flags['all-at-once'] && '--all-at-once: run one such upgrade for each hop',

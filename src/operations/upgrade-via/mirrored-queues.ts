@@ -43,7 +43,7 @@ export async function planMirroredQueues(
     kind === 'queues' ? queues.has(`${vhost}\0${name}`) : 'ha-mode' in asRecord(definition);
   const withoutSteps = (...verdicts: readonly Verdict[]) => ({ steps: [], verdicts, covers });
   if (from === undefined) {
-    const message = '--migrate-queues has no effect: this way has no hop from 3.x to 4.x';
+    const message = '--migrate-queues has no effect: this upgrade path has no hop from 3.x to 4.x';
     return options.migrateQueues ? withoutSteps({ check, level: 'warning', message }) : withoutSteps();
   }
   if (policies.length === 0) return withoutSteps({ check, level: 'ok', message: 'no policy has ha-mode' });
@@ -86,7 +86,7 @@ function mirroringBlocker(policies: readonly MirroringPolicy[]): Verdict {
   const lines = [
     `RabbitMQ 4 has no mirrored queues, and refuses ha-mode: ${joinNames(policies.map(policyName))}`,
     ...(queues.size > 0 ? [`Mirrored queues: ${joinNames([...queues])}`] : []),
-    `Add --migrate-queues to convert them on the way, or do it yourself first: ${commandToType('migrate-queues plan')}`,
+    `Add --migrate-queues to convert them during the upgrade, or do it yourself first: ${commandToType('migrate-queues plan')}`,
   ];
   return { check, level: 'blocker', override: 'deprecated-features', message: lines.join('\n') };
 }

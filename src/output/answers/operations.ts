@@ -169,6 +169,7 @@ const variants = {
   }),
   'history RUN': single('json', {
     ...{ version: integer, run: text, title: text, cluster: states, warnings: texts },
+    notes: texts,
     sittings: objects({ started: text, ended: object({ ...stamp, ...ended }), seconds: number }),
     nodes: objects({ name: text, done: boolean, states, before: packages, after: packages }),
     ...{ part_of: partOf, parts: objects({ ...each(text, 'run title outcome'), step: integer, seconds: number }) },

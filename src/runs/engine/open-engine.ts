@@ -53,12 +53,14 @@ export function openEngine(
     stopwatch,
     spec,
     lock: spec.lock.open({ cluster, members, plan, record, clock }),
-    confirm: (question) => withRendererSuspended(display.renderer, () => console.confirm(question)),
-    readSecret: (prompt) => withRendererSuspended(display.renderer, () => console.readSecret(prompt)),
+    confirm: (question) => withRendererSuspended(display.renderer, person, () => console.confirm(question)),
+    readSecret: (prompt) => withRendererSuspended(display.renderer, true, () => console.readSecret(prompt)),
     file: (name) => join(journal().directory, name),
     fromPeers: (subject, ask) => firstAnswer(members, subject, ask),
     withConsole: (work) =>
-      withRendererSuspended(display.renderer, () => work({ ...console, look: { ...console.look, isPart: true } })),
+      withRendererSuspended(display.renderer, false, () =>
+        work({ ...console, look: { ...console.look, isPart: true } }),
+      ),
     close: () => {
       openedJournal?.close();
       display.close();
@@ -106,8 +108,8 @@ class Display {
   }
 }
 
-async function withRendererSuspended<T>(renderer: Renderer, ask: () => Promise<T>): Promise<T> {
-  renderer.suspend();
+async function withRendererSuspended<T>(renderer: Renderer, prompts: boolean, ask: () => Promise<T>): Promise<T> {
+  renderer.suspend(prompts);
   try {
     return await ask();
   } finally {

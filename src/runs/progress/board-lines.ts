@@ -13,6 +13,8 @@ export interface Frame {
   readonly columns: number;
   /** Maximum number of lines. If not all nodes fit, the view shows the active node, its neighbours and a count of the rest. */
   readonly rows: number;
+  /** Nodes that get no line. */
+  readonly omitted: readonly string[];
 }
 
 /** Renders a title, the cluster-wide activity and one line per node. No line is wider than the frame. */
@@ -23,7 +25,8 @@ export function boardLines(board: Board, frame: Frame, look: DisplayStyle, paint
   const clusterLines =
     board.whole === undefined ? [] : [activeLine('cluster', board.whole, ended !== undefined, frame.now)];
   const room = Math.max(1, frame.rows - 1 - clusterLines.length);
-  const lines = [...clusterLines, ...windowOf(board.rows, room, ended, frame.now)];
+  const rows = board.rows.filter(({ name }) => !frame.omitted.includes(name));
+  const lines = [...clusterLines, ...windowOf(rows, room, ended, frame.now)];
   const title = look.shorten(look.visible(titleOf(board, frame.now)), frame.columns);
   const all = [title, ...lines.map((line) => renderLine(line, nameWidth, frame.columns, look, paint))];
   return all.slice(-Math.max(1, frame.rows));

@@ -76,6 +76,11 @@ export class Board {
     return new Map(this.rows.flatMap(({ name, activity }) => (activity ? [[name, activity.state] as const] : [])));
   }
 
+  /** Returns the step that a node is in, or without a node, the cluster's. */
+  activityOf(node: string | undefined): Activity | undefined {
+    return node === undefined ? this.#whole : this.#rows.get(node)?.activity;
+  }
+
   /** Applies an event. */
   follow(event: RunEvent): void {
     const names = event.event === 'started' ? event.nodes : 'node' in event ? [event.node ?? ''] : [];

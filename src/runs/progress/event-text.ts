@@ -86,6 +86,7 @@ export type RunEndedEvent = Extract<RunEvent, { event: 'ended' }>;
 export interface EndedFacts {
   readonly commands: RunCommands;
   readonly isPart?: boolean;
+  readonly isBrief?: boolean;
   /** The current state of each half-done node. */
   readonly states: ReadonlyMap<string, StateName>;
 }
@@ -144,13 +145,18 @@ const progressLabels: Readonly<Record<NodeProgress, string>> = {
   'to-do': 'untouched',
 };
 
-const closingParagraphs = (ended: RunEndedEvent, { commands, isPart }: EndedFacts): readonly string[] => [
-  ...(ended.afterwards === undefined ? [] : [paragraph(afterwardsText(ended.afterwards, 'now'))]),
-  ...(ended.hint === undefined ? [] : [folded(ended.hint)]),
-  ...(ended.applicationWarnings ?? []).map(({ message }) => folded(`Warning: ${message}`)),
-  ...(ended.outcome === 'paused' && !isPart ? [nextStepsText(commands)] : []),
-  ...(ended.seconds > 0 ? [durationText(ended)] : []),
-];
+function closingParagraphs(ended: RunEndedEvent, { commands, isPart, isBrief }: EndedFacts): readonly string[] {
+  // The last lines of the whole run have the time, and the warnings that remain.
+  const goesOn = isBrief && isPart && ended.outcome === 'done';
+  const warnings = goesOn ? [] : (ended.applicationWarnings ?? []);
+  return [
+    ...(ended.afterwards === undefined ? [] : [paragraph(afterwardsText(ended.afterwards, 'now'))]),
+    ...(ended.hint === undefined ? [] : [folded(ended.hint)]),
+    ...warnings.map(({ message }) => folded(`Warning: ${message}`)),
+    ...(ended.outcome === 'paused' && !isPart ? [nextStepsText(commands)] : []),
+    ...(ended.seconds > 0 && !goesOn ? [durationText(ended)] : []),
+  ];
+}
 
 const nextStepsText = ({ resume, status, abort }: RunCommands): string =>
   [`To resume:   ${resume}`, `To inspect:  ${status}`, `To abort:    ${abort}`].join('\n');

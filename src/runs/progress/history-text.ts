@@ -2,6 +2,7 @@ import { runTitle } from '../../cluster/runs/run-kind.js';
 import type { PartOf } from '../../cluster/runs/run-options.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
+import { visibleLines } from '../../format/visible.js';
 import type { Package } from '../../ssh/packages/package-manager.js';
 import type { RunEvent } from '../records/event.js';
 import type { RecordedRun } from '../records/journal.js';
@@ -75,6 +76,8 @@ export interface RunReport {
   readonly nodes: readonly NodeReport[];
   /** Warnings and overridden blockers, as `TIME NODE: TEXT`. */
   readonly warnings: readonly string[];
+  /** Notes and the findings of checks, in the same form. */
+  readonly notes: readonly string[];
   /** The upgrade in several hops that started this run. */
   readonly partOf?: PartOf;
   /** The runs that this run started on this machine. */
@@ -123,6 +126,7 @@ export function runReport({ run, plan, events }: RecordedRun, others: readonly R
   return {
     ...{ version: 1, run, title: runTitle({ ...plan.options, cluster: plan.cluster }) },
     ...{ sittings: splitSessions(events), cluster: states.get('') ?? [], nodes, warnings: warningsOf(events) },
+    notes: notesOf(events),
     ...(plan.options.partOf !== undefined && { partOf: plan.options.partOf }),
     ...(plan.way !== undefined && { parts: partsOf(run, plan.way, others) }),
   };
@@ -162,6 +166,7 @@ export function runReportText(report: RunReport): string {
     ...report.nodes.map(nodeText),
     ...(report.cluster.length > 0 ? [['cluster-wide steps', ...report.cluster.map(stateText)]] : []),
     ...(report.warnings.length > 0 ? [['warnings', ...report.warnings.map((text) => `  ${text}`)]] : []),
+    ...(report.notes.length > 0 ? [['notes and checks', ...report.notes.map(noteText)]] : []),
   ];
   return paragraphs.map((lines) => lines.join('\n')).join('\n\n');
 }
@@ -190,6 +195,20 @@ const warningsOf = (events: RecordedRun['events']): readonly string[] =>
     if (event.event !== 'warning') return [];
     return [`${localTime(event.time)}${event.node === undefined ? '' : ` ${event.node}`}: ${event.message}`];
   });
+
+/** Omits the checks that passed before the start. */
+function notesOf(events: RecordedRun['events']): readonly string[] {
+  const start = events.findIndex(({ event }) => event === 'started');
+  return events.flatMap((event, at) => {
+    if (event.event !== 'note' && event.event !== 'verdict') return [];
+    const place = `${localTime(event.time)}${event.node === undefined ? '' : ` ${event.node}`}`;
+    if (event.event === 'note') return [`${place}: ${event.message}`];
+    return event.level === 'ok' && at < start ? [] : [`${place}: ${event.level}: ${event.check}: ${event.message}`];
+  });
+}
+
+/** A note may quote the output of a hook. */
+const noteText = (note: string): string => `  ${visibleLines(note.trimEnd()).replaceAll('\n', '\n    ')}`;
 
 function sessionText({ started, ended, seconds }: RunSession): string {
   const outcome =

@@ -115,7 +115,7 @@ export const blockersIn = (verdicts: readonly Verdict[]): readonly Grouped<Verdi
 
 const verdictKey = ({ check, message }: Verdict) => [check, message];
 
-function verdictLines({ said, nodes }: Grouped<Verdict>): readonly string[] {
+export function verdictLines({ said, nodes }: Grouped<Verdict>): readonly string[] {
   const { check, message, lasting, override, level } = said;
   const mark = level === 'blocker' ? '✗' : said.unchecked ? '?' : '!';
   const [first = '', ...more] = message.split('\n');

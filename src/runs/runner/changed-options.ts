@@ -19,7 +19,7 @@ export const changedOptionsOf = (flags: OperationFlags): ChangedOptions => ({
 
 /** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */
 export function ignoredOnResume({ resumeReads = [] }: OperationSpec, given: readonly string[]): readonly string[] {
-  const read = ['state-timeout', 'take-over', 'detailed-exit-codes', ...resumeReads];
+  const read = ['state-timeout', 'take-over', 'detailed-exit-codes', 'progress', ...resumeReads];
   return given.filter((name) => !read.includes(name) && !name.startsWith('allow-')).map((name) => `--${name}`);
 }
 

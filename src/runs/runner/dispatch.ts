@@ -15,6 +15,7 @@ import { reachThroughAnyMember } from '../nodes/reach-cluster.js';
 import { parseNodeArguments } from '../options/node-arguments.js';
 import type { Action, OperationFlags } from '../options/operation-flags.js';
 import { historyColumns, historyRows, runReport, runReportJson, runReportText } from '../progress/history-text.js';
+import { ShownWarnings } from '../progress/shown-warnings.js';
 import { openRunsOf, runsOf, stateDirectory } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
 import { abortRun } from './abort-run.js';
@@ -29,6 +30,7 @@ export interface OperationInput {
   readonly args: { readonly action: Action | undefined; readonly run: string | undefined };
   readonly flags: {
     readonly yes: boolean;
+    readonly progress?: 'auto' | 'brief' | 'full';
     readonly output?: string | undefined;
     readonly cluster: string | undefined;
     readonly config: string | undefined;
@@ -140,8 +142,11 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
   const { node } = flags;
   // Where several runs can be open, the advice must name the one that the user chose.
   const chosen = input.args.run === undefined ? [] : [input.args.run];
-  // With --output, stdout gets only the final report, so the plan and the progress go to stderr.
-  const progress = flags.output === undefined || flags.output === 'ndjson' ? undefined : write('stderr');
+  const { progress: detail = 'auto' } = flags;
+  const isBrief = detail === 'auto' ? screen !== undefined : detail === 'brief';
+  // Beside a final report, the plan and the progress go to stderr. Beside a stream of events, they do so on request.
+  const hasReport = flags.output !== undefined && flags.output !== 'ndjson';
+  const progress = hasReport || (json && detail !== 'auto') ? write('stderr') : undefined;
   return {
     cluster,
     clock: systemClock,
@@ -150,15 +155,17 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
     person: interactive && !flags.yes,
     confirm: (question) => input.confirm(question),
     readSecret: (prompt) => input.readSecret(prompt),
-    renderer: json ? 'ndjson' : screen === undefined ? 'lines' : 'live',
+    renderer: json ? 'ndjson' : screen !== undefined && isBrief ? 'live' : 'lines',
     screen: {
       write: write(json ? 'stdout' : 'stderr'),
       ...(progress && { progress }),
+      warnings: new ShownWarnings(),
       columns: () => screen?.columns() ?? 80,
       rows: () => screen?.rows() ?? 24,
     },
     look: {
       colour: colour.stderr,
+      isBrief,
       visible,
       shorten,
       commands: {

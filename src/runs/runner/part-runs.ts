@@ -59,7 +59,9 @@ export async function startPart(whole: Engine, part: NewPart): Promise<RunResult
   if (nothingToDo(plan)) return { outcome: 'nothing-to-do', message: 'it is already done' };
   await whole.lock.check();
   return whole.withConsole((console) => {
-    console.print(`\n${planText(spec, plan, verdicts)}\n`);
+    // Without the plan, the run itself shows the new warnings.
+    if (!console.look.isBrief)
+      console.print(`\n${planText(spec, plan, console.screen.warnings?.add(verdicts) ?? verdicts)}\n`);
     return runPlan({ ...console, cluster }, spec, newRunId(console.clock.now()), runNodes, planned);
   });
 }

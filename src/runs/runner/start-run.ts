@@ -44,6 +44,7 @@ export async function startRun(console: RunConsole, spec: OperationSpec, options
     const blocked = earlyResult(spec, plan, shown.verdicts);
     if (blocked !== undefined) return endWithoutRunning(console, spec, run, shown.plan, shown.verdicts, blocked);
     console.print(`${planText(spec, shown.plan, shown.verdicts)}\n`);
+    console.screen.warnings?.add(shown.verdicts);
     if (!(await console.confirm(spec.texts.question(plan))))
       return endWithoutRunning(console, spec, run, plan, [], declined);
     const chosen = console.person ? await procedure.choose?.(plan, (question) => console.confirm(question)) : undefined;

@@ -90,3 +90,20 @@ warnings
     nodes: [{ name: three[0], done: true, states: [{ state: 'drain', seconds: 4 }, { state: 'install' }] }, {}, {}],
   });
 });
+
+it('has the notes and findings that brief progress omits', () => {
+  const { events } = new Script()
+    .verdicts()
+    .started(three)
+    .add({ event: 'verdict', check: 'trial', level: 'ok', node: three[0], message: 'it boots' })
+    .add({ event: 'note', message: 'one\n\x1b[2Jtwo' });
+  expect(
+    runReportText(runReport(recorded(events)))
+      .split('\n\n')
+      .at(-1),
+  ).toBe(`notes and checks
+  2026-11-25 12:00:00 rabbit@mq3: warning: capacity: the other nodes would use 81 % of their memory
+  2026-11-25 12:00:00 rabbit@mq1: ok: trial: it boots
+  2026-11-25 12:00:00: one
+    \\e[2Jtwo`);
+});

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
 import { openRenderer, type Renderer } from '../../../src/runs/progress/renderer.js';
+import { ShownWarnings } from '../../../src/runs/progress/shown-warnings.js';
 import type { RunEvent } from '../../../src/runs/records/event.js';
 import { colourLook, commands } from './look.js';
 import { noon, pausedRun, Script, three, wholeRun } from './recorded-run.js';
@@ -11,13 +12,14 @@ afterEach(() => vi.useRealTimers());
 
 const fifty = Array.from({ length: 50 }, (_, at) => `rabbit@mq${at + 1}`);
 
-function open(terminal: Terminal): Renderer & { readonly writes: readonly string[] } {
+function open(terminal: Terminal, warnings = new ShownWarnings()): Renderer & { readonly writes: readonly string[] } {
   const writes: string[] = [];
   const screen = {
     write: (text: string) => {
       writes.push(text);
       terminal.write(text);
     },
+    warnings,
     columns: () => terminal.columns,
     rows: () => terminal.rows,
   };
@@ -47,7 +49,7 @@ it('shows every node, the wait reason and time, and earlier messages above', () 
   play(open(terminal), script.events);
   vi.advanceTimersByTime(41_000);
   expect(terminal.screen.slice(0, 7)).toEqual([
-    '12:00:22 rabbit@mq1  packages: rabbitmq-server 4.0.5-5 → 4.0.9-1',
+    '  ! capacity rabbit@mq3: the other nodes would use 81 % of their memory',
     '',
     'rolling-upgrade of prod to 4.0.9 · 1 of 3 done · 1:16 · run 20261125-120000-3f2a',
     '  ✓ rabbit@mq1  done              2:08',
@@ -154,7 +156,7 @@ it('shows a prompt below the view and holds messages back until it is answered',
   const renderer = open(terminal);
   const script = new Script().started(three).node('rabbit@mq1');
   play(renderer, script.events);
-  renderer.suspend();
+  renderer.suspend(true);
   terminal.write('Go on with 2 more nodes? ');
   const asked = script.events.length;
   script.add({ event: 'note', node: three[1], message: 'said meanwhile' });
@@ -220,7 +222,9 @@ it('escapes control characters in remote text and measures its width correctly',
 
 it('prints only messages before the start, without repeating the plan', () => {
   const terminal = new Terminal(100, 24);
-  const view = open(terminal);
+  const warnings = new ShownWarnings();
+  warnings.add(new Script().verdicts().events.filter((event) => event.event === 'verdict'));
+  const view = open(terminal, warnings);
   play(
     view,
     new Script().verdicts().add({ event: 'warning', message: 'the cluster lock could not be updated' }).events,
@@ -244,4 +248,34 @@ it('an aborted run shows the nodes that are rolled back', () => {
   expect(terminal.text).toContain(
     '  · rabbit@mq2  as before\n  ✓ rabbit@mq1  done\n  · rabbit@mq3  as before\n\nAborted: given up\n',
   );
+});
+
+it.each([true, false])('leaves one line for each finished node (a question is asked: %s)', (prompts) => {
+  const terminal = new Terminal(100, 24);
+  const view = open(terminal);
+  for (const event of wholeRun()) {
+    play(view, [event]);
+    if (event.event !== 'node-done') continue;
+    view.suspend(prompts);
+    view.resume();
+  }
+  expect(terminal.text.match(/✓ \S+/g)).toEqual(three.map((node) => `✓ ${node}`));
+  expect(titles(terminal.text)).toBe(prompts ? 4 : 1);
+  expect(terminal.text).not.toContain('packages');
+});
+
+it('prints a warning about several nodes once, and wraps it between words', () => {
+  const terminal = new Terminal(60, 24);
+  const view = open(terminal);
+  const script = new Script().started(three).cluster('stage');
+  script.now += 500;
+  for (const node of three)
+    script.add({ event: 'verdict', check: 'trial', level: 'warning', node, message: 'not tried: federation' });
+  play(view, script.events);
+  view.close();
+  expect(terminal.screen.slice(0, 3)).toEqual([
+    '  ! trial rabbit@mq1, rabbit@mq2, rabbit@mq3: not tried:',
+    '    federation',
+    '',
+  ]);
 });

@@ -1,0 +1,59 @@
+import { groupByMessage } from '../../checks/finding.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
+import { type Paint, painter } from '../../format/colours.js';
+import type { RunEvent } from '../records/event.js';
+import type { Board } from './board.js';
+import { eventLines } from './event-text.js';
+import { verdictLines } from './plan-text.js';
+import type { DisplayStyle } from './renderer.js';
+import { ShownWarnings } from './shown-warnings.js';
+
+/** Collects the messages of brief progress. A verdict about several nodes appears once, with all their names. */
+export class BriefMessages {
+  readonly #lines: string[] = [];
+  readonly #verdicts: Verdict[] = [];
+  readonly #paint: Paint;
+
+  constructor(
+    readonly board: Board,
+    readonly look: DisplayStyle,
+    readonly warnings = new ShownWarnings(),
+  ) {
+    this.#paint = painter(look.colour);
+  }
+
+  /** The board must have followed the event. */
+  add(event: RunEvent): void {
+    if (this.warnings.repeats(event)) return;
+    if (event.event === 'verdict' && event.level !== 'ok') this.#verdicts.push(event);
+    else if (isWorthKeeping(event, this.board))
+      this.#lines.push(...this.#takeVerdicts(), ...eventLines(event, this.board, this.look, this.#paint));
+  }
+
+  /** Returns the lines since the last call. */
+  take(): readonly string[] {
+    return [...this.#lines.splice(0), ...this.#takeVerdicts()];
+  }
+
+  #takeVerdicts(): readonly string[] {
+    const groups = groupByMessage(this.#verdicts.splice(0), ({ level, check, message }) => [level, check, message]);
+    return groups.flatMap((group) => {
+      const tone = group.said.level === 'blocker' ? 'bad' : 'active';
+      return verdictLines(group).map((line) =>
+        this.look.visible(line).replace(/(?<=^ {2})\S/, (mark) => this.#paint(mark, tone)),
+      );
+    });
+  }
+}
+
+/** These states write a note for each flag, queue or host name. */
+const statesWithRoutineNotes: readonly (StateName | undefined)[] = ['flags', 'await-mirrors', 'host-names'];
+
+function isWorthKeeping(event: RunEvent, board: Board): boolean {
+  // The plan has shown the overrides and passed checks that precede the start.
+  if (event.event === 'override') return board.started !== undefined;
+  if (event.event === 'verdict') return board.started !== undefined && event.node === undefined;
+  if (event.event === 'note') return !statesWithRoutineNotes.includes(board.activityOf(event.node)?.state);
+  return event.event === 'warning';
+}

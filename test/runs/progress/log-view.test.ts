@@ -1,0 +1,100 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { systemClock } from '../../../src/clock.js';
+import { openRenderer, type RendererKind } from '../../../src/runs/progress/renderer.js';
+import { ShownWarnings } from '../../../src/runs/progress/shown-warnings.js';
+import type { RunEvent } from '../../../src/runs/records/event.js';
+import { commands, plainLook } from './look.js';
+import { noon, pausedRun, Script, three, wholeRun } from './recorded-run.js';
+
+beforeEach(() => vi.useFakeTimers({ now: noon }));
+afterEach(() => vi.useRealTimers());
+
+function play(
+  events: readonly RunEvent[],
+  { isBrief = false, warnings = new ShownWarnings(), kind = 'lines' as RendererKind },
+) {
+  const lines: string[] = [];
+  const progress = (text: string) => void lines.push(...text.trimEnd().split('\n'));
+  const write = kind === 'lines' ? progress : JSON.parse;
+  const screen = { write, progress, warnings, columns: () => 80, rows: () => 24 };
+  const view = openRenderer(kind, screen, systemClock, { ...plainLook, isBrief });
+  for (const event of events) {
+    vi.advanceTimersByTime(Math.max(0, Date.parse(event.time) - Date.now()));
+    view.event(event);
+  }
+  return { lines, view };
+}
+
+const draining = () => new Script().started(three).add({ event: 'state', node: three[0], state: 'drain' });
+
+describe('brief progress', () => {
+  it('has one line for each finished node, and none for its steps', () => {
+    const { lines } = play(wholeRun(), { isBrief: true });
+    const ofNodes = lines.filter((line) => /^\S+ rabbit@\S+ {2}(?!in )/.test(line));
+    expect(ofNodes.map((line) => line.slice(9))).toEqual(three.map((node) => `${node}  node done in 2 min 08 s`));
+    expect(lines.length).toBeLessThan(16);
+    expect(vi.getTimerCount()).toBe(0);
+  });
+
+  it('says where a run paused, and how to go on', () => {
+    const { lines } = play(pausedRun(), { isBrief: true });
+    expect(lines).toContain('  half-way   rabbit@mq2 (await-boot)');
+    expect(lines).toContain(`To resume:   ${commands.resume}`);
+  });
+
+  it('keeps notes, except the routine ones', () => {
+    const { events } = draining()
+      .add({ event: 'note', node: three[0], message: 'its data is kept in /aside' })
+      .add({ event: 'state', state: 'flags' })
+      .add({ event: 'note', message: 'feature flag a is enabled' });
+    expect(play(events, { isBrief: true }).lines.slice(1)).toEqual(['12:00:00 rabbit@mq1  its data is kept in /aside']);
+  });
+});
+
+describe.each([true, false])('brief: %s', (isBrief) => {
+  it('holds back a repeated warning, but not a blocker or the warning for another node', () => {
+    const verdict = { check: 'config', level: 'warning', node: three[0], message: 'too large' } as const;
+    const warnings = new ShownWarnings();
+    warnings.add([{ ...verdict, message: 'for 4.2.5, too large' }]);
+    const script = new Script();
+    for (const _ of [1, 2])
+      script
+        .add({ event: 'verdict', ...verdict })
+        .add({ event: 'verdict', ...verdict, node: three[1] })
+        .add({ event: 'verdict', ...verdict, level: 'blocker', message: 'broken' })
+        .add({ event: 'warning', node: three[0], message: 'killed' });
+    const { lines } = play(script.events, { isBrief, warnings });
+    expect(lines.map((line) => line.replace(/.*(mq\d).*:/, '$1'))).toEqual([
+      'mq2 too large',
+      'mq1 broken',
+      'mq1 killed',
+      'mq1 broken',
+    ]);
+  });
+
+  it.each(['lines', 'ndjson'] as const)('%s: shows that a silent step is alive, while it has the screen', (kind) => {
+    const { lines, view } = play(draining().events, { isBrief, kind });
+    lines.length = 0;
+    vi.advanceTimersByTime(120_000);
+    view.suspend(false);
+    vi.advanceTimersByTime(120_000);
+    view.resume();
+    view.close();
+    vi.advanceTimersByTime(120_000);
+    expect(lines).toHaveLength(isBrief ? 4 : 2);
+    expect(lines.at(-1)).toBe('12:02:00 rabbit@mq1  in drain for 2 min 00 s: putting the node into maintenance mode');
+  });
+
+  it.each([
+    ['# of 2,000 queues', 4],
+    ['orders_#: # of 2000 queues', 4],
+    ['orders_# has no leader', 20],
+  ])('shows 2,000 reports like "%s" in at most %i lines', (text, most) => {
+    const script = draining();
+    for (let count = 1; count <= 2000; count++)
+      script.add({ event: 'waiting', node: three[0], state: 'drain', reason: text.replaceAll('#', `${count}`) }, 0.05);
+    const reports = play(script.events, { isBrief }).lines.filter((line) => /queues|leader/.test(line));
+    expect(reports.length).toBeGreaterThanOrEqual(3);
+    expect(reports.length).toBeLessThanOrEqual(most);
+  });
+});
