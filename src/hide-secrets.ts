@@ -55,7 +55,7 @@ export const isSecretKey = (name: string): boolean => /passw|passphrase|secret|t
 
 /** True if the value of a broker's setting is itself a secret, unlike that of `password_hashing_module`. */
 export const isSecretSetting = (name: string): boolean =>
-  /(pass|password|passphrase|passcode|secret|(secret|access|api)_key|token|cookie|_bind)$/i.test(name);
+  /(pass|password|passphrase|passcode|secret|(secret|access|api)_key|token|cookie|_bind|_pwd?)$/i.test(name);
 
 /** True if a piece of broken JSON must not be shown: nothing in it tells where a secret ends. */
 export const mayHoldSecret = (text: string): boolean => isSecretKey(text) || /:\\?\/|:[^\s"]+@/.test(text);
@@ -157,7 +157,7 @@ export interface HiddenConfig {
   readonly secrets: readonly string[];
 }
 
-/** For rabbitmq.conf and rabbitmq-env.conf. Omits comment lines, because old passwords stay in them. */
+/** For rabbitmq.conf and lists of variables. Omits comment lines, because old passwords stay in them. */
 export function hideInSettings(file: string): HiddenConfig {
   const secrets: string[] = [];
   const text = hidePrivateKeys(file)

@@ -9,6 +9,7 @@ import { CheckFailed, CliError, Interrupted } from '../errors.js';
 import { hideInErlangConfig, hideInSettings } from '../hide-secrets.js';
 import { script } from '../ssh/script.js';
 import { runAsOwner } from '../ssh/sudo.js';
+import { hideInEnvFile } from './env-file.js';
 
 /** The most bytes of one node's log, and of any other file from its machine. */
 export const sizeLimits = { log: 10 * 2 ** 20, file: 2 ** 20 } as const;
@@ -112,10 +113,12 @@ function readPart({
       return { secrets: [text.trim()] };
     case 'environment':
       return { secrets: hideInSettings(text).secrets };
+    case 'variables':
     case 'config': {
       if (Buffer.byteLength(text) > sizeLimits.file)
         return { missing: [{ node, item: file, reason: 'it is larger than 1 MiB' }] };
-      const { secrets, text: shown } = (file.endsWith('.conf') ? hideInSettings : hideInErlangConfig)(text);
+      const hideInConfig = file.endsWith('.conf') ? hideInSettings : hideInErlangConfig;
+      const { secrets, text: shown } = kind === 'variables' ? hideInEnvFile(text) : hideInConfig(text);
       return { secrets, files: [{ path: `${folder}/config${file.split('/').map(safeName).join('/')}`, text: shown }] };
     }
     case 'journal':

@@ -1,8 +1,8 @@
 import { open, rm } from 'node:fs/promises';
+import { asUnknown } from '../checks/as-unknown.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import { doctorJson, everyNode, examine, treeText } from '../doctor/run-doctor.js';
-import { CliError } from '../errors.js';
 import { writingFile } from '../file-error.js';
 import { counted, folded } from '../format/prose.js';
 import type { Result } from '../format/result.js';
@@ -11,8 +11,8 @@ import { reportJson } from '../health/report.js';
 import { reportText } from '../health/report-text.js';
 import { configuredOptions } from '../health/run-health.js';
 import { takeHealth } from '../health/take-health.js';
-import { hideInJson, hideInLog, hideKnown, hideSecrets } from '../hide-secrets.js';
-import { type BundleFile, type Collected, collectNode, type Missing, orMissing, sizeLimits } from './node-files.js';
+import { chooseMasks } from './masks.js';
+import { type Collected, collectNode, type Missing, orMissing, sizeLimits } from './node-files.js';
 import { packArchive } from './tar.js';
 
 /** The part of the command context that `support-bundle` uses. */
@@ -37,7 +37,7 @@ export function runSupportBundle(context: BundleContext, client: string): Result
       // Fail before the nodes are asked, and never replace a file.
       await writingFile(args.file, async () => (await open(args.file, 'wx', 0o600)).close());
       await rm(args.file);
-      const { archive, manifest } = await buildBundle(context, client);
+      const { archive, manifest, keepsWord } = await buildBundle(context, client);
       context.signal.throwIfAborted();
       await writingFile(args.file, async () => {
         const handle = await open(args.file, 'wx', 0o600);
@@ -50,10 +50,15 @@ export function runSupportBundle(context: BundleContext, client: string): Result
           ? visibleJson(JSON.stringify(summary, null, 2))
           : visibleLines(folded(summaryText(summary)));
       await sink('stdout', Buffer.from(`${text}\n`));
+      if (keepsWord) await sink('stderr', Buffer.from(`${folded(wordWarning)}\n`));
       return 0;
     },
   };
 }
+
+/** Not for the archive, whose reader could then try its words. */
+const wordWarning =
+  'Warning: a password or cookie is also an ordinary word or a name in the archive. It is hidden only beside its key and in URIs, because other masks would reveal it. It is easy to guess: change it.';
 
 async function buildBundle({ cluster, settings, flags }: BundleContext, client: string) {
   const created = new Date();
@@ -69,34 +74,30 @@ async function buildBundle({ cluster, settings, flags }: BundleContext, client: 
     }),
     ...nodes.map((node) => collectNode(node, flags.since, settings.apiOnly.value)),
   ]).then((found) => found.flat());
-  const passwords = await Promise.all(nodes.map(({ login }) => login?.password().catch(noPassword)));
-  // A shorter value, such as `1` or `no`, would hide ordinary words.
-  const secrets = [...new Set([...passwords, ...parts.flatMap((part) => part.secrets ?? [])])].filter(
-    (secret): secret is string => secret !== undefined && secret.length >= 4,
-  );
-  const hide = (text: string) => hideSecrets(hideKnown(text, secrets));
+  // The reports say why a login fails.
+  const passwords = await Promise.all(nodes.map(({ login }) => login?.password().catch(asUnknown)));
+  const users = await Promise.all(nodes.map(({ login }) => login?.username().catch(asUnknown)));
+  const secrets = [...passwords, ...parts.flatMap((part) => part.secrets)].filter((secret) => secret !== undefined);
   const found = parts.flatMap(({ files = [] }) => files);
+  const names = ['rabbitmq', 'RabbitMQ', 'guest', cluster.name, created.toISOString(), ...users];
+  const masks = chooseMasks(
+    secrets,
+    found,
+    names.filter((name) => name !== undefined),
+  );
   const manifest = {
     ...{ version: 1, rabbitctl: client, cluster: cluster.name, created: created.toISOString() },
     ...{ logs_since: new Date(created.getTime() - flags.since).toISOString(), limits: sizeLimits },
     files: found.map(({ path }) => path),
     shortened: found.filter(({ isShortened }) => isShortened).map(({ path }) => path),
-    missing: parts.flatMap(({ missing = [] }) => missing).map((one) => ({ ...one, reason: hide(one.reason) })),
-  };
-  const shown = ({ path, text, isLog }: BundleFile) => {
-    if (isLog) return hideInLog(text, secrets);
-    return path.endsWith('.json') ? hideInJson(hideInStrings(text, hide)) : hide(text);
+    missing: parts.flatMap(({ missing = [] }) => missing).map((one) => ({ ...one, reason: masks.inText(one.reason) })),
   };
   const files = new Map([
     ['rabbitctl-support/manifest.json', `${JSON.stringify(manifest, null, 2)}\n`],
-    ...found.map((file) => [`rabbitctl-support/${file.path}`, shown(file)] as const),
+    ...found.map((file) => [`rabbitctl-support/${file.path}`, masks.inFile(file)] as const),
   ]);
-  return { manifest, archive: await packArchive(files, created) };
+  return { manifest, keepsWord: masks.keepsWord, archive: await packArchive(files, created) };
 }
-
-/** Hides secrets in each string of a JSON text by itself, so that the text stays valid. */
-const hideInStrings = (json: string, hide: (text: string) => string): string =>
-  json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, (literal) => JSON.stringify(hide(JSON.parse(literal))));
 
 const reportFiles = (name: string, text: string, json: object): Collected => ({
   files: [
@@ -104,11 +105,6 @@ const reportFiles = (name: string, text: string, json: object): Collected => ({
     { path: `${name}.json`, text: `${JSON.stringify(json, null, 2)}\n` },
   ],
 });
-
-/** The reports say why the login fails. */
-function noPassword(error: unknown): undefined {
-  if (!(error instanceof CliError)) throw error;
-}
 
 interface Summary {
   readonly file: string;

@@ -11,6 +11,7 @@ const planted = {
   setting: 'pl4nted-in-conf',
   comment: 'pl4nted-in-comment',
   environment: 'pl4nted-in-env',
+  unknownName: 'pl4nted-under-any-name',
   ldap: 'pl4nted-without-key',
   uri: 'pl4nted-in-uri',
   key: 'MIIEvQIBADANBgkqhkiG9w0BAQEFAASCpl4nted',
@@ -31,6 +32,8 @@ sed -i /PLANTED/d /etc/rabbitmq/rabbitmq-env.conf; sed -i /planted-line/d ${log}
     await sh(`mkdir -p /etc/rabbitmq/conf.d; cd /etc/rabbitmq
 printf '%s\\n' 'default_users.my-app.password = ${planted.setting}' '# was: ${planted.comment}' 'heartbeat = 17' > conf.d/planted.conf
 echo 'PLANTED_TOKEN="${planted.environment}"' >> rabbitmq-env.conf
+echo 'export PLANTED_LOGIN=${planted.unknownName}' >> rabbitmq-env.conf
+echo 'PLANTED_PW=rabbitmq' >> rabbitmq-env.conf
 echo '[{rabbitmq_auth_backend_ldap, [{other_bind, {"cn=admin", "${planted.ldap}"}}]}].' > advanced.config
 chmod 644 conf.d/planted.conf advanced.config rabbitmq-env.conf
 echo '2020-01-01 10:00:00.000000+00:00 [info] <0.1.0> long ago' > ${log}.7
@@ -61,6 +64,9 @@ done`);
     expect([...Object.values(planted), cookie, lab().password].filter((secret) => everything.includes(secret))).toEqual(
       [],
     );
+    expect(ofNode('config/etc/rabbitmq/rabbitmq-env.conf')).toContain('export PLANTED_LOGIN=***\nPLANTED_PW=***\n');
+    expect(everything).not.toContain('/var/lib/***');
+    expect(stderr).toContain('also an ordinary word');
     expect(everything).not.toMatch(/cookie hash *: *\w/);
 
     const withoutSsh = await operator.run('support-bundle', join(operator.home, 'http.tar.gz'), '--api-only');

@@ -39,7 +39,8 @@ config=$(path_in_settings CONFIG_FILE "$conf_dir/rabbitmq")
   printf '%s\n' "$(path_in_settings ADVANCED_CONFIG_FILE "$conf_dir/advanced.config")" "$@"
 } | grep -E '^/.*(\.conf|\.config|/enabled_plugins)$' | awk '!seen[$0]++' | head -50 | while IFS= read -r file; do
   [ -f "$file" ] || continue
-  if as_broker test -r "$file"; then part config "$file"; as_broker head -c "$((file_bytes + 1))" -- "$file"; else part unreadable "$file"; fi
+  case $file in "$env_file" | */rabbitmq-env.conf) kind=variables ;; *) kind=config ;; esac
+  if as_broker test -r "$file"; then part "$kind" "$file"; as_broker head -c "$((file_bytes + 1))" -- "$file"; else part unreadable "$file"; fi
 done
 
 log=$log_dir/$node.log
