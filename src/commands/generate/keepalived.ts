@@ -57,6 +57,7 @@ global_defs {
 }
 
 vrrp_script balancer_runs {
+    # SELinux forbids this call. There, make it from a script in /usr/libexec/keepalived.
     script "/usr/bin/systemctl is-active --quiet ${flags.service}"
     interval 2
     timeout 5
