@@ -89,7 +89,11 @@ export function waitUntilConnected(
 }
 
 /** Connects to the endpoint or the proxy. For TLS, also has the proxy tunnel to the endpoint. */
-async function openSocket(endpoint: Endpoint, proxyUrl: string | undefined, signal: AbortSignal): Promise<Duplex> {
+export async function openSocket(
+  endpoint: Endpoint,
+  proxyUrl: string | undefined,
+  signal: AbortSignal,
+): Promise<Duplex> {
   if (proxyUrl === undefined) return connectTcp(endpoint, signal);
   const proxy = parseProxy(proxyUrl);
   const socket = await connectToProxy(proxy, endpoint, signal);

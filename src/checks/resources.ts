@@ -72,7 +72,10 @@ const alarmTexts: Readonly<Record<Alarm['resource'], (node: string) => Pick<Heal
   }),
   disk: (node) => ({
     message: 'has a disk alarm: publishers are blocked in the whole cluster',
-    advice: `Free up space on its data disk, or lower the limit: ${commandToType('set_disk_free_limit', ['BYTES'], { node })}`,
+    advice: [
+      `Free up space on its data disk, or lower the limit: ${commandToType('set_disk_free_limit', ['BYTES'], { node })}`,
+      'Do not delete files in its data directory: that damages the queues.',
+    ].join('\n'),
   }),
   file_descriptors: () => ({
     message: 'has no file descriptors left: it accepts no new connections',

@@ -24,6 +24,19 @@ export async function checkVhosts({ node, name }: NamedNode): Promise<readonly H
   return findingsOf(name, await vhostsDown({ node, name }));
 }
 
+/** Like `checkVhosts`, if any node may answer at the member's API. */
+export async function checkReportedVhosts(member: NamedNode): Promise<readonly HealthFinding[]> {
+  return findingsOf(member.name, downOn(member.name, await vhostStates(member)));
+}
+
+/** Queues are down with their virtual host. If all nodes run, the usual advice to start nodes does not apply. */
+export function withVhostsFirst(found: readonly HealthFinding[]): readonly HealthFinding[] {
+  const hasVhostDown = found.some(({ check, names }) => check === 'vhosts' && names !== undefined);
+  if (!hasVhostDown || found.some(({ check }) => check === 'running' || check === 'partitions')) return found;
+  const advice = 'First start the virtual hosts that are down, as the finding "vhosts" says, and then check again.';
+  return found.map((finding) => (finding.check === 'leaders' && finding.names ? { ...finding, advice } : finding));
+}
+
 function findingsOf(name: string, down: readonly string[]): readonly HealthFinding[] {
   if (down.length === 0) return [];
   return [

@@ -15,6 +15,7 @@ import { folded } from '../format/prose.js';
 import type { Result } from '../format/result.js';
 import { visible, visibleJson } from '../format/visible.js';
 import { hideInReport } from '../hide-secrets.js';
+import { checkBroker } from './broker-branch.js';
 import { withIncident } from './incident-branch.js';
 import { checkRefusedClients } from './refused-clients.js';
 
@@ -92,7 +93,7 @@ export async function examine(
     return (await checkSharedUrl(node, entry ?? node.address, await answers, settings)) ?? own;
   };
   const [examined, facts] = await Promise.all([
-    Promise.all(targets.map((node) => examineOne(node, inspected, checkHttp))),
+    Promise.all(targets.map((node) => examineOne(node, inspected, checkHttp, entry))),
     standalone ? [] : factsUnlessSound(cluster, [...inspected.keys()], settings.apiOnly.value),
   ]);
   return examined.map((one) => withIncident(one, diagnose(one.node, facts)));
@@ -115,6 +116,7 @@ async function examineOne(
   node: Node,
   inspected: ReadonlyMap<Node, InspectedNode>,
   checkHttp: (node: Node) => Promise<Branch>,
+  entry: ManagementApi | undefined,
 ): Promise<NodeDiagnosis> {
   const target = inspected.get(node);
   const others = [...inspected.values()].filter((other) => other.node !== node);
@@ -127,10 +129,14 @@ async function examineOne(
     target?.machine.probe?.service === 'active'
       ? await checkRefusedClients(node, answersHttp)
       : skipped('clients', 'not checked: this needs the log of a running node');
+  const shared = entry ?? (here.items.some(({ name }) => name === 'own HTTP') ? node.address : undefined);
+  const route = shared === undefined ? 'own' : 'shared';
+  const broker = await checkBroker(shared ? withApi(node, shared) : node, answersHttp ? route : 'none');
   const branches = [
     ...(target === undefined ? [] : [checkMachine(node.name, target.machine)]),
     ...(between ? [between] : []),
     here,
+    broker,
     { title: 'its clients', items: [clients] },
   ];
   return { node: node.name, branches };

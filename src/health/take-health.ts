@@ -1,8 +1,10 @@
 import type { ManagementApi } from '../api/management-api.js';
+import { checkCertificates } from '../checks/certificates.js';
 import { checkClocks } from '../checks/clock.js';
+import { withDiskUse } from '../checks/disk-use.js';
 import { checkDeprecatedFeatures, checkFeatureFlags } from '../checks/features.js';
 import { type CheckName, mergeOutcomes, type Outcome, type Thresholds } from '../checks/finding.js';
-import { checkCertificates, checkListeners } from '../checks/listeners.js';
+import { checkListeners } from '../checks/listeners.js';
 import { checkMembership } from '../checks/membership.js';
 import { eachNode } from '../checks/node-queries.js';
 import { checkNamedQueues, checkQueues, type NamedQueues } from '../checks/queues.js';
@@ -19,7 +21,7 @@ import {
   type Snapshot,
 } from '../checks/snapshot.js';
 import { checkVersions } from '../checks/versions.js';
-import { checkVhostsOfCluster } from '../checks/vhosts.js';
+import { checkVhostsOfCluster, withVhostsFirst } from '../checks/vhosts.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { addressOfCluster } from '../cluster/load-balancer.js';
 import { thresholdNames } from '../config/health-thresholds.js';
@@ -55,7 +57,7 @@ export interface HealthOptions {
   readonly skip: readonly string[];
   readonly apiOnly: boolean;
   readonly queues?: NamedQueues | undefined;
-  /** Asks the machines why a node is down or apart. That can take longer than a monitoring system waits. */
+  /** Asks the machines why a node is down or apart, and what fills a disk. That can take longer than a monitoring system waits. */
   readonly diagnoses?: boolean;
 }
 
@@ -86,7 +88,9 @@ export async function checkNodes(
   const others = mergeOutcomes([...outcomes, { found: [], notChecked: notAsked(nodes) }]);
   const { found, notChecked } = mergeOutcomes([checkLockOut(runs, others), others]);
   const explained = options.diagnoses ? await withCauses(found, snapshot, skip) : found;
-  const outcome = { found: explained.map((finding) => withRunAdvice(finding, runs)), notChecked };
+  const measurable = options.diagnoses && !skip.includes('alarms') ? nodes : [];
+  const measured = await Promise.all(explained.map((finding) => withDiskUse(finding, measurable)));
+  const outcome = { found: withVhostsFirst(measured).map((finding) => withRunAdvice(finding, runs)), notChecked };
   const [first] = answering(nodes);
   return healthReport({
     cluster: cluster.name,

@@ -30,7 +30,8 @@ withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
     await listenWithCertificate(host(1), ['-days', '4']);
     expect(await follow('eval', health())).toBe('ok\n');
     await writeCertificate(host(1), ['-days', '400']);
-    await expectGone('the certificate in', health());
+    await run('-n', host(1).node, 'eval', 'ssl:clear_pem_cache().');
+    await expectGone('the certificate', health());
   });
 
   test('a feature flag that is off', async () => {

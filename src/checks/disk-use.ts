@@ -1,0 +1,65 @@
+import { commandToType } from '../advice.js';
+import { CheckFailed } from '../errors.js';
+import { counted } from '../format/prose.js';
+import { duration } from '../format/time-text.js';
+import { visible } from '../format/visible.js';
+import { script } from '../ssh/script.js';
+import { formatNumber, type HealthFinding, queueName } from './finding.js';
+import { askEach, type NamedNode } from './node-queries.js';
+
+/** Adds to a disk alarm of one of these nodes what fills its disk, in one call of the node tool. Other findings stay as they are. */
+export async function withDiskUse(finding: HealthFinding, nodes: readonly NamedNode[]): Promise<HealthFinding> {
+  if (finding.check !== 'alarms' || !finding.names?.includes('disk')) return finding;
+  const { found, unchecked } = await askEach(
+    nodes.filter(({ name }) => name === finding.node),
+    describeDiskUse,
+  );
+  const instead = unchecked.flatMap(({ node, error }) => [
+    `The queues on ${node.name} were not measured: ${error.message}`,
+    `Look for large queues, and for quorum queues with unacknowledged messages: ${commandToType('list_queues', ['name', 'type', 'message_bytes', 'messages_unacknowledged'], { 'all-vhosts': true })}`,
+  ]);
+  return { ...finding, advice: [...found, ...instead, finding.advice].join('\n') };
+}
+
+const question = script('checks/scripts/disk-use.erl').replace(/\n\s*/g, ' ').trim();
+
+async function describeDiskUse({ name, node }: NamedNode): Promise<readonly string[]> {
+  const { code, stdout } = await node.tool('rabbitmqctl', ['eval', question], { quiet: true, deadline: 45_000 });
+  const [, data, wal, unmeasured] = /^total (\d+) (\d+) (\d+)$/m.exec(stdout) ?? [];
+  if (data === undefined) throw new CheckFailed(`rabbitmqctl eval gave no sizes (code ${code})`);
+  const queues = [...stdout.matchAll(/^queue (.*)$/gm)].flatMap(([, line = '']) => describeQueue(name, line));
+  const shared = Number(wal) < 1e6 ? '' : `, including ${megabytes(wal)} in the write-ahead log of all quorum queues`;
+  const none = queues.length === 0 && unmeasured === '0' ? ' No single queue takes 1 MB.' : '';
+  const gaps = unmeasured === '0' ? '' : ` ${counted(Number(unmeasured), 'queue')} could not be measured.`;
+  return [`The data directory of ${name} takes ${megabytes(data)}${shared}.${none}${gaps}`, ...queues];
+}
+
+function describeQueue(node: string, line: string): readonly string[] {
+  const [type, vhost, name, bytes, messages, unacknowledged, seconds, tag, channel] = line.split(' ');
+  const queue = visible(queueName(decode(vhost), decode(name)));
+  const count = messages === 'unknown' ? 'an unknown number of messages' : counted(Number(messages), 'message');
+  const size = `${queue} takes ${megabytes(bytes)} on ${node}, with ${count}`;
+  if (type === 'stream') return [`The stream ${size}. Limit it with max-age or max-length-bytes in a policy.`];
+  const isHeld = Number(unacknowledged) > 0;
+  const summary = `The ${type} queue ${size}${isHeld ? ` (${unacknowledged} unacknowledged)` : ''}.`;
+  if (channel === undefined)
+    return isHeld
+      ? [summary, `  Find the consumers of ${queue}: ${commandToType('list_consumers', [], { vhost: decode(vhost) })}`]
+      : [summary];
+  const holder = `${tag ? `The consumer ${decode(tag)}` : 'A basic.get'} on channel ${decode(channel)}`;
+  const effect = type === 'quorum' ? ' That can keep all later messages on disk.' : '';
+  // The connections of shovels and federation links inside the broker have no such name.
+  const connection = /^(\S+ -> \S+) \(\d+\)$/.exec(decode(channel))?.[1];
+  return [
+    summary,
+    `  ${visible(holder)} has held a message of ${queue} for ${duration(Number(seconds))}.${effect}`,
+    ...(connection === undefined
+      ? []
+      : [
+          `  If it is stuck, return its messages to the queue: ${commandToType('close_connection', [connection, 'stuck'])}`,
+        ]),
+  ];
+}
+
+const decode = (base64 = ''): string => Buffer.from(base64, 'base64').toString();
+const megabytes = (bytes: string | undefined): string => `${formatNumber(Number(bytes) / 1e6)} MB`;

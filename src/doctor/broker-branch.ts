@@ -1,0 +1,33 @@
+import { type Branch, type Diagnosis, failure, ok, skipped } from '../checks/diagnosis.js';
+import { withDiskUse } from '../checks/disk-use.js';
+import type { HealthFinding } from '../checks/finding.js';
+import { askEach, type NamedNode } from '../checks/node-queries.js';
+import { alarmFinding, clusterAlarms } from '../checks/resources.js';
+import { checkReportedVhosts, checkVhosts } from '../checks/vhosts.js';
+import type { Node } from '../cluster/cluster.js';
+
+/** Who answers at a node's API: the node itself, any member, or none. */
+export type HttpRoute = 'own' | 'shared' | 'none';
+
+/** Looks for what keeps a running broker from serving: an alarm on any member, or a virtual host that is down. */
+export async function checkBroker(node: Node, route: HttpRoute): Promise<Branch> {
+  const check = async (name: string, passed: string, ask: typeof checkVhosts): Promise<readonly Diagnosis[]> => {
+    if (route === 'none') return [skipped(name, 'not checked: this needs the HTTP API')];
+    const { found, unchecked } = await askEach([{ name: node.name, node }], ask);
+    const items = [
+      ...found.map(({ message, advice }) => failure(name, message, advice)),
+      ...unchecked.map(({ error }) => skipped(name, `not checked: ${error.message}`)),
+    ];
+    return items.length > 0 ? items : [ok(name, passed)];
+  };
+  const items = await Promise.all([
+    check('alarms', 'none in the cluster', findAlarms),
+    check('vhosts', 'all are running', route === 'own' ? checkVhosts : checkReportedVhosts),
+  ]);
+  return { title: 'its broker', items: items.flat() };
+}
+
+async function findAlarms(member: NamedNode): Promise<readonly HealthFinding[]> {
+  const found = (await clusterAlarms(member)).map(alarmFinding);
+  return Promise.all(found.map((one) => withDiskUse({ ...one, message: `${one.node} ${one.message}` }, [member])));
+}
