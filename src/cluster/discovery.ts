@@ -79,6 +79,13 @@ export async function queryTool(node: QueriedNode, tool: string, ...command: rea
   return callToolForJson(node, tool, command, toolOptions);
 }
 
+/** Returns the printed value of an Erlang expression, or undefined if the node tool fails. Throws like `Node.tool`. */
+export async function evalViaTool(node: QueriedNode, expression: string): Promise<string | undefined> {
+  const { callTool } = await import('./tool-call.js');
+  const { code, stdout } = await callTool(node, 'rabbitmqctl', ['eval', expression], { ...toolOptions, quiet: true });
+  return code === 0 ? stdout : undefined;
+}
+
 // cluster_status times out after 60 s; the other commands would wait forever.
 const toolOptions = { deadline: 75_000 };
 

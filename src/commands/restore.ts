@@ -11,15 +11,14 @@ import { checkOptions } from '../runs/options/operation-flags.js';
 
 export default class Restore extends BaseCommand<typeof Restore> {
   static override readonly section = 'whole_cluster';
-  static override summary =
-    'Restores a backup: definitions and configuration files to a running cluster, data to a stopped one';
+  static override summary = 'Restores definitions, configuration files or data from a backup, also onto new machines';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
     lines: [
-      `with --definitions and --configuration: ${httpTo('every node', 'administrator')}`,
+      `with --definitions, and with --configuration if the cluster answers: ${httpTo('every node', 'administrator')}`,
       `with --configuration and --data: ${ownerSshTo('every node')}`,
-      'with --data: the same RabbitMQ series installed and stopped on every node',
+      'with --data: the same RabbitMQ series on every node; stopped, or with --configuration unused',
     ],
   };
   static override risky = true;
@@ -28,7 +27,7 @@ export default class Restore extends BaseCommand<typeof Restore> {
   static override flags = {
     definitions: rabbitctlOnly(flag('import the definitions into a running cluster')),
     configuration: rabbitctlOnly(flag("write each node's configuration files; they apply at its next start")),
-    data: rabbitctlOnly(flag("restore each node's data while all nodes are stopped")),
+    data: rabbitctlOnly(flag("restore each node's data while all nodes are stopped, and make their cookies equal")),
     nodes: rollingFlags.nodes,
     ...runFlags,
     ...overrideFlags(restoreSpec),
@@ -41,6 +40,7 @@ export default class Restore extends BaseCommand<typeof Restore> {
     'rabbitctl -C prod restore plan /backups/prod-monday --definitions',
     'rabbitctl -C prod restore /backups/prod-monday --definitions --configuration',
     'rabbitctl -C prod restore /backups/prod-monday --data',
+    'rabbitctl -C prod restore /backups/prod-monday --configuration --data',
   ];
 
   override validate(): void {

@@ -28,6 +28,7 @@ export const overrides = {
   'version-skew': 'continue even if a node runs a different RabbitMQ series than expected',
   'refused-clients': 'continue even if the nodes begin to refuse clients',
   'missing-queues': 'continue even if queues that existed before the run are missing',
+  'missing-files': 'continue even if a machine lacks files that the restored settings need',
   'missing-messages': 'continue even if messages expire, or exceed a length limit, while they move',
 } as const;
 

@@ -40,6 +40,9 @@ export const membershipStates = [
   'set-aside',
 ] as const;
 
+/** The additional state of a node in a cold backup (docs/backup.md). */
+export const backupStates = ['download'] as const;
+
 /** States of a node that is restored from a backup (docs/backup.md). */
 export const restoreStates = ['import', 'put-files', 'put-data'] as const;
 
@@ -91,6 +94,7 @@ export const clusterStates = [
 ] as const;
 
 export type NodeState =
+  | (typeof backupStates)[number]
   | (typeof nodeStates)[number]
   | (typeof restartStates)[number]
   | (typeof membershipStates)[number]
@@ -110,6 +114,7 @@ export const defaultTimeouts: Readonly<Record<StateName, number>> = {
   stop: 600,
   'prove-down': 60,
   backup: 7200,
+  download: 600,
   install: 900,
   start: 3600,
   'await-boot': 900,

@@ -23,13 +23,15 @@ import { findCustomBase, findCustomDataLocation } from '../../runs/backup-files/
 import { verifyDataArchive } from '../../runs/backup-files/verify.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
 import { inspectNode, type NodeFacts } from '../../runs/engine/node-facts.js';
-import { type Turn, turnRunner } from '../../runs/engine/node-turn.js';
+import { nodeContext, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { makePlan, rollingChecks } from '../../runs/preflight/preflight.js';
 import { halfWayFirst, rollingStatus, rollingTurn } from '../../runs/rolling/procedure.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
-import { runFinalSteps } from '../../runs/steps/after-nodes.js';
+import { clearJobs, runFinalSteps } from '../../runs/steps/after-nodes.js';
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
+import { leftOutText } from './left-out.js';
+import { copyData, download, dropLocalCopy, hasLocalCopy } from './local-copy.js';
 import { findLockOut } from './lock-out.js';
 
 /** A cold backup: each node is stopped in its turn as for a restart, and its data is copied while it is down. */
@@ -50,6 +52,11 @@ export const backup: Procedure = {
   after: async (engine) => {
     await runClusterState(engine, 'manifest', () => finishManifest(engine));
     await runFinalSteps(engine);
+  },
+  closingHint,
+  releaseNode: async (engine, member, node) => {
+    await dropLocalCopy(nodeContext(engine, member, node, 'download'));
+    await clearJobs(engine, member, node);
   },
   nodeStatus: rollingStatus,
   planRollback: planRollingRollback,
@@ -101,10 +108,14 @@ const checkDataLocation: Check = async ({ members }) => {
 function coldTurn(): Turn<NodeFacts> {
   return {
     ...rollingTurn,
+    steps: rollingTurn.steps.flatMap((step) => {
+      if (step.state === 'backup') return [copyData];
+      return step.state === 'soak' ? [download, step] : [step];
+    }),
     look: async (context) => {
       const facts = await inspectNode(context);
       const { backupDir = '' } = context.engine.plan.options;
-      const isCopied = existsSync(dataFile(backupDir, context.member.name));
+      const isCopied = existsSync(dataFile(backupDir, context.member.name)) || (await hasLocalCopy(context));
       // A machine that rebooted during the copy starts the broker automatically. Pause; the run can resume once it is
       // up.
       if (facts.phase === 'starting' && !isCopied) {
@@ -157,4 +168,14 @@ async function finishManifest({ plan }: Engine): Promise<void> {
   }
   await writeManifest(backupDir, { ...manifest, nodes });
   await rm(join(backupDir, unfinishedManifest), { force: true });
+}
+
+async function closingHint({ plan }: Engine): Promise<string> {
+  const { backupDir = '' } = plan.options;
+  try {
+    return await leftOutText(backupDir, await readManifest(backupDir));
+  } catch (error) {
+    if (!(error instanceof DataError || error instanceof FileError)) throw error;
+    return `It can no longer be read, so what it lacks is unknown: ${error.message}`;
+  }
 }

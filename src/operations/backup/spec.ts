@@ -1,3 +1,4 @@
+import { backupStates } from '../../cluster/runs/state-name.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { rollingSpec } from '../../runs/rolling/rolling-spec.js';
@@ -9,7 +10,7 @@ export const backupSpec: OperationSpec<Plan, BackupFlags> = {
   ...rollingSpec,
   kind: 'backup',
   options: backupOptionsOf,
-  states: [...rollingSpec.states, 'manifest'],
+  states: [...rollingSpec.states, ...backupStates, 'manifest'],
   texts: backupTexts,
   procedure: backup,
 };

@@ -16,6 +16,7 @@ import { readClusterLock } from '../../runs/lock/read-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
 import { openMembers } from '../../runs/nodes/open-members.js';
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
+import { leftOutText } from './left-out.js';
 import { findLockOut } from './lock-out.js';
 
 /**
@@ -41,7 +42,7 @@ export async function takeBackup(console: RunConsole, options: RunOptions, json:
   };
   const manifest = await take().catch((error: unknown) => removeFailedBackup(directory, isNew, error));
   if (json) console.printJson({ version: 1, directory, manifest });
-  else console.print(backupText(directory, manifest));
+  else console.print(`${backupText(directory, manifest)}${await leftOutText(directory, manifest)}\n`);
   return 0;
 }
 
@@ -75,7 +76,6 @@ function backupText(directory: string, { definitions, nodes }: Manifest): string
     const parts = [
       `${node.name}: ${counted(node.files.length, 'file')}`,
       ...(node.data === undefined ? [] : [`data (${formatSize(node.data.bytes)})`]),
-      ...(node.leftOut.length === 0 ? [] : [`excluding ${node.leftOut.join(', ')}`]),
     ];
     return `  ${parts.join(', ')}`;
   });

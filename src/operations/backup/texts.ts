@@ -5,7 +5,7 @@ import { rollingTexts, turnText } from '../../runs/rolling/texts.js';
 export const backupTexts: RunTexts = {
   ...rollingTexts,
   course: (options) =>
-    `First the definitions and configuration of all nodes are copied. Then each node in turn: ${turnText(options)} Finally, leaders are rebalanced and the cluster is compared with its current state.`,
+    `First the definitions and configuration of all nodes are copied. Then each node in turn: ${turnText(options)} If its disk has room, a node is down only for a local copy, which is downloaded afterwards. Finally, leaders are rebalanced and the cluster is compared with its current state.`,
   question: ({ nodes, cluster }) =>
     `Stop ${counted(nodes.length, 'node')} of ${cluster}, one by one, and copy the data?`,
   nothing: () => 'every node has already been copied',

@@ -1,20 +1,57 @@
+import { getGlobalParameter } from '../../api/parameters.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { memberNames } from '../../cluster/discovery.js';
+import { lockParameter, lockRecordOf } from '../../cluster/runs/lock-record.js';
 import type { Result } from '../../format/result.js';
+import { readManifest } from '../../runs/backup-files/backup-directory.js';
+import { lockedBy } from '../../runs/lock/run-lock.js';
+import { ifUnreachable, isUnreachable } from '../../runs/nodes/unreachable.js';
 import { parseDirectoryArguments } from '../../runs/options/directory-arguments.js';
 import { type OperationInput, operation, withArguments, withRunConsole } from '../../runs/runner/dispatch.js';
-import type { RestoreFlags } from './options.js';
-import { restoreData } from './restore-data.js';
+import { restoreOffline } from './offline.js';
+import { namesNodeOf } from './offline-survey.js';
+import { hasPart, type RestoreFlags, type RestoreOptions } from './options.js';
 import { restoreSpec } from './spec.js';
 
 /** Restores a backup. Throws UsageError for invalid arguments. */
-export function runRestore(
+export async function runRestore(
   context: Omit<OperationInput, 'args'> & { readonly flags: RestoreFlags },
   words: readonly string[],
-): Result {
+): Promise<Result> {
   const { action, directory, run } = parseDirectoryArguments(restoreSpec, words);
   const input = withArguments(context, { action, run });
   const options = () => restoreSpec.options(context.flags, [directory]);
-  if (!context.flags.data || (action !== 'run' && action !== 'plan')) return operation(restoreSpec, input, options);
+  const isNewRun = action === 'run' || action === 'plan';
+  if (!isNewRun || !(await worksOffline(context.cluster, options()))) return operation(restoreSpec, input, options);
   return withRunConsole('restore', input, (console, json) =>
-    restoreData(console, options(), { planOnly: action === 'plan', json }),
+    restoreOffline(console, options(), { planOnly: action === 'plan', json }),
   );
+}
+
+/** Configuration alone goes without HTTP only if the cluster does not answer. Throws Locked and API errors. */
+async function worksOffline(cluster: Cluster, options: RestoreOptions): Promise<boolean> {
+  if (hasPart(options, 'data')) return true;
+  if (hasPart(options, 'definitions')) return false;
+  const { nodes } = await readManifest(options.backupDir ?? '');
+  try {
+    await memberNames(cluster.api);
+    return false;
+  } catch (error) {
+    if (!isUnreachable(error) || !namesNodeOf(cluster, nodes)) throw error;
+  }
+  await assertNoRun(
+    cluster,
+    nodes.map(({ name }) => name),
+  );
+  return true;
+}
+
+/** A run may have stopped the one node that the operator named. The other members then show its lock. */
+async function assertNoRun(cluster: Cluster, names: readonly string[]): Promise<void> {
+  const nodes = await cluster.named(names);
+  const values = await Promise.all(
+    nodes.map(({ api }) => getGlobalParameter(api, lockParameter).catch(ifUnreachable(undefined))),
+  );
+  const [held] = values.flatMap((value) => lockRecordOf(value, names) ?? []);
+  if (held !== undefined) throw lockedBy(held);
 }

@@ -16,6 +16,8 @@ export interface RestoreOptions extends RunOptions {
 
 export interface RestorePlan extends Plan {
   readonly options: RestoreOptions;
+  /** The restore used SSH alone. Older plans lack this. */
+  readonly offline?: true;
 }
 
 const restoreParts: readonly RestorePart[] = ['definitions', 'configuration', 'data'];
@@ -25,15 +27,19 @@ export function restoreOptionsOf(flags: RestoreFlags, [directory = '']: readonly
   const restores = restoreParts.filter((part) => flags[part] === true);
   if (restores.length === 0) {
     throw new UsageError('specify what to restore', {
-      hint: 'Use --definitions and --configuration on a running cluster, or --data when all nodes are stopped.',
+      hint: 'Use --configuration --data on new machines, --definitions and --configuration on a running cluster, or --data when all nodes are stopped.',
     });
   }
-  if (restores.includes('data') && (restores.length > 1 || flags.nodes !== undefined))
-    throw new UsageError('--data must be used alone: it restores all nodes while they are stopped');
+  if (restores.includes('data') && (restores.includes('definitions') || flags.nodes !== undefined))
+    throw new UsageError(
+      '--data must be used alone or with --configuration: it restores all nodes, and includes the definitions',
+    );
   if (flags.nodes !== undefined && !restores.includes('configuration'))
     throw new UsageError('--nodes needs --configuration: definitions apply to the whole cluster');
   return { ...runOptionsOf('restore', flags), backupDir: resolve(directory), restores };
 }
 
-/** A data restore has no lock and no turn to resume: repeating the command detects the finished work. */
-export const isDataRestore = ({ options }: RestorePlan): boolean => options.restores?.includes('data') === true;
+export const hasPart = ({ restores = [] }: RestoreOptions, part: RestorePart): boolean => restores.includes(part);
+
+/** Such a restore has no lock and no turn to resume: repeating the command detects the finished work. */
+export const isOfflineRestore = ({ options, offline }: RestorePlan): boolean => offline ?? hasPart(options, 'data');

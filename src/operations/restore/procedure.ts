@@ -11,12 +11,13 @@ import { applyOverrides } from '../../runs/preflight/preflight.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
+import { missingFileVerdicts } from './missing-files.js';
 import type { RestoreOptions, RestorePlan } from './options.js';
 import { readChangedFiles, readRestoreFacts, restoreTurn } from './steps.js';
 import {
+  addedFileVerdicts,
   backupVerdicts,
   definitionVerdicts,
-  findAddedFiles,
   findChangedFiles,
   importPreviewLines,
   isImported,
@@ -47,8 +48,8 @@ export const restore: Procedure<RestorePlan> = {
       const [first] = members;
       if (first !== undefined && !isImported(preview)) todo.add(first.name);
     }
-    for (const { member, files, since } of restores.includes('configuration')
-      ? await filesToRestore(selected, manifest)
+    for (const { member, files, findings } of restores.includes('configuration')
+      ? await filesToRestore(selected, manifest, isDamaged ? undefined : backupDir)
       : []) {
       if (files instanceof CliError) {
         verdicts.push({ check: 'reach', level: 'blocker', node: member.name, message: files.message });
@@ -58,7 +59,7 @@ export const restore: Procedure<RestorePlan> = {
         `${member.name}: ${files.length === 0 ? 'its files match the backup' : `writes ${files.join(', ')}`}`,
       );
       if (files.length > 0) todo.add(member.name);
-      if (since.length > 0) verdicts.push(addedFilesWarning(member.name, since));
+      verdicts.push(...findings);
     }
     const nodes = members
       .filter(({ name }, index) => selected.some((member) => member.name === name) || (index === 0 && todo.has(name)))
@@ -111,36 +112,33 @@ function selectMembers(members: readonly Member[], { nodes }: Manifest, options:
   return members.filter(({ name }) => backedUp.includes(name) && (options.nodes?.includes(name) ?? true));
 }
 
-const filesToRestore = (members: readonly Member[], { nodes }: Manifest) =>
+/** `directory` is undefined if the backup is damaged. */
+const filesToRestore = (members: readonly Member[], { nodes }: Manifest, directory: string | undefined) =>
   Promise.all(
     members.flatMap((member) => {
       const node = nodes.find(({ name }) => name === member.name);
       if (node === undefined) return [];
-      return [compareFiles(member, node)];
+      return [compareFiles(member, node, directory)];
     }),
   );
 
-async function compareFiles(member: Member, node: BackedUpNode) {
+async function compareFiles(member: Member, node: BackedUpNode, directory: string | undefined) {
   try {
-    return { member, files: await findChangedFiles(member, node), since: await findAddedFiles(member, node) };
+    const files = await findChangedFiles(member, node);
+    const missing = directory === undefined ? [] : await missingFileVerdicts(directory, member, node);
+    return { member, files, findings: [...missing, ...(await addedFileVerdicts(member, node))] };
   } catch (error) {
-    if (error instanceof CliError) return { member, files: error, since: [] };
+    if (error instanceof CliError) return { member, files: error, findings: [] };
     throw error;
   }
 }
-
-/** A file added since the backup also applies at the next start. */
-const addedFilesWarning = (node: string, files: readonly string[]): Verdict => ({
-  ...{ check: 'files', level: 'warning', node },
-  message: `files not in the backup are kept and apply at the next start: ${files.join(', ')}`,
-});
 
 const withNodes = (options: RestoreOptions, selected: readonly Member[]): RestoreOptions =>
   options.restores?.includes('configuration') === true
     ? { ...options, nodes: selected.map(({ name }) => name) }
     : options;
 
-const nodePlan = (name: string, isToDo: boolean, { nodes }: Manifest): NodePlan => ({
+export const nodePlan = (name: string, isToDo: boolean, { nodes }: Manifest): NodePlan => ({
   ...{ name, standing: isToDo ? 'to-do' : 'done', from: nodes.find((node) => node.name === name)?.rabbitmq ?? '' },
   ...{ installed: '', changes: [], leaders: 0, packages: [], held: false },
 });

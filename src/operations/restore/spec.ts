@@ -1,23 +1,24 @@
-import { nodeOverrides } from '../../cluster/runs/run-options.js';
+import { allowing, nodeOverrides } from '../../cluster/runs/run-options.js';
 import { restoreStates } from '../../cluster/runs/state-name.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
-import { isDataRestore, type RestoreFlags, type RestorePlan, restoreOptionsOf } from './options.js';
+import { isOfflineRestore, type RestoreFlags, type RestorePlan, restoreOptionsOf } from './options.js';
 import { restore } from './procedure.js';
 import { restoreTexts } from './texts.js';
 
 export const restoreSpec: OperationSpec<RestorePlan, RestoreFlags> = {
   kind: 'restore',
   options: restoreOptionsOf,
-  states: ['export', 'gate', ...restoreStates, 'verify', 'release'],
+  states: ['export', 'gate', 'stop', 'sync-cookie', ...restoreStates, 'verify', 'release'],
   overrides: {
     'version-skew': 'write configuration even if a node runs a different RabbitMQ series',
+    ...allowing('missing-files'),
     ...nodeOverrides,
   },
   lock: clusterLock,
   nodes: openAllMembers,
   texts: restoreTexts,
   procedure: restore,
-  isResumable: (plan) => !isDataRestore(plan),
+  isResumable: (plan) => !isOfflineRestore(plan),
 };

@@ -2,11 +2,12 @@ import { existsSync } from 'node:fs';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { importWithoutGrants } from '../../cluster/definitions/import.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { CheckFailed } from '../../errors.js';
 import { readingFile, writingFile } from '../../file-error.js';
 import { type BackedUpNode, readManifest } from '../../runs/backup-files/backup-directory.js';
 import { archiveFiles, listConfigurationFiles, restoreFiles } from '../../runs/backup-files/configuration.js';
 import { rethrowAsDamagedCopy, verifyConfigurationArchive } from '../../runs/backup-files/verify.js';
-import { Paused } from '../../runs/engine/engine.js';
 import { type NodeContext, nodeConditions, type Step, type Turn } from '../../runs/engine/node-turn.js';
 import type { RestorePart, RestorePlan } from './options.js';
 import { findChangedFiles, isImported, previewRestoreImport, readBackupDefinitions } from './survey.js';
@@ -88,29 +89,37 @@ function restoreFilesStep(): Step<RestoreFacts> {
     state: 'put-files',
     isDone: ({ changedFiles: others }) => others.length === 0,
     perform: async (context) => {
-      const { engine, member, state } = context;
+      const { engine, member, note } = context;
       const { backupDir = '' } = engine.plan.options;
       const node = backedUpNodeFor(context, (await readManifest(backupDir)).nodes);
       if (node === undefined) return;
-      await saveCurrentFiles(context);
+      const file = engine.file(`configuration-${member.name}.tar.gz`);
+      if (await saveCurrentFiles(member, file)) note(`its previous files are saved in ${file}`);
       await engine.lock.check();
-      const archive = join(backupDir, node.configuration.path);
-      await restoreFiles(member, await readingFile(archive, () => readFile(archive)));
-      const changedFiles = await findChangedFiles(member, node);
-      if (changedFiles.length === 0) return;
-      throw new Paused(state, `files were written but differ from the backup: ${changedFiles.join(', ')}`, {
-        node: member.name,
-      });
+      await writeBackedUpFiles(backupDir, member, node);
     },
   };
 }
 
-/** Saves the node's current files, only once: after an interrupted attempt they are no longer the originals. */
-async function saveCurrentFiles({ engine, member, note }: NodeContext): Promise<void> {
-  const file = engine.file(`configuration-${member.name}.tar.gz`);
-  if (existsSync(file)) return;
+/** Writes the node's files from the backup and compares them. Throws CheckFailed, FileError and the errors of `runAsOwner`. */
+export async function writeBackedUpFiles(directory: string, member: Member, node: BackedUpNode): Promise<void> {
+  const archive = join(directory, node.configuration.path);
+  await restoreFiles(member, await readingFile(archive, () => readFile(archive)));
+  const changedFiles = await findChangedFiles(member, node);
+  if (changedFiles.length === 0) return;
+  throw new CheckFailed(`files were written but differ from the backup: ${changedFiles.join(', ')}`, {
+    node: member.name,
+  });
+}
+
+/**
+ * Saves the node's current files, only once: after an interrupted attempt they are no longer the originals. Resolves to
+ * whether it wrote `file`.
+ */
+export async function saveCurrentFiles(member: Member, file: string): Promise<boolean> {
+  if (existsSync(file)) return false;
   const { files } = await listConfigurationFiles(member, { withSecrets: true });
-  if (files.length === 0) return;
+  if (files.length === 0) return false;
   const archive = await archiveFiles(
     member,
     files.map(({ path }) => path),
@@ -120,5 +129,5 @@ async function saveCurrentFiles({ engine, member, note }: NodeContext): Promise<
     await verifyConfigurationArchive(`${file}.unfinished`, files).catch(rethrowAsDamagedCopy(member.name));
     await rename(`${file}.unfinished`, file);
   });
-  note(`its previous files are saved in ${file}`);
+  return true;
 }

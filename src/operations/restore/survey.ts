@@ -170,16 +170,18 @@ export async function findChangedFiles(member: QueryableMember, { files }: Backe
 }
 
 /**
- * Returns the files in /etc/rabbitmq that the backup lacks; a restore keeps them. Ignores keys and certificates, which
- * the backup may omit. Throws the errors of `listConfigurationFiles`.
+ * Warns about the files in /etc/rabbitmq that the backup lacks; a restore keeps them. Ignores keys and certificates,
+ * which the backup may omit. Throws the errors of `listConfigurationFiles`.
  */
-export async function findAddedFiles(
+export async function addedFileVerdicts(
   member: QueryableMember,
   { files, leftOut }: BackedUpNode,
-): Promise<readonly string[]> {
+): Promise<readonly Verdict[]> {
   const known = new Set([...files.map(({ path }) => path), ...leftOut]);
   const current = await listConfigurationFiles(member, { withSecrets: false });
-  return current.files.map(({ path }) => path).filter((path) => !known.has(path));
+  const added = current.files.map(({ path }) => path).filter((path) => !known.has(path));
+  const message = `files not in the backup are kept and apply at the next start: ${added.join(', ')}`;
+  return added.length === 0 ? [] : [{ check: 'files', level: 'warning', node: member.name, message }];
 }
 
 /** Blocks an import that changes the current user's password or removes its administrator tag: the run could not finish. */

@@ -8,7 +8,7 @@ export const restoreTexts: RunTexts<RestorePlan> = {
     [
       ...(restores.includes('data') ? ['The data of each node is replaced with the backup. No node is started.'] : []),
       ...(restores.includes('definitions') ? ['Definitions are imported: nothing is deleted.'] : []),
-      ...(restores.includes('configuration')
+      ...(restores.includes('configuration') && !restores.includes('data')
         ? ['Files are written; they take effect at the next start. No node is restarted.']
         : []),
     ].join(' '),
@@ -21,5 +21,5 @@ export const restoreTexts: RunTexts<RestorePlan> = {
     }),
   }),
   noRun: () =>
-    'To continue an interrupted restore with --data, repeat the command instead of using resume. The history subcommand lists past runs.',
+    'To continue an interrupted restore with --data, or one without HTTP, repeat the command instead of using resume. The history subcommand lists past runs.',
 };

@@ -31,6 +31,7 @@ import {
   revokeBootAlone,
   type StartPlan,
 } from './after-restore.js';
+import { cookieWarnings } from './cookies.js';
 import { isRestoredLock } from './lock.js';
 
 /** A node's progress in start-cluster. It comes from the node tools, because the other nodes may be down. */
@@ -72,7 +73,8 @@ export const startCluster: Procedure<StartPlan> = {
       nodes.every(({ standing }) => standing === 'done') && starting.every(({ problem }) => problem === undefined);
     const survey = { members: [], flags: undefined, queues: undefined, user: undefined, problems: [] };
     const warnings = membersUnknown ? [unknownMembersWarning('started')] : [];
-    const verdicts = nothingToDo ? warnings : await preflight(survey, options, startChecks(starting, order, warnings));
+    const checks = { ...startChecks(starting, order, warnings), cookie: () => cookieWarnings(starting) };
+    const verdicts = nothingToDo ? warnings : await preflight(survey, options, checks);
     const { record, restored } = order;
     // The baseline is invalid if any part of the cluster has run or was restored since the stop.
     const isAsStopped = starting.every(

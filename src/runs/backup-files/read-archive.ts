@@ -7,7 +7,16 @@ import { DataError } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
 
 /** Called for each file in an archive with its path and checksum. A hard link has no checksum. */
-export type ArchiveFileCallback = (path: string, sha256: string | undefined) => void;
+export type ArchiveFileCallback = (path: string, sha256: string | undefined, text: string) => void;
+
+export interface ReadOptions {
+  readonly hashes?: boolean;
+  /** Selects the files whose text the callback gets. It is empty for the others, and for files above 16 MiB. */
+  readonly wantsText?: (path: string) => boolean;
+  /** Gets the bytes of the archive that were read, and its size. */
+  readonly onProgress?: ((bytes: number, size: number) => void) | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
 
 /**
  * Reads a whole gzipped tar as unpacking would, in constant memory. Hashes files only with `hashes`. Throws DataError
@@ -16,11 +25,11 @@ export type ArchiveFileCallback = (path: string, sha256: string | undefined) => 
 export async function readArchive(
   file: string,
   onFile: ArchiveFileCallback,
-  { hashes = false, signal }: { readonly hashes?: boolean; readonly signal?: AbortSignal | undefined } = {},
+  { hashes = false, wantsText = () => false, onProgress, signal }: ReadOptions = {},
 ): Promise<void> {
   const { size } = await readingFile(file, () => stat(file));
   const gunzip = createGunzip();
-  const tar = new TarReader(onFile, hashes);
+  const tar = new TarReader(onFile, hashes, wantsText);
   let cause: unknown;
   await readingFile(file, async () => {
     try {
@@ -28,6 +37,7 @@ export async function readArchive(
         for await (const chunk of chunks) {
           signal?.throwIfAborted();
           tar.read(chunk);
+          onProgress?.(gunzip.bytesWritten, size);
         }
       });
       tar.end();
@@ -43,12 +53,27 @@ export async function readArchive(
     throw new DataError(`${file} cannot be unpacked: ${cause instanceof Error ? cause.message : cause}`, { cause });
 }
 
+/** Returns the texts of the selected files by their absolute paths. Throws like `readArchive`. */
+export async function readTexts(
+  file: string,
+  wantsText: (path: string) => boolean,
+): Promise<ReadonlyMap<string, string>> {
+  const texts = new Map<string, string>();
+  const keep: ArchiveFileCallback = (path, _, text) => {
+    if (text !== '') texts.set(`/${path}`, text);
+  };
+  await readArchive(file, keep, { wantsText });
+  return texts;
+}
+
 const blockSize = 512;
+const maxTextBytes = 16 * 1024 ** 2;
 
 /** Parses tar blocks: for each file a header, then its content, padded to whole blocks. */
 class TarReader {
   readonly #found: ArchiveFileCallback;
   readonly #hashes: boolean;
+  readonly #wantsText: (path: string) => boolean;
   readonly #header = Buffer.alloc(blockSize);
   #filled = 0;
   #ended = false;
@@ -60,11 +85,13 @@ class TarReader {
   #hash: Hash | undefined;
   /** A path too long for a header precedes it as a separate entry. */
   #longPath = '';
+  #keepsText = false;
   #text: Uint8Array[] = [];
 
-  constructor(onFile: ArchiveFileCallback, hashes: boolean) {
+  constructor(onFile: ArchiveFileCallback, hashes: boolean, wantsText: (path: string) => boolean) {
     this.#found = onFile;
     this.#hashes = hashes;
+    this.#wantsText = wantsText;
   }
 
   read(chunk: Uint8Array): void {
@@ -102,6 +129,7 @@ class TarReader {
     if (!isExtendedHeader(this.#type)) this.#longPath = '';
     this.#content = this.#number(124, 12);
     this.#padding = (blockSize - (this.#content % blockSize)) % blockSize;
+    this.#keepsText = isExtendedHeader(this.#type) || (this.#content <= maxTextBytes && this.#wantsText(this.#path));
     this.#hash = this.#hashes && isFile(this.#type) ? createHash('sha256') : undefined;
     if (this.#content === 0) this.#finish();
   }
@@ -109,7 +137,7 @@ class TarReader {
   #readContent(part: Uint8Array): void {
     this.#content -= part.length;
     this.#hash?.update(part);
-    if (isExtendedHeader(this.#type)) this.#text.push(Uint8Array.from(part));
+    if (this.#keepsText) this.#text.push(Uint8Array.from(part));
     if (this.#content === 0) this.#finish();
   }
 
@@ -118,7 +146,7 @@ class TarReader {
     this.#text = [];
     if (this.#type === 'L') this.#longPath = text.replace(/\0.*$/s, '');
     if (this.#type === 'x') this.#longPath = /^\d+ path=(.*)$/m.exec(text)?.[1] ?? '';
-    if (isFile(this.#type) || this.#type === '1') this.#found(this.#path, this.#hash?.digest('hex'));
+    if (isFile(this.#type) || this.#type === '1') this.#found(this.#path, this.#hash?.digest('hex'), text);
   }
 
   /** Octal digits, or for large files a binary number whose first bit is set. */

@@ -5,7 +5,7 @@ import type { Verdict } from '../../checks/preflight/verdict.js';
 import { CheckFailed, CliError, DataError } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
 import { type BackedUpNode, type BackupFile, type ConfigurationFile, findDamagedFiles } from './backup-directory.js';
-import { readArchive } from './read-archive.js';
+import { type ReadOptions, readArchive } from './read-archive.js';
 
 // These functions verify that a backup is restorable, each by reading a whole file. They throw DataError with the file
 // and the reason, or FileError if it cannot be read.
@@ -31,12 +31,16 @@ export async function verifyDataArchive(archive: string): Promise<void> {
  * Reads the whole archive and resolves to whether it contains node metadata: Mnesia's file, Khepri's directory, or the
  * member list, which is all that a RAM node stores. Throws the signal's reason on abort.
  */
-export async function readData(archive: string, signal?: AbortSignal): Promise<boolean> {
+export async function readData(
+  archive: string,
+  signal?: AbortSignal,
+  onProgress?: ReadOptions['onProgress'],
+): Promise<boolean> {
   let hasMetadata = false;
   const onFile = (path: string) => {
     hasMetadata ||= /\/(schema\.DAT|cluster_nodes\.config)$|\/coordination\//.test(path);
   };
-  await readArchive(archive, onFile, { signal });
+  await readArchive(archive, onFile, { signal, onProgress });
   return hasMetadata;
 }
 

@@ -132,6 +132,7 @@ export const nodeConditions: Readonly<Record<NodeState, string>> = {
   stop: 'the node is being stopped; this continues in the background',
   'prove-down': 'the node is stopped',
   backup: 'the node is stopped, with its previous package',
+  download: 'the node is in service; a copy of its data may stay on its disk until the run is resumed or aborted',
   install: 'the node is stopped; any running installation continues in the background',
   start: 'the node is being started; this continues in the background',
   'await-boot': 'the node was started, but may not be up yet',

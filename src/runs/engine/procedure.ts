@@ -38,6 +38,8 @@ export interface Procedure<P extends Plan = Plan> {
   readonly watchesTurns?: true;
   /** Runs once after all nodes are done: verifies the result and releases the lock. */
   readonly after: (engine: Engine<P>) => Promise<void>;
+  /** Runs after `after`, for a last hint that depends on more than the plan. The lock is gone, so it must not fail. */
+  readonly closingHint?: (engine: Engine<P>) => Promise<string>;
   /** Removes what a finished or aborted run has left on a node's machine. Default: `clearJobs`. */
   readonly releaseNode?: (engine: Engine<P>, member: Member, node: NodePlan) => Promise<void>;
   /** Returns a node's status in an active or paused run. */

@@ -15,6 +15,7 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   stop: 'stopping the broker',
   'prove-down': 'checking that its process has exited and left epmd',
   backup: 'copying the data directory',
+  download: 'downloading the copy of its data',
   install: 'installing the package',
   start: 'starting the broker',
   'await-boot': 'waiting for the broker to boot',

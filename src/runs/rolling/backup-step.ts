@@ -5,10 +5,9 @@ import { CheckFailed, DataError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import { withBrokerPaths } from '../../ssh/broker-scripts.js';
-import { runPastSudo } from '../../ssh/sudo/run-past-sudo.js';
-import { asOwnerArgv } from '../../ssh/sudo.js';
 import { dataFile } from '../backup-files/backup-directory.js';
 import { belongsToNode, holdsCookie } from '../backup-files/node-data-scripts.js';
+import { byteProgress, runCopy } from '../backup-files/run-copy.js';
 import { readData, rethrowAsDamagedCopy } from '../backup-files/verify.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
@@ -33,12 +32,13 @@ export const backup: Step = {
         if (!kept) await dropDataCopy(context);
       });
     }
-    if (wantsArchive(context)) await createArchive(context);
+    if (wantsArchive(context))
+      await downloadArchive(context, tarCommand(context, '-czf'), () => assertStillDown(context));
   },
 };
 
 /** Throws if the broker runs again. A reboot may start it during the copy, which makes the copy useless. */
-async function assertStillDown(context: NodeContext, undo = async () => {}): Promise<void> {
+export async function assertStillDown(context: NodeContext, undo = async () => {}): Promise<void> {
   const gone = await checkBrokerDown(context);
   if (gone === true) return;
   await undo();
@@ -55,18 +55,39 @@ const archivePath = ({ member, engine }: NodeContext): string =>
     ? dataFile(engine.plan.options.backupDir ?? '', member.name)
     : join(engine.plan.options.backupDir ?? '', `${engine.run}-${member.name}.tar.gz`);
 
-function tarCommand({ member, plan, engine }: NodeContext): readonly string[] {
+/**
+ * The command that prints the node's archive, compressed or not, and reports its progress as `runCopy` reads it. `wrap`
+ * can embed its script in one that sends the archive elsewhere.
+ */
+export function tarCommand(
+  { member, plan, engine }: NodeContext,
+  create: TarMode,
+  wrap = (text: string) => text,
+): readonly string[] {
   const { options } = engine.plan;
   const script = options.kind === 'backup' && !options.withSecrets ? excludeCookies + tarScript : tarScript;
-  const argvOf = (text: string) => ['sh', '-c', withBrokerPaths(member.name) + text, 'rabbitctl', member.name];
-  if (plan.dataBase === undefined) return [...argvOf(script), ...tarArguments(options)];
+  const argvOf = (text: string) => [
+    'sh',
+    '-c',
+    withBrokerPaths(member.name) + reportProgress + wrap(text),
+    'rabbitctl',
+    member.name,
+  ];
+  if (plan.dataBase === undefined) return [...argvOf(script), ...tarArguments(options, create)];
   const extras = options.kind !== 'backup' ? ['cookie', 'settings'] : options.withSecrets ? ['cookie'] : [];
-  return [...argvOf(customBaseScript), plan.dataBase, ...extras];
+  return [...argvOf(customBaseScript), plan.dataBase, create, ...extras];
 }
 
-// $1 is the node, $2 its base directory, the rest name further parts. The archive has the default layout.
+type TarMode = '-cf' | '-czf';
+
+const reportProgress = `
+echo "rabbitctl-size:$(du -skD --apparent-size -- "$data_dir" 2>/dev/null | awk '{ size = $1 } END { print size ? size : 0 }')" >&2
+export TAR_OPTIONS='--checkpoint=1000 --checkpoint-action=echo=rabbitctl-records:%u'
+`;
+
+// $1 is the node, $2 its base directory, $3 tar's mode, the rest name further parts. The archive has the default layout.
 const customBaseScript = `${belongsToNode}
-node=$1 base=$2; shift 2
+node=$1 base=$2 create=$3; shift 3
 for part; do
   shift
   case $part in cookie) path=$cookie_file ;; *) path=$conf_dir ;; esac
@@ -75,19 +96,19 @@ done
 cd "$base" || exit
 set -- -C / "$@" -C "$base"
 for path in ./*; do ! belongs_to_node "$path" || set -- "$@" "$path"; done
-exec tar --transform 's,^[.]/,var/lib/rabbitmq/mnesia/,S' -czf - "$@"
+exec tar --transform 's,^[.]/,var/lib/rabbitmq/mnesia/,S' "$create" - "$@"
 `;
 
 /** Returns the arguments for tar. Excludes rabbitctl's own files. A backup stores the settings separately. */
-function tarArguments({ kind, withSecrets = false }: RunOptions): readonly string[] {
+function tarArguments({ kind, withSecrets = false }: RunOptions, create: TarMode): readonly string[] {
   const excludeCopies = [
     '--exclude=var/lib/rabbitmq/rabbitctl-*',
     '--exclude=var/lib/rabbitmq/mnesia/rabbitctl-copy-*',
     '--exclude=var/lib/rabbitmq/.local/state/rabbitctl',
   ];
-  if (kind !== 'backup') return ['-C', '/', ...excludeCopies, '-czf', '-', 'var/lib/rabbitmq', 'etc/rabbitmq'];
+  if (kind !== 'backup') return ['-C', '/', ...excludeCopies, create, '-', 'var/lib/rabbitmq', 'etc/rabbitmq'];
   const cookie = withSecrets ? [] : ['--exclude=.erlang.cookie'];
-  return ['-C', '/', ...excludeCopies, ...cookie, '-czf', '-', 'var/lib/rabbitmq'];
+  return ['-C', '/', ...excludeCopies, ...cookie, create, '-', 'var/lib/rabbitmq'];
 }
 
 // Adds options after $1 for copies of the cookie, and for the target of a linked one. The broker's data is never excluded.
@@ -110,18 +131,25 @@ done
 exec tar "$@"
 `;
 
-/** Downloads the data and verifies the whole archive before giving it its final name. Retries once if it is damaged. */
-async function createArchive(context: NodeContext): Promise<void> {
+/**
+ * Downloads what `argv` prints, and verifies the whole archive before giving it its final name. Retries once if it is
+ * damaged. Calls `afterCopy` after each download.
+ */
+export async function downloadArchive(
+  context: NodeContext,
+  argv: readonly string[],
+  afterCopy = async () => {},
+): Promise<void> {
   const { member, engine } = context;
   const file = archivePath(context);
   const verify = () => engine.stopwatch.waiting(() => verifyArchive(context, `${file}.unfinished`));
-  await copyTo(file, context);
+  await copyTo(file, context, argv).then(afterCopy);
   try {
     await verify();
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
     context.warn(`${error.message}; copying again`);
-    await copyTo(file, context);
+    await copyTo(file, context, argv).then(afterCopy);
     await verify().catch(rethrowAsDamagedCopy(member.name));
   }
   await writingFile(file, () => rename(`${file}.unfinished`, file));
@@ -129,39 +157,23 @@ async function createArchive(context: NodeContext): Promise<void> {
 }
 
 /** Verifies the archive. If the node keeps its data elsewhere, a backup fails, but a rolling operation only warns. */
-async function verifyArchive({ engine, member, warn }: NodeContext, file: string): Promise<void> {
-  const hasData = await readData(file, engine.signal);
+async function verifyArchive(context: NodeContext, file: string): Promise<void> {
+  const { engine, member, warn } = context;
+  const hasData = await readData(file, engine.signal, byteProgress(context, 'verified'));
   if (hasData) return;
   const message = `${file} contains no RabbitMQ data: ${member.name} keeps its data outside /var/lib/rabbitmq`;
   if (engine.plan.options.kind === 'backup') throw new CheckFailed(message, { node: member.name });
   warn(message);
 }
 
-async function copyTo(file: string, context: NodeContext): Promise<void> {
-  const { member, engine, timeout } = context;
+async function copyTo(file: string, context: NodeContext, argv: readonly string[]): Promise<void> {
   // The file is private because it holds the Erlang cookie. After a takeover, the directory may not exist yet.
   const target = await writingFile(file, async () => {
     makePrivateDirectory(dirname(file));
     return open(`${file}.unfinished`, 'w', 0o600);
   });
-  let stderr = '';
   try {
-    const { code } = await engine.stopwatch.waiting(() =>
-      runPastSudo(member.node.host, asOwnerArgv(tarCommand(context)), {
-        deadline: timeout * 1000,
-        signal: engine.signal,
-        onOutput: async (stream, chunk) => {
-          if (stream === 'stdout') await writingFile(file, () => target.appendFile(chunk));
-          else stderr += Buffer.from(chunk).toString();
-        },
-      }),
-    );
-    if (code !== 0)
-      throw new CheckFailed(`the backup of ${member.name} failed with code ${code}`, {
-        node: member.name,
-        hint: stderr.trim(),
-      });
-    await assertStillDown(context);
+    await runCopy(context, argv, (chunk) => writingFile(file, () => target.appendFile(chunk)));
     await writingFile(file, () => target.sync());
   } finally {
     await target.close();

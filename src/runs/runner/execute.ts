@@ -56,6 +56,7 @@ async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>,
     const { closing } = engine;
     return {
       ...{ outcome: 'done', ...spec.texts.done(plan, closing) },
+      ...(procedure.closingHint && { hint: await procedure.closingHint(engine) }),
       ...(closing !== undefined && { afterwards: closing.afterwards }),
     };
   } catch (error) {

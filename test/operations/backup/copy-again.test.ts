@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { systemClock } from '../../../src/clock.js';
 import { dataFile } from '../../../src/runs/backup-files/backup-directory.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import { backup } from '../../../src/runs/rolling/backup-step.js';
@@ -31,7 +32,7 @@ function copy(damaged: number): Promise<unknown> {
     const words = argv
       .slice(argv.lastIndexOf('-c'))
       .map((word) => (word === '/' ? '.' : word.replaceAll(' /var/', ' var/')));
-    const archive = execFileSync('sh', words, { cwd: place });
+    const archive = execFileSync('sh', words, { cwd: place, stdio: 'pipe' });
     await onOutput?.('stdout', ++copies <= damaged ? archive.subarray(0, -20) : archive);
     return { code: 0 };
   };
@@ -40,9 +41,13 @@ function copy(damaged: number): Promise<unknown> {
     member: { name: node, node: { host: { run } }, service },
     engine: {
       plan: { options: { kind: 'backup', backupDir: place, coldBackup: true } },
+      clock: systemClock,
+      signal: new AbortController().signal,
       stopwatch: { waiting: (work: () => unknown) => work() },
     },
     plan: {},
+    timeout: 60,
+    report: () => {},
     peers: [],
     note: () => {},
     warn: (line: string) => warnings.push(line),

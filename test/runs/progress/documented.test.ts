@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { overrides } from '../../../src/cluster/runs/run-options.js';
 import {
+  backupStates,
   clusterStates,
   defaultTimeouts,
   membershipStates,
@@ -38,7 +39,7 @@ const rows = doc
 
 const row = (name: string) => rows.find((cells) => cells[1] === name) ?? [];
 
-it.each([...nodeStates, ...restartStates, ...membershipStates, ...restoreStates, ...clusterStates])(
+it.each([...nodeStates, ...restartStates, ...membershipStates, ...backupStates, ...restoreStates, ...clusterStates])(
   'state %s is described, with its limit',
   (state) => {
     const limit = defaultTimeouts[state] === 0 ? '–' : `${defaultTimeouts[state]} s`;

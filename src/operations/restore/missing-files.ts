@@ -1,0 +1,48 @@
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import type { QueryableMember } from '../../cluster/runs/member.js';
+import { CheckFailed } from '../../errors.js';
+import type { BackedUpNode } from '../../runs/backup-files/backup-directory.js';
+import { findOmittedFiles } from '../../runs/backup-files/omitted-files.js';
+import { runAsKeeper } from '../../ssh/broker-scripts.js';
+
+export const missingFilesCheck = 'omitted-files';
+
+/**
+ * Names the files that neither the backup nor the machine has, and blocks if the settings need one. Throws CheckFailed,
+ * and the errors of `readArchive` and `runAsKeeper`.
+ */
+export async function missingFileVerdicts(
+  directory: string,
+  member: QueryableMember,
+  node: BackedUpNode,
+): Promise<readonly Verdict[]> {
+  const omitted = await findOmittedFiles(directory, node);
+  const unreadable = await findUnreadable(member, [...omitted.needed, ...omitted.others]);
+  const needed = omitted.needed.filter((path) => unreadable.includes(path));
+  const others = omitted.others.filter((path) => unreadable.includes(path));
+  const about = { check: missingFilesCheck, node: node.name };
+  const verdicts: Verdict[] = [];
+  if (needed.length > 0) {
+    const message = [
+      'the settings need these files, which the backup lacks and the broker cannot read on its machine:',
+      ...needed.map((path) => `  ${path}`),
+      "Put them there before the node starts, readable by the broker's user.",
+    ].join('\n');
+    verdicts.push({ ...about, level: 'blocker', message, override: 'missing-files' });
+  }
+  if (others.length > 0) {
+    const message = `the backup lacks these files, and the broker cannot read them on its machine; no setting names them literally: ${others.join(', ')}`;
+    verdicts.push({ ...about, level: 'warning', message });
+  }
+  return verdicts;
+}
+
+async function findUnreadable({ name, node }: QueryableMember, paths: readonly string[]): Promise<readonly string[]> {
+  if (paths.length === 0) return [];
+  const argv = ['sh', '-c', unreadableScript, 'rabbitctl', ...paths];
+  const { code, stdout, stderr } = await runAsKeeper(node, argv, { deadline: 60_000 });
+  if (code === 0) return stdout.split('\n');
+  throw new CheckFailed(`the files of ${name} could not be checked`, { node: name, hint: stderr.trim() });
+}
+
+const unreadableScript = `for file; do [ -r "$file" ] || printf '%s\\n' "$file"; done`;

@@ -1,0 +1,115 @@
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import type { NodeProgress } from '../../checks/survey/survey.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
+import { CheckFailed } from '../../errors.js';
+import { isDataRestored, listPreviousData, replaceNodeData } from '../../runs/backup-files/node-data.js';
+import type { RunConsole } from '../../runs/engine/engine.js';
+import type { RunEventBody } from '../../runs/records/event.js';
+import { writeStopRecord } from '../stop-cluster/stop-record.js';
+import { cookieWriter } from './cookies.js';
+import { findMisplacedData, type OfflineNode, type OfflineSurvey } from './offline-survey.js';
+import { hasPart, type RestorePlan } from './options.js';
+import { saveCurrentFiles, writeBackedUpFiles } from './steps.js';
+import { findUse, stopOccupant } from './unused-broker.js';
+
+export interface OfflineRun {
+  readonly console: RunConsole;
+  readonly run: string;
+  readonly plan: RestorePlan;
+  /** The run's directory on this machine. */
+  readonly directory: string;
+  readonly progress: Map<string, NodeProgress>;
+  emit(body: RunEventBody): void;
+}
+
+/** Stops the unused brokers, then gives each node its files, its cookie and its data. Throws if a node fails. */
+export async function restoreNodes(run: OfflineRun, { manifest, nodes, cookies }: OfflineSurvey): Promise<void> {
+  const { console, plan, progress, emit } = run;
+  const giveCookie = cookieWriter(cookies, plan.options.backupDir ?? '', manifest);
+  await stopOccupants(run, nodes);
+  for (const entry of nodes.filter(({ node }) => progress.get(node.name) !== 'done')) {
+    const { member } = entry;
+    const startedAt = console.clock.now();
+    progress.set(member.name, 'half-way');
+    if (hasPart(plan.options, 'data')) await assertDown(member);
+    // The files come first, because they may name the node and the place of its data.
+    if (entry.files.length > 0) await putFiles(run, entry);
+    if (cookies.receivers.includes(entry)) {
+      enter(run, member, 'sync-cookie');
+      await giveCookie(member);
+      console.print(`${member.name}: Erlang cookie written\n`);
+    }
+    if (hasPart(plan.options, 'data')) await putData(run, entry);
+    progress.set(member.name, 'done');
+    emit({ event: 'node-done', node: member.name, seconds: (console.clock.now() - startedAt) / 1000 });
+  }
+}
+
+function enter({ console, emit }: OfflineRun, { name }: Member, state: NodeState): void {
+  console.signal.throwIfAborted();
+  emit({ event: 'state', node: name, state });
+}
+
+/** Asks all brokers again before it stops one, because the question may have been open for a long time. */
+async function stopOccupants(run: OfflineRun, nodes: readonly OfflineNode[]): Promise<void> {
+  const { members, options } = run.plan;
+  const occupied = nodes.flatMap(({ member, occupant }) => (occupant === undefined ? [] : [{ member, occupant }]));
+  await Promise.all(
+    occupied.map(async ({ member, occupant }) => {
+      const use = await findUse(member, occupant, members);
+      if (use !== undefined)
+        throw new CheckFailed(`${occupant} now ${use}, so it was not stopped`, { node: member.name });
+    }),
+  );
+  for (const { member, occupant } of occupied) {
+    enter(run, member, 'stop');
+    await stopOccupant(member, occupant, options.timeouts.stop ?? defaultTimeouts.stop);
+    run.console.print(`${member.name}: unused broker stopped\n`);
+  }
+}
+
+async function putFiles(run: OfflineRun, { member, node }: OfflineNode): Promise<void> {
+  enter(run, member, 'put-files');
+  const file = join(run.directory, `configuration-${member.name}.tar.gz`);
+  const saved = (await saveCurrentFiles(member, file)) ? `; the previous files are in ${file}` : '';
+  await writeBackedUpFiles(run.plan.options.backupDir ?? '', member, node);
+  run.console.print(`${member.name}: configuration restored from the backup${saved}\n`);
+}
+
+async function putData(run: OfflineRun, { member, node, files, machine }: OfflineNode): Promise<void> {
+  const { console, plan } = run;
+  const { clock, signal } = console;
+  const { path = '', sha256 = '' } = node.data ?? {};
+  enter(run, member, 'put-data');
+  const misplaced = files.length > 0 ? await findMisplacedData(member) : undefined;
+  if (misplaced !== undefined) throw new CheckFailed(`${node.name}: ${misplaced}`, { node: node.name });
+  if (hasPart(plan.options, 'configuration') && machine?.record === undefined) await recordMembers(run, member);
+  if (await isDataRestored(member, { sha256 })) return;
+  const report = (progress: string) => {
+    if (console.renderer !== 'ndjson') console.print(`${node.name}: ${progress}\n`);
+  };
+  await replaceNodeData(member, { file: join(plan.options.backupDir ?? '', path), sha256 }, { clock, signal, report });
+  const kept = (await listPreviousData(member, { sha256 })).join(', ');
+  const before = kept === '' ? 'there was no previous data' : `the previous data is in ${kept}`;
+  console.print(`${node.name}: data restored from the backup; ${before}\n`);
+}
+
+/** With Khepri, no file of a stopped node lists the members. The record of a stop names them for start-cluster. */
+const recordMembers = ({ console, run, plan }: OfflineRun, member: Member): Promise<void> =>
+  writeStopRecord(member, {
+    version: 1,
+    run,
+    cluster: plan.cluster,
+    by: `a restore on ${hostname()}`,
+    begun: new Date(console.clock.now()).toISOString(),
+    order: plan.members,
+    done: true,
+  });
+
+async function assertDown(member: Member): Promise<void> {
+  const { processes, service } = await member.service.probe();
+  if (processes === 0 && service !== 'active' && service !== 'activating') return;
+  throw new CheckFailed(`${member.name} was started during the restore`, { node: member.name });
+}

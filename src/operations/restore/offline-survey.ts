@@ -1,0 +1,234 @@
+import { commandOnMachine, commandToType } from '../../advice.js';
+import { errorWithHint } from '../../checks/finding.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
+import { readStoppedMachine, type StoppedMachine } from '../../checks/survey/stopped-machine.js';
+import { seriesOf } from '../../checks/tables/upgrade-path.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { CliError, DataError, Defect, UsageError } from '../../errors.js';
+import type { BackedUpNode, Manifest } from '../../runs/backup-files/backup-directory.js';
+import { findCustomBase, findCustomDataLocation, isDataRestored } from '../../runs/backup-files/node-data.js';
+import { verifyBackupParts } from '../../runs/backup-files/verify.js';
+import { openOutsiders } from '../../runs/nodes/open-members.js';
+import { applyOverrides } from '../../runs/preflight/preflight.js';
+import { type BrokerProbe, brokerUnit } from '../../ssh/broker-service.js';
+import { type CookieHolder, type CookiePlan, cookieVerdicts, planCookies } from './cookies.js';
+import { missingFileVerdicts } from './missing-files.js';
+import { hasPart, type RestoreOptions } from './options.js';
+import { addedFileVerdicts, findChangedFiles } from './survey.js';
+import { findOccupant, findUse, mayRun } from './unused-broker.js';
+
+/** A node of the backup, and what its machine needs. */
+export interface OfflineNode extends CookieHolder {
+  readonly node: BackedUpNode;
+  /** Undefined if the machine could not be checked. */
+  readonly probe?: BrokerProbe;
+  readonly machine?: StoppedMachine;
+  /** The name of a broker to stop first. */
+  readonly occupant?: string | undefined;
+  /** The configuration files to write. */
+  readonly files: readonly string[];
+  readonly needsData: boolean;
+  readonly verdicts: readonly Verdict[];
+}
+
+export interface OfflineSurvey {
+  readonly manifest: Manifest;
+  readonly nodes: readonly OfflineNode[];
+  readonly cookies: CookiePlan;
+  readonly verdicts: readonly Verdict[];
+}
+
+/**
+ * Checks the backup and the machines over SSH alone. Throws DataError if data is wanted from a backup without it, and
+ * UsageError for nodes that the backup lacks.
+ */
+export async function surveyOffline(
+  cluster: Cluster,
+  manifest: Manifest,
+  options: RestoreOptions,
+): Promise<OfflineSurvey> {
+  const selected = selectNodes(cluster, manifest, options);
+  const names = selected.map(({ name }) => name);
+  const members = await openOutsiders(cluster, names, options);
+  const backupVerdicts = await verifyBackupParts(options.backupDir ?? '', {
+    data: hasPart(options, 'data') ? selected : [],
+    configuration: hasPart(options, 'configuration') ? selected : [],
+  });
+  const isIntact = backupVerdicts.every(({ level }) => level !== 'blocker');
+  const nodes = await Promise.all(
+    selected.map((node, index) => {
+      const member = members[index];
+      if (member === undefined) throw new Defect(`${node.name} was not opened`);
+      return surveyMachine({ member, node, names, options, isIntact });
+    }),
+  );
+  const cookies = planCookies(nodes.every(({ machine }) => machine !== undefined) ? nodes : []);
+  const verdicts = [
+    ...backupVerdicts,
+    ...nodes.flatMap((entry) => entry.verdicts),
+    ...cookieVerdicts(cookies),
+    ...newMemberVerdicts(
+      nodes.flatMap(({ machine }) => machine?.members ?? []),
+      selected,
+    ),
+  ];
+  return { manifest, nodes, cookies, verdicts: applyOverrides(verdicts, options) };
+}
+
+function selectNodes(cluster: Cluster, { nodes }: Manifest, options: RestoreOptions): readonly BackedUpNode[] {
+  const withoutData = nodes.filter(({ data }) => data === undefined).map(({ name }) => name);
+  if (hasPart(options, 'data') && withoutData.length > 0) {
+    throw new DataError(`the backup has no data for ${withoutData.join(', ')}`, {
+      hint: `Only a backup taken with --cold contains node data.\n${withoutDataAdvice(options)}`,
+    });
+  }
+  const names = nodes.map(({ name }) => name);
+  const listing = `The backup has ${names.join(', ')}.`;
+  const unknown = options.nodes?.find((name) => !names.includes(name));
+  if (unknown !== undefined) throw new UsageError(`${unknown} is not in the backup`, { hint: listing });
+  // The backup names the machines, so that of another cluster would change that cluster.
+  if (hasPart(options, 'configuration') && !namesNodeOf(cluster, nodes))
+    throw new UsageError(`the backup has no node of ${cluster.name}`, {
+      hint: `${listing} Select their cluster with -C, or one of them with -n.`,
+    });
+  return nodes.filter(({ name }) => options.nodes?.includes(name) ?? true);
+}
+
+/** Whether the command line or the config file names one of these nodes. */
+export const namesNodeOf = (cluster: Cluster, nodes: readonly BackedUpNode[]): boolean =>
+  cluster.nodes.some(({ name }) => nodes.some((node) => node.name === name));
+
+export const withoutDataAdvice = ({ backupDir = '' }: RestoreOptions): string =>
+  `On new machines, first form a cluster with create-cluster, then run: ${commandToType('restore', [backupDir], { definitions: true, configuration: true })}`;
+
+export const fullRestoreCommand = ({ backupDir = '' }: RestoreOptions): string =>
+  commandToType('restore', [backupDir], { configuration: true, data: true });
+
+interface Subject {
+  readonly member: Member;
+  readonly node: BackedUpNode;
+  /** All nodes that are restored. */
+  readonly names: readonly string[];
+  readonly options: RestoreOptions;
+  /** A damaged backup already has a blocker, and may be unreadable. */
+  readonly isIntact: boolean;
+}
+
+const blocker = ({ node }: Subject, check: string, message: string): Verdict => ({
+  check,
+  level: 'blocker',
+  node: node.name,
+  message,
+});
+
+async function surveyMachine(subject: Subject): Promise<OfflineNode> {
+  const { member, node, options } = subject;
+  const nothing = { member, node, files: [], needsData: false, cookie: undefined, neighbours: [] };
+  try {
+    const [probe, installed, changed] = await Promise.all([
+      member.service.probe(),
+      member.packages.installed(),
+      findChangedFiles(member, node),
+    ]);
+    const data = hasPart(options, 'data') ? await surveyData(subject, probe) : undefined;
+    return {
+      ...nothing,
+      ...data,
+      probe,
+      files: hasPart(options, 'configuration') ? changed : [],
+      verdicts: [
+        ...(data?.verdicts ?? []),
+        ...versionVerdicts(subject, installed.rabbitmq),
+        ...(await fileVerdicts(subject, changed)),
+      ],
+    };
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return { ...nothing, verdicts: [blocker(subject, 'reach', errorWithHint(error))] };
+  }
+}
+
+function versionVerdicts(subject: Subject, installed: string): readonly Verdict[] {
+  const { node, options } = subject;
+  if (seriesOf(installed) === seriesOf(node.rabbitmq)) return [];
+  const verdict = blocker(
+    subject,
+    'versions',
+    `RabbitMQ ${installed} is installed, but the backup is from ${node.rabbitmq}`,
+  );
+  return [hasPart(options, 'data') ? verdict : { ...verdict, override: 'version-skew' }];
+}
+
+async function fileVerdicts(
+  { member, node, options, isIntact }: Subject,
+  changed: readonly string[],
+): Promise<readonly Verdict[]> {
+  if (hasPart(options, 'configuration')) {
+    const missing = isIntact ? await missingFileVerdicts(options.backupDir ?? '', member, node) : [];
+    return [...missing, ...(await addedFileVerdicts(member, node))];
+  }
+  if (changed.length === 0) return [];
+  const message = `these files are missing or differ from the backup: ${changed.join(', ')}\nTo restore them too, as a new machine needs: ${fullRestoreCommand(options)}`;
+  return [{ check: 'files', level: 'warning', node: node.name, message }];
+}
+
+async function surveyData(subject: Subject, probe: BrokerProbe) {
+  const { member, node, names, options } = subject;
+  const peers = names.filter((name) => name !== node.name).map((name) => ({ name, port: 25672 }));
+  const [isRestored, misplaced, machine, { cookie, unknown }, occupant] = await Promise.all([
+    isDataRestored(member, { sha256: node.data?.sha256 ?? '' }),
+    findMisplacedData(member),
+    readStoppedMachine(member),
+    inspectMachine(member, peers),
+    hasPart(options, 'configuration') ? findOccupant(member, probe) : undefined,
+  ]);
+  const verdicts = [...(await runningVerdicts(subject, probe, occupant))];
+  if (probe.withoutRoot && probe.runner === 'systemd') {
+    const message = `only root can keep ${probe.unit} from starting during the restore: log in as root or as a user with sudo (ssh.user)`;
+    verdicts.push(blocker(subject, 'reach', message));
+  }
+  if (misplaced !== undefined) verdicts.push(blocker(subject, 'place', misplaced));
+  if (unknown.length > 0) {
+    const message = `its machine cannot resolve ${unknown.join(', ')}: add the names to DNS or /etc/hosts before the nodes start`;
+    verdicts.push({ check: 'names', level: 'warning', node: node.name, message });
+  }
+  const neighbours = (probe.others ?? []).filter((name) => name !== occupant && !names.includes(name));
+  return { needsData: !isRestored, machine, cookie, neighbours, occupant, verdicts };
+}
+
+async function runningVerdicts(
+  subject: Subject,
+  probe: BrokerProbe,
+  occupant: string | undefined,
+): Promise<readonly Verdict[]> {
+  const { member, names } = subject;
+  const rule = 'stop all nodes and keep them stopped during the restore';
+  if (occupant === undefined) return mayRun(probe) ? [blocker(subject, 'down', `its broker is running: ${rule}`)] : [];
+  const use = await findUse(member, occupant, names);
+  if (use === undefined) return [];
+  const unit = occupant === member.name ? probe.unit : brokerUnit;
+  const advice = unit === undefined ? '' : `\nRun ${commandOnMachine(member.name, ['systemctl', 'stop', unit])}`;
+  return [
+    blocker(subject, 'down', `${occupant} is running and ${use}. If its data is to be replaced, ${rule}${advice}`),
+  ];
+}
+
+/** Says why the node would not find restored data, if it would not. */
+export async function findMisplacedData(member: Member): Promise<string | undefined> {
+  const location = (await findCustomBase(member)) === undefined ? await findCustomDataLocation(member) : '';
+  if (location === '') return undefined;
+  return `its data is not in the default location, so the node would not find the restored data: ${location}`;
+}
+
+/** Warns about members that a machine's data lists but the backup lacks. */
+export function newMemberVerdicts(
+  members: readonly string[],
+  nodes: readonly Pick<BackedUpNode, 'name'>[],
+): readonly Verdict[] {
+  const newMembers = [...new Set(members)].filter((name) => !nodes.some((node) => node.name === name));
+  if (newMembers.length === 0) return [];
+  const message = `current members missing from the backup: ${newMembers.join(', ')}. The restored nodes will not know them: stop and reset them before they rejoin`;
+  return [{ check: 'names', level: 'warning', message }];
+}
