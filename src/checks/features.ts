@@ -117,19 +117,29 @@ for log; do [ ! -f "$log" ] || readable=yes; done
   }' | sort -u
 `;
 
+export interface RefusedObject {
+  readonly kind: CheckedKind;
+  readonly vhost: string;
+  readonly name: string;
+}
+
 /**
- * Applies `judge` to the queues and policies that the user may see. Returns each distinct refusal with the names of its
- * objects, such as `queue orders in shop`. Throws API errors.
+ * Applies `judge` to the queues and policies that the user may see. Returns each distinct refusal with all its `members`,
+ * and a text that names the first `objects`, such as `queue orders in shop`. Throws API errors.
  */
 export async function refusedDefinitions(
   api: ManagementApi,
   judge: (kind: CheckedKind, object: Fields) => readonly Refusal[],
   ignores?: ObjectFilter,
-): Promise<readonly (Refusal & { readonly objects: string })[]> {
-  const groups = new Map<string, { refusal: Refusal; names: string[] }>();
-  const add = (kind: CheckedKind, noun: string, object: { readonly vhost?: string; readonly name?: string }) => {
+): Promise<readonly (Refusal & { readonly objects: string; readonly members: readonly RefusedObject[] })[]> {
+  const groups = new Map<string, { refusal: Refusal; names: string[]; members: RefusedObject[] }>();
+  const add = (kind: CheckedKind, noun: string, listed: { readonly vhost?: string; readonly name?: string }) => {
+    const { vhost = '/', name = '' } = listed;
+    // The table refuses the names that the server generates, and would ignore the arguments of such queues.
+    const object = kind === 'queues' && name.startsWith('amq.') ? { ...listed, name: `"${name}"` } : listed;
     for (const refusal of ignores?.(kind, object) ? [] : judge(kind, object)) {
-      const group = groups.get(refusal.problem) ?? { refusal, names: [] };
+      const group = groups.get(refusal.problem) ?? { refusal, names: [], members: [] };
+      group.members.push({ kind, vhost, name });
       group.names.push(`${noun} ${queueName(object.vhost, object.name)}`);
       groups.set(refusal.problem, group);
     }
@@ -141,11 +151,13 @@ export async function refusedDefinitions(
   for (const policy of policies) add('policies', 'policy', policy);
   for (const policy of operatorPolicies) add('operator_policies', 'operator policy', policy);
   for await (const queues of queueItems(api, undefined, ['type', 'durable', 'auto_delete', 'exclusive', 'arguments'])) {
-    // The table refuses the names that the server generates, and would ignore the arguments of such queues.
-    for (const queue of queues)
-      add('queues', 'queue', queue.name?.startsWith('amq.') ? { ...queue, name: `"${queue.name}"` } : queue);
+    for (const queue of queues) add('queues', 'queue', queue);
   }
-  return [...groups.values()].map(({ refusal, names }) => ({ ...refusal, objects: joinNames(names) }));
+  return [...groups.values()].map(({ refusal, names, members }) => ({
+    ...refusal,
+    members,
+    objects: joinNames(names),
+  }));
 }
 
 /** `health` accepts users who may not list policies. */

@@ -136,6 +136,7 @@ function describeOutput(lab: () => Lab, version: string): void {
     );
     expect(await answer(`diff-definitions ${file}`, [], [1])).toMatchObject({ equal: false });
     expect(await answer(`import_definitions ${file} --dry-run`)).toMatchObject({ added: [{ name: 'new' }] });
+    await answer('check-upgrade --to 4.3', [], [0, 69]);
     await answer('migrate-queues plan', [], [0, 69]);
     await answer('clear_operator_policy cap');
     await answer(`backup plan ${backup}`);

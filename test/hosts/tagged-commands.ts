@@ -183,6 +183,8 @@ export const wholeCluster: Lines = {
       tag: 'monitoring',
     },
   ),
+  // A downgrade is blocked on every version.
+  'check-upgrade --to 3.8.0': { result: 69 },
   'diff-definitions DEFINITIONS': { tag: 'administrator', result: 1 },
   'rebalance-leaders --yes': { tag: 'administrator' },
   'rebalance-leaders plan': { tag: 'administrator' },

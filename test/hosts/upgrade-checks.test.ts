@@ -72,6 +72,12 @@ withLab('trixie', 'upgrade checks', (lab) => {
       expect(plan).toContain(text);
     expect(plan).not.toMatch(/hunter2|checked\.pem/);
 
+    const overHttp = await operator.run('--api-only', 'check-upgrade', '--to', '4.3');
+    expect(overHttp).toMatchObject({ code: 69, stderr: '' });
+    for (const object of ['policy place', 'queue located', 'queue old'])
+      expect(overHttp.stdout).toContain(`- ${object} in ${vhost}`);
+    expect(overHttp.stdout).toMatch(/- client \S+ from \S+ \(amqplib.*Not checked.*global_qos/s);
+
     const health = JSON.parse((await operator.run('health', '--json')).stdout);
     expect(health.findings).toContainEqual(expect.objectContaining({ names: ['queue_master_locator'] }));
     expect(health.undetectable_features).toContain('global_qos');

@@ -1,4 +1,5 @@
 import { type Connection, connectionItems } from '../../api/connections.js';
+import type { ManagementApi } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { findMirroringPolicies, gainWarnings } from '../../cluster/definitions/mirroring-policies.js';
@@ -16,7 +17,7 @@ export const clients: Check = async (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   const [via] = answeringMembers(survey.members);
   if (from === undefined || to === undefined || via === undefined) return [];
-  const changes = clientChanges.filter((change) => entersSpan(change, from, to));
+  const changes = clientChangesBetween(from, to);
   if (changes.length === 0) return [];
   const { found } = await askEach([via], (member) => affectedClients(member, changes), unchecked);
   return toVerdicts('clients', found, `no connected client has a known problem with ${to}`);
@@ -61,11 +62,18 @@ const unchecked = (_: MemberSurvey, error: CliError): RunFinding => ({ ...unchec
 interface ClientChange extends VersionSpan {
   readonly affects: (connection: Connection) => boolean;
   readonly problem: string;
+  /** The affected clients cannot connect. */
+  readonly refuses?: true;
 }
+
+export const clientChangesBetween = (from: string, to: string): readonly ClientChange[] =>
+  clientChanges.filter((change) => entersSpan(change, from, to));
 
 const clientChanges: readonly ClientChange[] = [
   {
-    ...{ since: '4.1.0', affects: hasSmallFrames },
+    since: '4.1.0',
+    affects: hasSmallFrames,
+    refuses: true,
     problem:
       'clients with a frame_max below 8192, the default of amqplib before 0.10.7, cannot connect any more: upgrade them or raise their frame_max (release notes 4.1.0)',
   },
@@ -90,20 +98,26 @@ async function affectedClients(
   { member }: MemberSurvey,
   changes: readonly ClientChange[],
 ): Promise<readonly RunFinding[]> {
-  const groups = changes.map((change) => ({ ...change, names: new Set<string>() }));
-  let undescribed = 0;
-  for await (const connections of connectionItems(member.node.api, columns)) {
-    for (const connection of connections) {
-      if (connection.protocol === undefined) undescribed++;
-      for (const { affects, names } of groups) if (affects(connection)) names.add(clientName(connection));
-    }
-  }
+  const { groups, undescribed } = await findAffectedClients(member.node.api, changes);
   return groups.flatMap(({ problem, names }) => {
     if (names.size > 0) return [warning(`${problem}. Connected now: ${joinNames([...names])}`)];
     return undescribed === 0
       ? []
       : [warning(`${problem}. The server has no details on ${undescribed} of its connections`)];
   });
+}
+
+/** Returns each change with the names of its clients, and counts the connections without details. Throws API errors. */
+export async function findAffectedClients(api: ManagementApi, changes: readonly ClientChange[]) {
+  const groups = changes.map((change) => ({ ...change, names: new Set<string>() }));
+  let undescribed = 0;
+  for await (const connections of connectionItems(api, columns)) {
+    for (const connection of connections) {
+      if (connection.protocol === undefined) undescribed++;
+      for (const { affects, names } of groups) if (affects(connection)) names.add(clientName(connection));
+    }
+  }
+  return { groups, undescribed };
 }
 
 function clientName({ name, user, peer_host: host, client_properties: properties }: Connection): string {

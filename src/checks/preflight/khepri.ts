@@ -25,7 +25,10 @@ export const khepri: Check = async (survey, options) => {
 };
 
 /** Returns why khepri_db must stay off on this version, or undefined if it can be enabled. Throws API errors. */
-export async function khepriObstacle(members: readonly NamedNode[], version: string): Promise<string | undefined> {
+export async function khepriObstacle(
+  members: readonly { readonly name: string; readonly node: Pick<NamedNode['node'], 'api'> }[],
+  version: string,
+): Promise<string | undefined> {
   // Release notes 4.0.1.
   if (compareVersions(version, '4.0.0') < 0)
     return `${version} with Khepri can never be upgraded to 4.x, and khepri_db cannot be disabled. Enable it on 4.2`;

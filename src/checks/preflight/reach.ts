@@ -3,6 +3,7 @@ import { tagHint } from '../../api/errors.js';
 import { changesMembers, isUpgrade, mayBeStopped } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { type BrokerProbe, isKnownDown } from '../../ssh/broker-service.js';
+import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { errorWithHint } from '../finding.js';
 import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
@@ -23,6 +24,15 @@ export const reach: Check = (survey, options) =>
     `every node answers over HTTP and SSH, ${survey.members.some(({ probe }) => probe?.withoutRoot) ? "as the broker's owner" : 'with root access'}`,
     survey.members.every(({ overview }) => overview !== undefined),
   );
+
+/** Points to the check that needs no SSH, if the upgrade can reach no machine. */
+export const withoutSsh: Check = ({ members }, { kind, target = '' }) => {
+  const [to] = /^\d+\.\d+(\.\d+)?/.exec(rabbitVersion(target)) ?? [];
+  const lacksSsh = members.every(({ problems }) => problems.some(({ what }) => what === 'ssh'));
+  if (!isUpgrade(kind) || to === undefined || !lacksSsh) return [];
+  const message = `an upgrade needs SSH. If a provider or Kubernetes replaces the nodes, see what that would break: ${commandToType('check-upgrade', [], { to })}`;
+  return [{ check: 'reach', level: 'warning', message }];
+};
 
 const accessProblems: ReadonlySet<MemberTopic> = new Set(['http', 'ssh', 'sudo', 'files']);
 

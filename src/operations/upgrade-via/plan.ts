@@ -4,6 +4,7 @@ import { clients, declarations } from '../../checks/preflight/clients.js';
 import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
 import { khepri, khepriObstacle, retainedLoss } from '../../checks/preflight/khepri.js';
+import { withoutSsh } from '../../checks/preflight/reach.js';
 import { config, ramNodes } from '../../checks/preflight/settings.js';
 import { answeringMembers, type Check, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import { packages, path } from '../../checks/preflight/versions.js';
@@ -46,6 +47,7 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
   const inTime = (verdict: Verdict) => (convertsLater ? afterHop(verdict, intoFour?.from ?? '') : verdict);
   const checks = {
     ...firstHopChecks(flagsFirst, convertsFirst),
+    'without-ssh': (survey: Survey) => withoutSsh(survey, { ...options, kind: first.options.kind }),
     // Nodes that boot before the conversion need today's queue types.
     'boot-definitions': convertsLater ? bootDefinitions : () => [],
   };

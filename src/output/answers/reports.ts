@@ -127,6 +127,15 @@ const plainText = named('text', text, 'text');
 export const reportAnswers: Answers = {
   health: withOption('every', { ...watch, shape: object({ ...sample, ...checked }, { gaps }) }, health),
   'check-config': single('json', { node: text, boots: boolean, message: text, warnings: texts }),
+  'check-upgrade': single('json', {
+    version: integer,
+    ...each(text, 'from to'),
+    hops: objects(each(text, 'from to')),
+    blocked: boolean,
+    findings: objects({ ...each(text, 'check level message advice'), objects: objects(each(text, 'kind vhost name')) }),
+    not_checked: objects(each(text, 'check reason')),
+    passed: texts,
+  }),
   'migrate-queues:plan': migrationPlan,
   watch,
   doctor: single('json', {

@@ -20,7 +20,7 @@ import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
 import { khepri } from '../../checks/preflight/khepri.js';
 import { metadataFiles } from '../../checks/preflight/metadata-files.js';
-import { reach } from '../../checks/preflight/reach.js';
+import { reach, withoutSsh } from '../../checks/preflight/reach.js';
 import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
 import { lasting } from '../../checks/preflight/stop-and-start.js';
 import { type Check, uncheckedBlocker, type Verdict } from '../../checks/preflight/verdict.js';
@@ -148,6 +148,7 @@ function leadersByNode({ queues = [] }: Survey): ReadonlyMap<string, number> {
 export const rollingChecks: Readonly<Record<string, Check>> = {
   ...{
     reach,
+    'without-ssh': withoutSsh,
     membership,
     shape,
     versions,

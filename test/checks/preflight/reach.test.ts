@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { reach } from '../../../src/checks/preflight/reach.js';
+import { reach, withoutSsh } from '../../../src/checks/preflight/reach.js';
 import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../../src/errors.js';
 import { member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
@@ -119,4 +119,13 @@ test('blocks on a user with insufficient rights', async () => {
   const error = new Unavailable('cut');
   const unknown = three({}, { user: undefined, problems: [{ what: 'user', error }] });
   expect(await found(unknown)).toEqual(['blocker: cut']);
+});
+
+test('points to check-upgrade only if an upgrade reaches no machine', async () => {
+  const closed = member('rabbit@mq1', problem('ssh', new Unavailable('refused')));
+  expect(verdictLines(await withoutSsh(survey([closed]), upgradeTo('4.3.6-1')))).toEqual([
+    expect.stringMatching(/rabbitctl check-upgrade --to 4\.3\.6$/),
+  ]);
+  expect(await withoutSsh(survey([closed, member('rabbit@mq2')]), options)).toEqual([]);
+  expect(await withoutSsh(survey([closed]), restart)).toEqual([]);
 });

@@ -1,0 +1,133 @@
+import { commandToType } from '../../advice.js';
+import type { ClusterNode } from '../../api/nodes.js';
+import { getListeners } from '../../api/overview.js';
+import { enableFlagsText } from '../../checks/features.js';
+import { joinNames } from '../../checks/finding.js';
+import { khepriObstacle } from '../../checks/preflight/khepri.js';
+import { checkUpgradePath, entersSpan, pathWarnings, seriesOf } from '../../checks/tables/upgrade-path.js';
+import { flagsRequiredBefore } from '../../checks/tables/version-requirements.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import type { Facts, Hop } from './facts.js';
+import { type Finding, type Outcome, orPassed, type Subject, unknown } from './report.js';
+
+/** RabbitMQ supports every hop. */
+export function path(facts: Facts): readonly Outcome[] {
+  const { from, to, running, hops } = facts;
+  const highest = running.at(-1) ?? from;
+  const judged = compareVersions(highest, to) > 0 ? [{ from: highest, to }] : hops;
+  return orPassed(
+    'path',
+    judged.flatMap((hop) => judgeHop(hop, hasKhepri(facts))),
+  );
+}
+
+function judgeHop({ from, to }: Hop, khepri: boolean): readonly Finding[] {
+  const verdict = checkUpgradePath(from, to, { khepri });
+  const blocker = (problem: string, advice: string): readonly Finding[] => [
+    { check: 'path', level: 'blocker', message: `${from} → ${to} ${problem}`, objects: [], advice },
+  ];
+  const move = 'Check the value of --to, or move to another cluster: docs/move-to-another-cluster.md';
+  switch (verdict.kind) {
+    case 'downgrade':
+      return blocker('is a downgrade, which RabbitMQ does not support', move);
+    case 'illegal':
+      return blocker(`is not supported: ${verdict.reason}`, move);
+    case 'unknown':
+      return blocker(
+        `is unknown: this version of rabbitctl does not know RabbitMQ ${seriesOf(to)}`,
+        'Update rabbitctl, or read the release notes for this hop.',
+      );
+    case 'legal':
+      return pathWarnings(from, to).map((text) => ({
+        check: 'path',
+        level: 'warning',
+        message: `for ${to}, ${text}`,
+        objects: [],
+      }));
+  }
+}
+
+const hasKhepri = ({ flags }: Facts): boolean =>
+  flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
+
+/** The stable and the required feature flags are on. `khepri` judges khepri_db. */
+export function flags({ from, to, hops, running, flags: all }: Facts): readonly Outcome[] {
+  const required = flagsRequiredBefore(from, hops[0]?.to ?? to);
+  // While the nodes run two versions, the flags of the newer one cannot be enabled.
+  const off = all
+    .filter(({ name, state }) => state === 'disabled' && name !== 'khepri_db')
+    .filter(({ name = '', stability }) => required.includes(name) || (stability === 'stable' && running.length === 1));
+  const found: Outcome[] = [];
+  if (off.length > 0) {
+    found.push({
+      check: 'flags',
+      level: from === to ? 'warning' : 'blocker',
+      message: 'feature flags are off that must be on before an upgrade',
+      objects: off.map(({ name = '' }) => ({ kind: 'feature_flag', name })),
+      advice: enableFlagsText(off),
+    });
+  }
+  const stops = hops.slice(1).map((hop) => hop.from);
+  const later = `all stable feature flags must be enabled on ${stops.join(', ')} too. Check again after each hop`;
+  return [...orPassed('flags', found), ...(stops.length > 0 ? [unknown('later-flags', later)] : [])];
+}
+
+/** Khepri is on before the hop that requires it, and enabling it deletes no messages. */
+export async function khepri(facts: Facts): Promise<readonly Outcome[]> {
+  const { api, hops, overview } = facts;
+  const hop = hops.find(({ from, to }) => flagsRequiredBefore(from, to).includes('khepri_db'));
+  if (hop === undefined) return [];
+  if (hasKhepri(facts)) return orPassed('khepri', []);
+  const [obstacle, listeners] = await Promise.all([
+    khepriObstacle([{ name: overview.node ?? api.url, node: { api } }], hop.from),
+    getListeners(api),
+  ]);
+  const isNext = hop === hops[0];
+  const next = isNext
+    ? enableFlagsText([facts.flags.find(({ name }) => name === 'khepri_db') ?? { name: 'khepri_db' }])
+    : `Enable it on ${hop.from}, and no earlier. That cannot be undone.`;
+  const mayHaveMqtt = listeners.length === 0 || listeners.some(({ protocol }) => protocol?.includes('mqtt'));
+  const retained = "enabling khepri_db deletes MQTT's retained messages, which HTTP cannot count";
+  return [
+    {
+      check: 'khepri',
+      level: isNext || obstacle !== undefined ? 'blocker' : 'warning',
+      message: `${hop.to} keeps metadata only in Khepri, and khepri_db is off`,
+      objects: [],
+      advice: obstacle ?? next,
+    },
+    ...(mayHaveMqtt ? [unknown('retained-messages', retained)] : []),
+  ];
+}
+
+export function ramNodes({ from, to, nodes }: Facts): readonly Outcome[] {
+  if (!entersSpan({ since: '4.3.0' }, from, to)) return [];
+  const objects = nodes.filter(({ type }) => type === 'ram').map(toSubject);
+  if (objects.length === 0) return orPassed('ram-nodes', []);
+  const advice = 'Whoever runs the nodes must make them disc nodes, with change_cluster_node_type.';
+  return [{ check: 'ram-nodes', level: 'blocker', message: `${to} has no RAM nodes`, objects, advice }];
+}
+
+/** All nodes run, and with one version. */
+export function nodes({ nodes: all, running: versions }: Facts): readonly Outcome[] {
+  const found: Outcome[] = [];
+  const down = all.filter(({ running }) => running === false);
+  if (down.length > 0) {
+    found.push({
+      check: 'nodes',
+      level: 'blocker',
+      message: 'not all nodes run, so this report can lack transient queues and clients',
+      objects: down.map(toSubject),
+      advice: `Check again when they run. To see their state: ${commandToType('health')}`,
+    });
+  }
+  if (versions.length > 1) {
+    const message = `the nodes run ${versions.join(' and ')}: finish that upgrade first`;
+    found.push({ check: 'nodes', level: 'warning', message, objects: [] });
+  }
+  const silent = all.flatMap(({ name = '', running, version }) => (running !== false && !version ? name : []));
+  if (silent.length > 0) found.push(unknown('nodes', `the server does not report the version of ${joinNames(silent)}`));
+  return orPassed('nodes', found);
+}
+
+const toSubject = ({ name = '' }: ClusterNode): Subject => ({ kind: 'node', name });

@@ -1,0 +1,90 @@
+import { commandToType } from '../../advice.js';
+import { consumerItems } from '../../api/connections.js';
+import type { Fields } from '../../api/definitions.js';
+import { asRecord } from '../../api/shapes.js';
+import { type RefusedObject, refusedDefinitions } from '../../checks/features.js';
+import { permitKey } from '../../checks/tables/config-settings.js';
+import { findNewRefusals, type Refusal } from '../../cluster/definitions/refusals.js';
+import { clientSubjects } from './clients.js';
+import type { Facts } from './facts.js';
+import { type Finding, type Outcome, orPassed, type Subject } from './report.js';
+
+/** Finds the queues and policies that a version on the way refuses to declare, and the consumers of these queues. */
+export async function definitions(facts: Facts): Promise<readonly Outcome[]> {
+  const refused = await refusedDefinitions(facts.api, (kind, object) =>
+    facts.hops.flatMap(({ from, to }) =>
+      findNewRefusals(kind, object, { version: from }, { version: to })
+        .filter((refusal) => refusal.rule !== 'mirroring' && !isStompSubscription(refusal, object))
+        .map((refusal) => ({ ...refusal, problem: `in ${to}, ${refusal.problem}` })),
+    ),
+  );
+  const consumers = await consumersOf(
+    facts,
+    refused.flatMap(({ members }) => members),
+  );
+  const found = refused.map((refusal): Finding => {
+    const { feature, effect, problem, members } = refusal;
+    const isPermitted = feature !== undefined && facts.permitted.includes(feature);
+    const consequence = isPermitted
+      ? `declaring these works only while ${permitKey(feature)} is true`
+      : `declaring these ${effect === 'uncertain' ? 'may fail' : 'fails'}`;
+    const clients = members.flatMap((one) => (one.kind === 'queues' && consumers.get(keyOf(one))) || []);
+    return {
+      check: 'declarations',
+      level: isPermitted || effect === 'uncertain' ? 'warning' : 'blocker',
+      message: `${problem}, so ${consequence}`,
+      objects: [...members.map(toSubject), ...clientSubjects(clients)],
+      advice: [
+        changes[refusal.rule] ?? `Change the application or script that declares them. ${refusal.remedy}`,
+        ...deletionAdvice(members),
+        ...(feature === undefined || isPermitted
+          ? []
+          : [`Or have ${permitKey(feature)} = true set on every node, and add --permitted ${feature} to this check.`]),
+      ].join('\n'),
+    };
+  });
+  return orPassed('declarations', found);
+}
+
+/** The plugin declares these queues, and makes them exclusive from 4.3 on (release notes 4.3.0). */
+const isStompSubscription = ({ rule }: Refusal, { name }: Fields): boolean =>
+  rule === 'transient-queue' && String(name).startsWith('stomp-subscription-');
+
+/** By rule. The table's own remedies are for a file of definitions. */
+const changes: Readonly<Record<string, string>> = {
+  'transient-queue':
+    'Change the application: declare each queue as durable (x-expires removes an unused one), or as exclusive if one connection uses it.',
+  'master-locator-argument': 'Change the application: omit x-queue-master-locator.',
+  'master-locator-policy':
+    'Remove queue-master-locator from each policy, and from the script that sets it. From 4.0 on, queue-leader-locator replaces it.',
+};
+
+function deletionAdvice(members: readonly RefusedObject[]): readonly string[] {
+  const queue = members.find(({ kind }) => kind === 'queues');
+  if (queue === undefined) return [];
+  return [
+    'An existing queue cannot change. Delete each one when it is empty and the old application has stopped, like this:',
+    `  ${commandToType('delete_queue', [queue.name], { vhost: queue.vhost, 'if-empty': true, 'if-unused': true })}`,
+  ];
+}
+
+const toSubject = ({ kind, vhost, name }: RefusedObject): Subject => ({
+  kind: kind === 'queues' ? 'queue' : kind === 'policies' ? 'policy' : 'operator_policy',
+  vhost,
+  name,
+});
+
+const keyOf = ({ vhost, name }: { readonly vhost?: string; readonly name?: string }) => JSON.stringify([vhost, name]);
+
+/** The server does not record who declared a queue, so its consumers are the best trace. Only the statistics have them. */
+async function consumersOf({ api, hasStatistics }: Facts, objects: readonly RefusedObject[]) {
+  const found = new Map(objects.filter(({ kind }) => kind === 'queues').map((queue) => [keyOf(queue), [] as string[]]));
+  if (found.size === 0 || !hasStatistics) return found;
+  for await (const consumers of consumerItems(api, undefined, ['queue', 'channel_details'])) {
+    for (const { queue = {}, channel_details: channel } of consumers) {
+      const { user, peer_host: host } = asRecord(channel);
+      if (user !== undefined) found.get(keyOf(queue))?.push(`${user} from ${host ?? channel?.connection_name}`);
+    }
+  }
+  return found;
+}

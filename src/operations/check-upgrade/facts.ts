@@ -1,0 +1,69 @@
+import { TagNeeded } from '../../api/errors.js';
+import { type FeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { type ClusterNode, listNodes } from '../../api/nodes.js';
+import { getOverview, hasStatisticsDisabled, type Overview } from '../../api/overview.js';
+import { getCurrentUser } from '../../api/users.js';
+import { newestKnownPatch, seriesOf } from '../../checks/tables/upgrade-path.js';
+import { distinctVersions } from '../../checks/versions.js';
+import { CheckFailed } from '../../errors.js';
+import { versionsBetween } from '../upgrade-via/route.js';
+
+export interface Hop {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** What several checks need. `from` is the lowest running version, and `to` the target. */
+export interface Facts extends Hop {
+  readonly api: ManagementApi;
+  readonly hops: readonly Hop[];
+  /** The known versions of the nodes, lowest first. */
+  readonly running: readonly string[];
+  readonly permitted: readonly string[];
+  /** Of whichever node answered. */
+  readonly overview: Overview;
+  readonly nodes: readonly (ClusterNode & { readonly version: string | undefined })[];
+  readonly flags: readonly FeatureFlag[];
+  readonly hasStatistics: boolean;
+}
+
+/** Throws TagNeeded, CheckFailed if the version is unknown, and API errors. */
+export async function readFacts(api: ManagementApi, target: string, permitted: readonly string[]): Promise<Facts> {
+  const user = await getCurrentUser(api);
+  // For other users, the server silently shortens its lists.
+  if (!user.tags.includes('administrator')) {
+    const message = `${user.name} may not see all queues, policies and feature flags`;
+    throw new TagNeeded(message, { tag: 'administrator', username: user.name });
+  }
+  const [overview, rows, flags, lacksStatistics] = await Promise.all([
+    getOverview(api),
+    listNodes(api, ['name', 'type', 'running', 'rabbitmq_version', 'applications']),
+    listFeatureFlags(api),
+    hasStatisticsDisabled(api),
+  ]);
+  const nodes = rows.map((row) => ({
+    ...row,
+    version: row.name === overview.node ? overview.rabbitmq_version : versionOf(row),
+  }));
+  const running = distinctVersions([overview.rabbitmq_version, ...nodes.map(({ version }) => version)]);
+  const [from] = running;
+  if (from === undefined)
+    throw new CheckFailed(`${api.url} reports no RabbitMQ version`, { hint: 'Is this the URL of the management API?' });
+  const to = fullVersion(target, running);
+  const stops = [...versionsBetween(running, to, []), to];
+  const hops = stops.map((stop, index) => ({ from: stops[index - 1] ?? from, to: stop }));
+  return { api, from, to, hops, running, permitted, overview, nodes, flags, hasStatistics: !lacksStatistics };
+}
+
+function versionOf({ rabbitmq_version: version, applications }: ClusterNode): string | undefined {
+  const found = version ?? applications?.find(({ name }) => name === 'rabbit')?.version;
+  return typeof found === 'string' && found !== '' ? found : undefined;
+}
+
+/** A series stands for its newest patch that the tables know or a node runs. */
+function fullVersion(target: string, running: readonly string[]): string {
+  if (target !== seriesOf(target)) return target;
+  const patches = [newestKnownPatch(target), ...running.filter((version) => seriesOf(version) === target)];
+  return distinctVersions(patches).at(-1) ?? `${target}.0`;
+}

@@ -1,0 +1,65 @@
+import { commandToType } from '../../advice.js';
+import { listQueues } from '../../api/queues.js';
+import { asRecord } from '../../api/shapes.js';
+import { entersSpan } from '../../checks/tables/upgrade-path.js';
+import {
+  findMirroringPolicies,
+  leftoverPolicyAdvice,
+  type MirroringPolicy,
+  policyName,
+} from '../../cluster/definitions/mirroring-policies.js';
+import { counted } from '../../format/prose.js';
+import type { Facts } from './facts.js';
+import { type Finding, type Outcome, orPassed } from './report.js';
+
+/** Finds each mirroring policy with its queues, if the way leads into RabbitMQ 4. */
+export async function mirroring(facts: Facts): Promise<readonly Outcome[]> {
+  const { api, from, to } = facts;
+  if (!entersSpan({ since: '4.0.0' }, from, to)) return [];
+  const policies = await findMirroringPolicies(api, from);
+  // The server never mirrors an exclusive queue.
+  const all = policies.some(({ staying }) => staying.length > 0) ? await listQueues(api, undefined, ['exclusive']) : [];
+  const exclusive = new Set(all.filter((queue) => queue.exclusive).map(({ vhost, name }) => `${vhost}\0${name}`));
+  const found = policies.map((one) =>
+    judge({ ...one, staying: one.staying.filter((name) => !exclusive.has(`${one.vhost}\0${name}`)) }, facts),
+  );
+  return orPassed('mirroring', found);
+}
+
+function judge(one: MirroringPolicy, facts: Facts): Finding {
+  const { kind, vhost, policy, convertible, staying } = one;
+  const queues = [...convertible, ...staying];
+  const effect = queues.length === 0 ? 'has ha-mode' : `mirrors ${counted(queues.length, 'queue')}`;
+  return {
+    check: 'mirroring',
+    level: queues.length === 0 && belongsToProvider(one, facts) ? 'warning' : 'blocker',
+    message: `RabbitMQ 4 has no mirrored queues, and the ${policyName(one)} ${effect}`,
+    objects: [
+      { kind: kind === 'policies' ? 'policy' : 'operator_policy', vhost, name: policy.name },
+      ...queues.map((name) => ({ kind: 'queue' as const, vhost, name })),
+    ],
+    advice: adviceFor(one, facts).join('\n'),
+  };
+}
+
+function adviceFor(one: MirroringPolicy, facts: Facts): readonly string[] {
+  if (one.convertible.length > 0) {
+    return [
+      'Applications must declare the durable queues with x-queue-type=quorum or without a type. To plan their conversion:',
+      `  ${commandToType('migrate-queues plan', [], { vhost: one.vhost })}`,
+      'After the conversion, check again for what is left to do about the policy.',
+    ];
+  }
+  if (!belongsToProvider(one, facts)) return leftoverPolicyAdvice([one], facts.from);
+  return [
+    ...(one.staying.length > 0
+      ? ['Change the application: use exclusive queues or durable quorum queues instead, and delete these.']
+      : []),
+    'The policy belongs to whoever runs the nodes. Make sure that their upgrade removes its ha-* keys.',
+  ];
+}
+
+/** The names are those of Amazon MQ. */
+const belongsToProvider = ({ kind, policy }: MirroringPolicy, { overview }: Facts): boolean =>
+  (kind === 'operator-policies' && asRecord(overview).is_op_policy_updating_enabled === false) ||
+  /^AWS-DEFAULT-|-AWS-OWNED-DO-NOT-DELETE$|_AWS_managed$/.test(policy.name);

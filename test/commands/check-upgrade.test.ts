@@ -1,0 +1,172 @@
+import { describe, expect, it } from 'vitest';
+import command from '../../src/commands/check-upgrade.js';
+import { Unavailable } from '../../src/errors.js';
+import { checkUpgrade } from '../../src/operations/check-upgrade/check-upgrade.js';
+import type { Report } from '../../src/operations/check-upgrade/report.js';
+import { run } from '../cli/world.js';
+import { type Answers, administrator, fakeApi, requests, runCommand } from './fakes.js';
+
+const mq1 = { name: 'rabbit@mq1', type: 'disc', running: true };
+const flag = (name: string, state: string) => ({ 'GET feature-flags': [{ name, state, stability: 'stable' }] });
+
+const broker = (version: string, answers: Answers = {}, overview: object = {}): Answers => ({
+  ...administrator,
+  ...Object.fromEntries(
+    ['feature-flags', 'policies', 'operator-policies', 'queues', 'connections', 'channels', 'consumers'].map((list) => [
+      `GET ${list}`,
+      [],
+    ]),
+  ),
+  'GET overview': {
+    node: mq1.name,
+    rabbitmq_version: version,
+    exchange_types: [],
+    listeners: [{ protocol: 'amqp' }],
+    ...overview,
+  },
+  'GET nodes': [mq1],
+  ...answers,
+});
+
+function queues(...some: readonly object[]): Answers {
+  const all = some.map((queue) => ({
+    vhost: 'shop',
+    type: 'classic',
+    durable: true,
+    auto_delete: false,
+    arguments: {},
+    ...queue,
+  }));
+  return { 'GET queues': all, 'GET queues/shop': all };
+}
+
+const check = (answers: Answers, to = '4.3', permitted: string[] = []) => checkUpgrade(fakeApi(answers), to, permitted);
+const blockers = ({ findings }: Report) =>
+  findings.filter(({ level }) => level === 'blocker').map(({ check }) => check);
+const unchecked = (report: Report) => report.not_checked.map(({ check }) => check);
+
+it.each([
+  ['3.13.7', '4.3', ['4.2.10', '4.3.6']],
+  ['3.11.2', '4.1.3', ['3.11.28', '3.12.14', '3.13.7', '4.1.3']],
+  ['4.3.99', '4.3', ['4.3.99']],
+])('passes a ready cluster from %s to %s', async (from, to, stops) => {
+  const report = await check(broker(from), to);
+  expect([report.blocked, report.hops.map((hop) => hop.to)]).toEqual([false, stops]);
+});
+
+const newer = { ...mq1, name: 'rabbit@mq2', applications: [{ name: 'rabbit', version: '4.2.5' }] };
+
+it.each([
+  ['a downgrade', broker('4.0.5'), '3.13', 'path'],
+  ['a downgrade of a node that did not answer', broker('4.0.5', { 'GET nodes': [mq1, newer] }), '4.1', 'path'],
+  ['a future series', broker('4.0.5'), '4.99', 'path'],
+  ['a series that never existed', broker('3.13.7'), '3.14', 'path'],
+  ['3.13 with Khepri', broker('3.13.7', flag('khepri_db', 'enabled')), '4.3', 'path'],
+  ['a disabled flag', broker('3.13.7', flag('message_containers', 'disabled')), '4.3', 'flags'],
+  ['Mnesia on 4.2', broker('4.2.5', flag('khepri_db', 'disabled')), '4.3', 'khepri'],
+  ['delayed messages', broker('3.13.7', {}, { exchange_types: [{ name: 'x-delayed-message' }] }), '4.3', 'khepri'],
+  ['a RAM node', broker('3.13.7', { 'GET nodes': [{ ...mq1, type: 'ram' }] }), '4.3', 'ram-nodes'],
+  ['a stopped node', broker('4.2.5', { 'GET nodes': [mq1, { ...newer, running: false }] }), '4.2', 'nodes'],
+  [
+    'small frames',
+    broker('3.12.13', { 'GET connections': [{ protocol: 'AMQP 0-9-1', frame_max: 4096 }] }),
+    '4.3',
+    'clients',
+  ],
+])('blocks for %s', async (_, answers, to, name) => {
+  expect(blockers(await check(answers, to))).toEqual([name]);
+});
+
+it('advises no command that enables Khepri before 4.2', async () => {
+  const report = await check(broker('3.13.7', flag('khepri_db', 'disabled')));
+  expect(JSON.stringify(report)).not.toContain('enable_feature_flag');
+});
+
+describe('transient queues', () => {
+  const answers = broker('3.12.13', {
+    ...queues(
+      { name: 'amq.gen-1', durable: false },
+      { name: 'own', durable: false, exclusive: true },
+      { name: 'stomp-subscription-1', durable: false },
+    ),
+    'GET consumers': [
+      { queue: { vhost: 'shop', name: 'amq.gen-1' }, channel_details: { user: 'app', peer_host: '10.0.0.7' } },
+      { queue: { vhost: '/', name: 'amq.gen-1' }, channel_details: { user: 'other' } },
+    ],
+  });
+
+  it('come first, with their consumers and the change to the application', async () => {
+    expect((await check(answers)).findings[0]).toMatchObject({
+      level: 'blocker',
+      objects: [
+        { kind: 'queue', vhost: 'shop', name: 'amq.gen-1' },
+        { kind: 'client', name: 'app from 10.0.0.7' },
+      ],
+      advice: expect.stringMatching(/^Change the application/),
+    });
+  });
+
+  it('do not block where they are permitted', async () => {
+    expect(blockers(await check(answers, '4.2'))).toEqual([]);
+    expect(blockers(await check(answers, '4.3', ['transient_nonexcl_queues']))).toEqual([]);
+  });
+});
+
+describe('a mirroring operator policy', () => {
+  const policy = { vhost: 'shop', name: 'ha', pattern: '.*', 'apply-to': 'queues', definition: { 'ha-mode': 'all' } };
+  it.each([
+    [true, { type: 'quorum' }, 'blocker', /clear_operator_policy/],
+    [false, {}, 'blocker', /migrate-queues plan -p shop/],
+    [false, { auto_delete: true }, 'blocker', /^Change the application/],
+    [false, { exclusive: true }, 'warning', /^The policy belongs to/],
+  ])('writable: %s, with the queue %j, is a %s', async (isWritable, queue, level, advice) => {
+    const answers = { 'GET operator-policies': [policy], ...queues({ name: 'orders', ...queue }) };
+    const { findings } = await check(broker('3.13.7', answers, { is_op_policy_updating_enabled: isWritable }));
+    expect(findings[0]).toMatchObject({ check: 'mirroring', level, advice: expect.stringMatching(advice) });
+  });
+});
+
+describe('missing data', () => {
+  it('is listed, and never passes', async () => {
+    const nodes = { 'GET nodes': [mq1, { ...mq1, name: 'rabbit@mq2' }] };
+    const report = await check(broker('3.13.7', nodes, { disable_stats: true, listeners: undefined }));
+    const names = ['clients', 'nodes', 'global_qos', 'amqp_address_v1', 'retained-messages', 'config'];
+    expect(unchecked(report)).toEqual(expect.arrayContaining(names));
+    expect(report.passed.filter((name) => unchecked(report).includes(name))).toEqual([]);
+  });
+
+  const answers = broker('3.13.7', queues({ name: 'replies', durable: false }));
+  it.each(Object.keys(broker('')))('ends the command if %s fails', async (request) => {
+    await expect(check({ ...answers, [request]: new Unavailable('lost') })).rejects.toThrow('lost');
+  });
+
+  it('refuses a user whose lists would be incomplete', async () => {
+    const user = { 'GET whoami': { name: 'ci', tags: ['monitoring'] } };
+    await expect(check(broker('3.13.7', user))).rejects.toMatchObject({ exitCode: 77 });
+  });
+});
+
+it('only reads, shortens long lists and escapes names', async () => {
+  const many = Array.from({ length: 500 }, (_, index) => ({ name: `q\x1b[2J${index}`, durable: false }));
+  const { result, seen } = await runCommand(command, {
+    flags: { to: '4.3' },
+    answers: broker('4.0.5', queues(...many)),
+  });
+  let text = '';
+  const code =
+    result?.kind === 'passed' &&
+    (await result.start((_, chunk) => {
+      text += chunk;
+    }));
+  expect([code, text.includes('\x1b')]).toEqual([69, false]);
+  expect(text).toContain('and 490 more');
+  expect(requests(seen).filter((request) => !request.startsWith('GET '))).toEqual([]);
+  expect(seen.length).toBeLessThan(15);
+});
+
+it.each(['', '--to=', '--to=4', '--to=latest', '--to=4.03', '--to=4.3 --permitted=mirroring'])(
+  'refuses "%s"',
+  async (line) => {
+    expect(await run(['check-upgrade', ...line.split(' ').filter(Boolean)])).toMatchObject({ code: 64, stdout: '' });
+  },
+);
