@@ -127,5 +127,5 @@ test('points to check-upgrade only if an upgrade reaches no machine', async () =
     expect.stringMatching(/rabbitctl check-upgrade --to 4\.3\.6$/),
   ]);
   expect(await withoutSsh(survey([closed, member('rabbit@mq2')]), options)).toEqual([]);
-  expect(await withoutSsh(survey([closed]), restart)).toEqual([]);
+  expect(await withoutSsh(survey([closed]), restart())).toEqual([]);
 });
