@@ -29,7 +29,7 @@ it('a command that a finding advises ends its line, so that it can be copied', (
   expect(advised.filter(({ isOfFinding, endsLine }) => isOfFinding && !endsLine).map(({ place }) => place)).toEqual([]);
 });
 
-const samples: Record<string, string> = { 'target-version': '4.2.0', 'default-queue-type': 'shop=quorum' };
+const samples: Record<string, string> = { to: '4.2.0', 'target-version': '4.2.0', 'default-queue-type': 'shop=quorum' };
 
 /** Parses the line as the command does. */
 async function parse(name: string, words: readonly string[], options: Advised['options']): Promise<void> {
