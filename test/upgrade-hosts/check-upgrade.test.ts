@@ -18,7 +18,7 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'hoc' }, 'check-upgrade behind HAP
     await lab().formCluster();
     await Promise.all(
       hosts.map(async (host) => {
-        outputOf('enable', await host.tool('rabbitmq-plugins', ['enable', 'rabbitmq_shovel']));
+        outputOf('enable', await host.run(['rabbitmq-plugins', 'enable', 'rabbitmq_shovel']));
         await host.stopSsh();
       }),
     );
