@@ -121,6 +121,7 @@ export interface RefusedObject {
   readonly kind: CheckedKind;
   readonly vhost: string;
   readonly name: string;
+  readonly fields: Fields;
 }
 
 /**
@@ -139,7 +140,7 @@ export async function refusedDefinitions(
     const object = kind === 'queues' && name.startsWith('amq.') ? { ...listed, name: `"${name}"` } : listed;
     for (const refusal of ignores?.(kind, object) ? [] : judge(kind, object)) {
       const group = groups.get(refusal.problem) ?? { refusal, names: [], members: [] };
-      group.members.push({ kind, vhost, name });
+      group.members.push({ kind, vhost, name, fields: listed });
       group.names.push(`${noun} ${queueName(object.vhost, object.name)}`);
       groups.set(refusal.problem, group);
     }

@@ -63,6 +63,7 @@ it.each([
   ['a series that never existed', broker('3.13.7'), '3.14', 'path'],
   ['3.13 with Khepri', broker('3.13.7', flag('khepri_db', 'enabled')), '4.3', 'path'],
   ['a disabled flag', broker('3.13.7', flag('message_containers', 'disabled')), '4.3', 'flags'],
+  ['a flag that is changing', broker('3.13.7', flag('message_containers', 'state_changing')), '4.3', 'flags'],
   ['Mnesia on 4.2', broker('4.2.5', flag('khepri_db', 'disabled')), '4.3', 'khepri'],
   ['delayed messages', broker('3.13.7', {}, { exchange_types: [{ name: 'x-delayed-message' }] }), '4.3', 'khepri'],
   ['a RAM node', broker('3.13.7', { 'GET nodes': [{ ...mq1, type: 'ram' }] }), '4.3', 'ram-nodes'],
@@ -126,7 +127,28 @@ describe('a mirroring operator policy', () => {
   });
 });
 
+it('advises no deletion of an exclusive queue', async () => {
+  const queue = { name: 'spring.gen-1', exclusive: true, arguments: { 'x-queue-master-locator': 'client-local' } };
+  const { findings } = await check(broker('3.13.7', queues(queue)));
+  expect(findings[0]).toMatchObject({ level: 'blocker', advice: expect.not.stringContaining('delete_queue') });
+});
+
+it.each([
+  ['own', { 'max-length': 5 }, 'blocker', 'update_policy --unset queue-master-locator own'],
+  ['bare', {}, 'blocker', 'clear_policy bare'],
+  ['AWS-DEFAULT-POLICY', {}, 'warning', 'whoever runs the nodes'],
+])('judges queue-master-locator in the policy %s', async (name, keys, level, advice) => {
+  const policy = { vhost: '/', name, pattern: '.*', definition: { 'queue-master-locator': 'random', ...keys } };
+  const { findings } = await check(broker('3.13.7', { 'GET policies': [policy] }));
+  expect(findings[0]).toMatchObject({ level, advice: expect.stringContaining(advice) });
+});
+
 describe('missing data', () => {
+  it('includes the queues and clients of a stopped node', async () => {
+    const report = await check(broker('3.13.7', { 'GET nodes': [mq1, { name: 'rabbit@mq2', running: false }] }));
+    expect(unchecked(report)).toEqual(expect.arrayContaining(['declarations', 'clients']));
+  });
+
   it('is listed, and never passes', async () => {
     const nodes = { 'GET nodes': [mq1, { ...mq1, name: 'rabbit@mq2' }] };
     const report = await check(broker('3.13.7', nodes, { disable_stats: true, listeners: undefined }));

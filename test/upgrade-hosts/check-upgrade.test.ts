@@ -56,9 +56,7 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'hoc' }, 'check-upgrade behind HAP
 
     await expect
       .poll(() => type(check), patiently)
-      .toMatch(
-        /queue replies in shop\s+- client app from \d.*✗ clients.*queue orders in shop.*! global_qos.*Passed: .*nodes/s,
-      );
+      .toMatch(/queue replies in shop\s+- client app from \d.*✗ clients.*queue orders in shop.*! global_qos/s);
     const blocked = await type(check, 69);
     expect(parseValid(await type(`${check} -o json`, 69), 'check-upgrade')).toMatchObject({
       blocked: true,
@@ -79,7 +77,9 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'hoc' }, 'check-upgrade behind HAP
     const again = await changed.createChannel();
     await again.assertQueue('replies', { durable: false, exclusive: true });
     expect(await again.assertQueue('orders')).toMatchObject({ messageCount: 1 });
-    expect.soft(await type(check, 0)).toMatch(/Not checked.*global_qos.*Nothing known stands in the way/s);
+    expect
+      .soft(await type(check, 0))
+      .toMatch(/Not checked.*global_qos.*Passed: [^\n]*nodes.*Nothing known stands in the way/s);
 
     // As at a provider: a read-only operator policy, and no statistics.
     await ask('PUT', 'operator-policies/shop/provider', {

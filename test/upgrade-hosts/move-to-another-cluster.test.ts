@@ -55,18 +55,20 @@ withOwnLab({ suite: '3.13', hosts: 2, prefix: 'hom' }, 'docs/move-to-another-clu
       return stdout;
     };
 
-    const [copy, close, takeOut, putIn, count, open, ...untested] = blocks;
+    const [copy, probe, close, takeOut, putIn, count, open, ...untested] = blocks;
     expect(untested).toEqual([]);
-    for (const commands of [copy, close, takeOut, takeOut, putIn]) await type(commands);
+    for (const commands of [copy, probe]) await type(commands);
+    await asAdministrator(lab(), blue)('PUT', 'queues/shop/late', { durable: true });
+    for (const commands of [close, takeOut, takeOut, putIn]) await type(commands);
     await expect(connectApplication(blue)).rejects.toThrow();
     await until(
       'the counts to agree',
       async () => {
-        const [files = '', onGreen = '', onBlue = ''] = (await type(count)).split('Listing queues');
+        const [files = '', onGreen = '', onBlue = '', before = ''] = (await type(count)).split('Listing queues');
         return moved.every(
           ({ name, count }) =>
             (count === 0 || files.includes(` ${count} ${name}\n`)) &&
-            onGreen.includes(`\n${name}\t${count}\n`) &&
+            [before, onGreen].every((list) => list.includes(`\n${name}\t${count}\n`)) &&
             onBlue.includes(`\n${name}\t0\n`),
         );
       },
@@ -88,7 +90,7 @@ withOwnLab({ suite: '3.13', hosts: 2, prefix: 'hom' }, 'docs/move-to-another-clu
         Array.from({ length: count + 1 }, (_, number) => [`${number}`, `to.${name}`, number]),
       );
     }
-    expect(await channel.checkQueue(stream.name)).toMatchObject({ messageCount: 0 });
+    for (const name of [stream.name, 'late']) expect(await channel.checkQueue(name)).toMatchObject({ messageCount: 0 });
     expect(await asAdministrator(lab(), green)('GET', 'queues/shop/orders')).toMatchObject({
       type: 'quorum',
       effective_policy_definition: { 'max-length': 100_000 },

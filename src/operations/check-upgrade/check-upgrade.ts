@@ -15,7 +15,13 @@ import { type Outcome, type Report, toReport, unknown } from './report.js';
 export async function checkUpgrade(api: ManagementApi, target: string, permitted: readonly string[]): Promise<Report> {
   const facts = await readFacts(api, target, permitted);
   const outcomes = await Promise.all(checks.map((check) => check(facts)));
-  return toReport(facts, outcomes.flat());
+  const isNodeDown = facts.nodes.some(({ running }) => running === false);
+  const lacksData = ({ check, level }: Outcome) =>
+    isNodeDown && level === 'ok' && ['declarations', 'clients'].includes(check);
+  return toReport(
+    facts,
+    outcomes.flat().map((one) => (lacksData(one) ? unknown(one.check, 'a node is down') : one)),
+  );
 }
 
 /** In the order of the report: the changes to applications come first. */

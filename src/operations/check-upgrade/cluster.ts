@@ -55,8 +55,11 @@ export function flags({ from, to, hops, running, flags: all }: Facts): readonly 
   const required = flagsRequiredBefore(from, hops[0]?.to ?? to);
   // While the nodes run two versions, the flags of the newer one cannot be enabled.
   const off = all
-    .filter(({ name, state }) => state === 'disabled' && name !== 'khepri_db')
-    .filter(({ name = '', stability }) => required.includes(name) || (stability === 'stable' && running.length === 1));
+    .filter(({ name, state }) => state !== 'enabled' && name !== 'khepri_db')
+    .filter(
+      ({ name = '', state, stability }) =>
+        required.includes(name) || (stability === 'stable' && state !== 'unavailable' && running.length === 1),
+    );
   const found: Outcome[] = [];
   if (off.length > 0) {
     found.push({

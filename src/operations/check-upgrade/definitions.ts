@@ -6,7 +6,7 @@ import { type RefusedObject, refusedDefinitions } from '../../checks/features.js
 import { permitKey } from '../../checks/tables/config-settings.js';
 import { findNewRefusals, type Refusal } from '../../cluster/definitions/refusals.js';
 import { clientSubjects } from './clients.js';
-import type { Facts } from './facts.js';
+import { type Facts, isProviderPolicy } from './facts.js';
 import { type Finding, type Outcome, orPassed, type Subject } from './report.js';
 
 /** Finds the queues and policies that a version on the way refuses to declare, and the consumers of these queues. */
@@ -22,29 +22,58 @@ export async function definitions(facts: Facts): Promise<readonly Outcome[]> {
     facts,
     refused.flatMap(({ members }) => members),
   );
-  const found = refused.map((refusal): Finding => {
-    const { feature, effect, problem, members } = refusal;
-    const isPermitted = feature !== undefined && facts.permitted.includes(feature);
-    const consequence = isPermitted
-      ? `declaring these works only while ${permitKey(feature)} is true`
-      : `declaring these ${effect === 'uncertain' ? 'may fail' : 'fails'}`;
-    const clients = members.flatMap((one) => (one.kind === 'queues' && consumers.get(keyOf(one))) || []);
-    return {
-      check: 'declarations',
-      level: isPermitted || effect === 'uncertain' ? 'warning' : 'blocker',
-      message: `${problem}, so ${consequence}`,
-      objects: [...members.map(toSubject), ...clientSubjects(clients)],
-      advice: [
-        changes[refusal.rule] ?? `Change the application or script that declares them. ${refusal.remedy}`,
-        ...deletionAdvice(members),
-        ...(feature === undefined || isPermitted
-          ? []
-          : [`Or have ${permitKey(feature)} = true set on every node, and add --permitted ${feature} to this check.`]),
-      ].join('\n'),
-    };
-  });
-  return orPassed('declarations', found);
+  const isProviders = ({ kind, name }: RefusedObject) =>
+    kind !== 'queues' && isProviderPolicy(facts, name, kind === 'operator_policies');
+  const found = refused.flatMap(({ members, ...refusal }) => [
+    ownFinding(
+      refusal,
+      members.filter((one) => !isProviders(one)),
+      facts,
+      consumers,
+    ),
+    providerFinding(refusal, members.filter(isProviders)),
+  ]);
+  return orPassed(
+    'declarations',
+    found.filter(({ objects }) => objects.length > 0),
+  );
 }
+
+function ownFinding(
+  { rule, feature, effect, problem, remedy }: Refusal,
+  members: readonly RefusedObject[],
+  { permitted }: Facts,
+  consumers: ReadonlyMap<string, readonly string[]>,
+): Finding {
+  const isPermitted = feature !== undefined && permitted.includes(feature);
+  const consequence = isPermitted
+    ? `works only while ${permitKey(feature)} is true`
+    : effect === 'uncertain'
+      ? 'may fail'
+      : 'fails';
+  const clients = members.flatMap((one) => (one.kind === 'queues' && consumers.get(keyOf(one))) || []);
+  return {
+    check: 'declarations',
+    level: isPermitted || effect === 'uncertain' ? 'warning' : 'blocker',
+    message: `${problem}, so declaring these ${consequence}`,
+    objects: [...members.map(toSubject), ...clientSubjects(clients)],
+    advice: [
+      changes[rule] ?? `Change the application or script that declares them. ${remedy}`,
+      ...(rule === 'master-locator-policy' ? members.slice(0, 1).map(locatorAdvice) : deletionAdvice(members)),
+      ...(feature === undefined || isPermitted
+        ? []
+        : [`Or have ${permitKey(feature)} = true set on every node, and add --permitted ${feature} to this check.`]),
+    ].join('\n'),
+  };
+}
+
+const providerFinding = ({ problem }: Refusal, members: readonly RefusedObject[]): Finding => ({
+  check: 'declarations',
+  level: 'warning',
+  message: problem,
+  objects: members.map(toSubject),
+  advice: 'These policies belong to whoever runs the nodes. Make sure that their upgrade corrects them.',
+});
 
 /** The plugin declares these queues, and makes them exclusive from 4.3 on (release notes 4.3.0). */
 const isStompSubscription = ({ rule }: Refusal, { name }: Fields): boolean =>
@@ -59,11 +88,19 @@ const changes: Readonly<Record<string, string>> = {
     'Remove queue-master-locator from each policy, and from the script that sets it. From 4.0 on, queue-leader-locator replaces it.',
 };
 
+function locatorAdvice({ kind, vhost, name, fields }: RefusedObject): string {
+  const operator = kind === 'operator_policies';
+  if (Object.keys(asRecord(fields.definition)).length > 1)
+    return `For the first: ${commandToType('update_policy', [name], { vhost, operator, unset: 'queue-master-locator' })}`;
+  return `The first has no other key. Check that no lower policy would take over, then: ${commandToType(operator ? 'clear_operator_policy' : 'clear_policy', [name], { vhost })}`;
+}
+
+/** An exclusive queue ends with its connection, and only a classic queue can be deleted on conditions. */
 function deletionAdvice(members: readonly RefusedObject[]): readonly string[] {
-  const queue = members.find(({ kind }) => kind === 'queues');
+  const queue = members.find(({ fields }) => fields.type === 'classic' && fields.exclusive !== true);
   if (queue === undefined) return [];
   return [
-    'An existing queue cannot change. Delete each one when it is empty and the old application has stopped, like this:',
+    'An existing queue cannot change. When the old application has stopped, delete each one, which also deletes its bindings:',
     `  ${commandToType('delete_queue', [queue.name], { vhost: queue.vhost, 'if-empty': true, 'if-unused': true })}`,
   ];
 }

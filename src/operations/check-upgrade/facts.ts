@@ -3,6 +3,7 @@ import { type FeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import { getOverview, hasStatisticsDisabled, type Overview } from '../../api/overview.js';
+import { asRecord } from '../../api/shapes.js';
 import { getCurrentUser } from '../../api/users.js';
 import { newestKnownPatch, seriesOf } from '../../checks/tables/upgrade-path.js';
 import { distinctVersions } from '../../checks/versions.js';
@@ -67,3 +68,8 @@ function fullVersion(target: string, running: readonly string[]): string {
   const patches = [newestKnownPatch(target), ...running.filter((version) => seriesOf(version) === target)];
   return distinctVersions(patches).at(-1) ?? `${target}.0`;
 }
+
+/** Whether only those who run the nodes should change a policy. The names are those of Amazon MQ. */
+export const isProviderPolicy = ({ overview }: Facts, name: string, isOperatorPolicy: boolean): boolean =>
+  (isOperatorPolicy && asRecord(overview).is_op_policy_updating_enabled === false) ||
+  /^AWS-DEFAULT-|-AWS-OWNED-DO-NOT-DELETE$|_AWS_managed$/.test(name);

@@ -1,6 +1,5 @@
 import { commandToType } from '../../advice.js';
 import { listQueues } from '../../api/queues.js';
-import { asRecord } from '../../api/shapes.js';
 import { entersSpan } from '../../checks/tables/upgrade-path.js';
 import {
   findMirroringPolicies,
@@ -9,7 +8,7 @@ import {
   policyName,
 } from '../../cluster/definitions/mirroring-policies.js';
 import { counted } from '../../format/prose.js';
-import type { Facts } from './facts.js';
+import { type Facts, isProviderPolicy } from './facts.js';
 import { type Finding, type Outcome, orPassed } from './report.js';
 
 /** Finds each mirroring policy with its queues, if the way leads into RabbitMQ 4. */
@@ -59,7 +58,5 @@ function adviceFor(one: MirroringPolicy, facts: Facts): readonly string[] {
   ];
 }
 
-/** The names are those of Amazon MQ. */
-const belongsToProvider = ({ kind, policy }: MirroringPolicy, { overview }: Facts): boolean =>
-  (kind === 'operator-policies' && asRecord(overview).is_op_policy_updating_enabled === false) ||
-  /^AWS-DEFAULT-|-AWS-OWNED-DO-NOT-DELETE$|_AWS_managed$/.test(policy.name);
+const belongsToProvider = ({ kind, policy }: MirroringPolicy, facts: Facts): boolean =>
+  isProviderPolicy(facts, policy.name, kind === 'operator-policies');
