@@ -9,7 +9,10 @@ import type { Invocation } from './invocation.js';
 export function dryRunNote(invocation: Invocation, argv: readonly string[]): string {
   const { command, input } = invocation;
   const isOperation = command.preview !== undefined || Object.values(command.args).some((arg) => arg.takesAction);
-  if (!isOperation) return '--dry-run: nothing was run.';
+  if (!isOperation)
+    return command.needs.via === 'cluster' && command.target === undefined
+      ? nothingChecked
+      : '--dry-run: nothing was run.';
   const { name, options, args } = previewOf(invocation, argv);
   const words = options.filter((option) => !['dry-run', 'yes'].includes(nameOf(option))).flatMap(asTyped);
   // A hook is one word on the command line, so only its parsed form shows a password.
@@ -17,13 +20,16 @@ export function dryRunNote(invocation: Invocation, argv: readonly string[]): str
     (value) => Array.isArray(value) && redactArguments(value.map(String)).join() !== value.join(),
   );
   const line = hasSecret ? undefined : lineToRetype(name, [...words, ...asArguments(args)]);
+  const purpose = name.endsWith(' plan') ? 'To check without changing anything' : 'To see the state of the run';
   return [
-    '--dry-run: nothing was run, and nothing was checked on the cluster.',
+    nothingChecked,
     line === undefined
-      ? `To check without changing anything, give the same arguments and options, without --dry-run, to: ${lineToRetype(name, [])}`
-      : `To check without changing anything: ${line}`,
+      ? `${purpose}, give the same arguments and options, without --dry-run, to: ${lineToRetype(name, [])}`
+      : `${purpose}: ${line}`,
   ].join('\n');
 }
+
+const nothingChecked = '--dry-run: nothing was run, and nothing was checked on the cluster.';
 
 function previewOf({ command, name, input }: Invocation, argv: readonly string[]) {
   const { options, args } = forOclif(argv, allFlags(command));

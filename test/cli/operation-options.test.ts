@@ -28,10 +28,15 @@ describe('--dry-run', () => {
     ['migrate-queues run -p shop --into new', 'migrate-queues plan --vhost shop --into new'],
     ['migrate-queues resume --take-over', 'migrate-queues status'],
   ])('%s says that it checked nothing, and advises a valid command', async (line, advised) => {
+    const purpose = advised.includes('status') ? 'To see the state of the run' : 'To check without changing anything';
     expect(await dryRun(line)).toBe(
-      `--dry-run: nothing was run, and nothing was checked on the cluster.\nTo check without changing anything: rabbitctl ${advised}\n`,
+      `--dry-run: nothing was run, and nothing was checked on the cluster.\n${purpose}: rabbitctl ${advised}\n`,
     );
     await dryRun(advised);
+  });
+
+  it('says so too for a command without a plan', async () => {
+    expect(await dryRun('stop-node rabbit@a')).toContain('nothing was checked');
   });
 
   it.each([

@@ -13,6 +13,8 @@ import { ShownWarnings } from './shown-warnings.js';
 export class BriefMessages {
   readonly #lines: string[] = [];
   readonly #verdicts: Verdict[] = [];
+  /** The feature flags that the present step has enabled. They share one line. */
+  readonly #flags: string[] = [];
   readonly #paint: Paint;
 
   constructor(
@@ -26,9 +28,24 @@ export class BriefMessages {
   /** The board must have followed the event. */
   add(event: RunEvent): void {
     if (this.warnings.repeats(event)) return;
-    if (event.event === 'verdict' && event.level !== 'ok') this.#verdicts.push(event);
-    else if (isWorthKeeping(event, this.board))
-      this.#lines.push(...this.#takeVerdicts(), ...eventLines(event, this.board, this.look, this.#paint));
+    if ((event.event === 'state-done' || event.event === 'ended') && this.#flags.length > 0) {
+      const { version, time, run } = event;
+      this.#keep({
+        version,
+        time,
+        run,
+        event: 'note',
+        message: `enabled feature flags: ${this.#flags.splice(0).join(', ')}`,
+      });
+    }
+    const flag = event.event === 'note' ? /^feature flag (\S+) is enabled$/.exec(event.message)?.[1] : undefined;
+    if (flag !== undefined) this.#flags.push(flag);
+    else if (event.event === 'verdict' && event.level !== 'ok') this.#verdicts.push(event);
+    else if (isWorthKeeping(event, this.board)) this.#keep(event);
+  }
+
+  #keep(event: RunEvent): void {
+    this.#lines.push(...this.#takeVerdicts(), ...eventLines(event, this.board, this.look, this.#paint));
   }
 
   /** Returns the lines since the last call. */
@@ -47,8 +64,8 @@ export class BriefMessages {
   }
 }
 
-/** These states write a note for each flag, queue or host name. */
-const statesWithRoutineNotes: readonly (StateName | undefined)[] = ['flags', 'await-mirrors', 'host-names'];
+/** These states write a note for each queue or host name. */
+const statesWithRoutineNotes: readonly (StateName | undefined)[] = ['await-mirrors', 'host-names'];
 
 function isWorthKeeping(event: RunEvent, board: Board): boolean {
   // The plan has shown the overrides and passed checks that precede the start.

@@ -91,10 +91,12 @@ export class LogView implements Renderer {
   #isTooSoon(event: Extract<RunEvent, { event: 'waiting' }>): boolean {
     const place = `${event.node ?? ''} ${event.state}`;
     const words = event.reason.replace(/\b\d+([.,]\d+)*\b/g, '0');
-    const reason = /\b0 of 0\b( \w+)?/.exec(words)?.[0] ?? words;
+    const count = /\b0 of 0\b( [a-z]+\b)?/.exec(words)?.[0];
+    const reason = count ?? words;
     const at = Date.parse(event.time);
     const recent = (this.#waits.get(place) ?? []).filter((wait) => at - wait.at < repeatAfterMs);
-    if (recent.length >= maxReasons || recent.some((wait) => wait.reason === reason)) return true;
+    if (count === undefined && recent.length >= maxReasons) return true;
+    if (recent.some((wait) => wait.reason === reason)) return true;
     this.#waits.set(place, [...recent, { reason, at }]);
     return false;
   }

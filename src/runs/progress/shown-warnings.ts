@@ -1,3 +1,4 @@
+import { fstatSync } from 'node:fs';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { hideSecrets } from '../../hide-secrets.js';
 import type { RunEvent } from '../records/event.js';
@@ -6,20 +7,25 @@ import type { RunEvent } from '../records/event.js';
 export class ShownWarnings {
   readonly #shown = new Set<string>();
 
-  /** Returns the verdicts without the warnings that were shown before, and counts the rest as shown. */
+  /** If plans go to another file than events, each of the two gets every warning once. */
+  constructor(readonly plansAreApart = false) {}
+
+  /** Returns a plan's verdicts without the warnings that were shown before, and counts the rest as shown. */
   add(verdicts: readonly Verdict[]): readonly Verdict[] {
-    return verdicts.filter(({ level, check, node, message }) => {
-      // The plan of several hops begins a warning with its hop, and the hop's own plan does not.
-      const text = hideSecrets(message).replace(/^for \d[^\s,]*, /, '');
-      return level !== 'warning' || this.#isNew([check, node, text]);
-    });
+    return verdicts.filter((verdict) => this.#isNewVerdict(verdict, this.plansAreApart ? 'plan' : ''));
   }
 
   /** True if the event repeats a warning. Otherwise it counts as shown from now on. */
   repeats(event: RunEvent): boolean {
-    if (event.event === 'verdict') return this.add([event]).length === 0;
-    // A step warns of an incident, so the same words in a later hop are news.
+    // Steps and `verify` report incidents, so the same words in a later hop are news.
+    if (event.event === 'verdict') return !this.#isNewVerdict(event, event.check === 'verify' ? event.run : '');
     return event.event === 'warning' && !this.#isNew([event.run, event.node, event.message]);
+  }
+
+  #isNewVerdict({ level, check, node, message }: Verdict, scope: string): boolean {
+    // The plan of several hops begins a warning with its hop, and the hop's own plan does not.
+    const text = hideSecrets(message).replace(/^for \d[^\s,]*, /, '');
+    return level !== 'warning' || this.#isNew([scope, check, node, text]);
   }
 
   #isNew(parts: readonly (string | undefined)[]): boolean {
@@ -28,4 +34,10 @@ export class ShownWarnings {
     this.#shown.add(key);
     return true;
   }
+}
+
+/** False if stdout and stderr are the same terminal, pipe or file. */
+export function outputsAreApart(): boolean {
+  const [stdout, stderr] = [fstatSync(1), fstatSync(2)];
+  return stdout.dev !== stderr.dev || stdout.ino !== stderr.ino;
 }

@@ -15,7 +15,7 @@ import { reachThroughAnyMember } from '../nodes/reach-cluster.js';
 import { parseNodeArguments } from '../options/node-arguments.js';
 import type { Action, OperationFlags } from '../options/operation-flags.js';
 import { historyColumns, historyRows, runReport, runReportJson, runReportText } from '../progress/history-text.js';
-import { ShownWarnings } from '../progress/shown-warnings.js';
+import { outputsAreApart, ShownWarnings } from '../progress/shown-warnings.js';
 import { openRunsOf, runsOf, stateDirectory } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
 import { abortRun } from './abort-run.js';
@@ -159,7 +159,7 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
     screen: {
       write: write(json ? 'stdout' : 'stderr'),
       ...(progress && { progress }),
-      warnings: new ShownWarnings(),
+      warnings: new ShownWarnings(!json && !isBrief && outputsAreApart()),
       columns: () => screen?.columns() ?? 80,
       rows: () => screen?.rows() ?? 24,
     },

@@ -42,12 +42,17 @@ describe('brief progress', () => {
     expect(lines).toContain(`To resume:   ${commands.resume}`);
   });
 
-  it('keeps notes, except the routine ones', () => {
+  it('keeps notes, and joins those about feature flags', () => {
     const { events } = draining()
       .add({ event: 'note', node: three[0], message: 'its data is kept in /aside' })
       .add({ event: 'state', state: 'flags' })
-      .add({ event: 'note', message: 'feature flag a is enabled' });
-    expect(play(events, { isBrief: true }).lines.slice(1)).toEqual(['12:00:00 rabbit@mq1  its data is kept in /aside']);
+      .add({ event: 'note', message: 'feature flag a is enabled' })
+      .add({ event: 'note', message: 'feature flag khepri_db is enabled' })
+      .add({ event: 'state-done', state: 'flags', seconds: 0, waited: 0 });
+    expect(play(events, { isBrief: true }).lines.slice(1)).toEqual([
+      '12:00:00 rabbit@mq1  its data is kept in /aside',
+      '12:00:00 cluster     enabled feature flags: a, khepri_db',
+    ]);
   });
 });
 
@@ -97,4 +102,16 @@ describe.each([true, false])('brief: %s', (isBrief) => {
     expect(reports.length).toBeGreaterThanOrEqual(3);
     expect(reports.length).toBeLessThanOrEqual(most);
   });
+});
+
+it('repeats a warning of the plan in a separate log, and a result of verify in a later hop', () => {
+  const verdicts = ['config', 'verify'].map((check) => ({ check, level: 'warning' as const, message: 'odd' }));
+  const warnings = new ShownWarnings(true);
+  warnings.add(verdicts);
+  const script = new Script();
+  for (const verdict of verdicts) script.add({ event: 'verdict', ...verdict });
+  const { lines } = play([...script.events, ...script.events.map((event) => ({ ...event, run: 'later' }))], {
+    warnings,
+  });
+  expect(lines.join().match(/config|verify/g)).toEqual(['config', 'verify', 'verify']);
 });
