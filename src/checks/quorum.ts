@@ -5,25 +5,34 @@ import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { listPlacements } from '../cluster/queue-replicas.js';
 import { CheckFailed, NotFound } from '../errors.js';
-import { type HealthFinding, joinNames, queueNames } from './finding.js';
-import { askNodeTool, askNodeToolOrThrow, failedServerCheck, type NamedNode, runsAtLeast } from './node-queries.js';
+import { type HealthFinding, joinNames, type Outcome, queueNames } from './finding.js';
+import {
+  askNodeTool,
+  askNodeToolOrThrow,
+  eachNode,
+  failedServerCheck,
+  type NamedNode,
+  runsAtLeast,
+} from './node-queries.js';
 import { replicaAdvice, withMembers } from './replica-commands.js';
+import { askedDirectly, membersOf, type Snapshot } from './snapshot.js';
 
 /**
  * Finds queues, streams and RabbitMQ components that lose their majority without this node. Cases that waiting cannot
- * fix are reported separately. Lists the queues unless `knownQueues` has them.
+ * fix are reported separately. Calls `placements` only if a queue is critical.
  */
 export async function checkQuorum(
   member: NamedNode,
   members: readonly string[],
-  knownQueues?: readonly Queue[],
+  placements: Placements = listPlacements,
 ): Promise<readonly HealthFinding[]> {
   const critical = await quorumCritical(member);
   if (critical.length === 0) return [];
-  const queues = knownQueues ?? (await listPlacements(member.node));
+  const queues = await placements(member.node);
   const structural = underReplicated(critical, queues, members);
   const tooFew = queueNames(structural);
-  const degraded = queueNames(critical.filter((queue) => !structural.includes(queue)));
+  const isStructural = new Set(structural);
+  const degraded = queueNames(critical.filter((queue) => !isStructural.has(queue)));
   const finding = { check: 'quorum', level: 'warning', node: member.name } as const;
   const found: HealthFinding[] = [];
   if (tooFew.length > 0) {
@@ -33,10 +42,22 @@ export async function checkQuorum(
   }
   if (degraded.length > 0) {
     const message = `queues would lose their majority without this node: ${joinNames(degraded)}`;
-    const advice = 'Their other replicas are down or behind: bring those back, and stop no other node until then.';
+    const advice = `Their other replicas are down or behind: bring those back, and stop no other node until then.\nTo find them: ${commandToType('doctor')}`;
     found.push({ ...finding, lasting: 'transient', names: degraded, message, advice });
   }
   return found;
+}
+
+type Placements = typeof listPlacements;
+
+/** Runs `checkQuorum` on each node. The nodes share one list of queues. */
+export function checkQuorumOfNodes(snapshot: Snapshot): Promise<Outcome> {
+  let list: ReturnType<Placements> | undefined;
+  const shared: Placements = (node) => {
+    list ??= listPlacements(node);
+    return list;
+  };
+  return eachNode(askedDirectly(snapshot), 'quorum', (node) => checkQuorum(node, membersOf(snapshot.nodes), shared));
 }
 
 /**

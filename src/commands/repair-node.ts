@@ -1,5 +1,7 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { rabbitctlOnly } from '../cli/flags/input.js';
 import { nodeArguments, overrideFlags, runFlags, syncCookie } from '../cli/flags/operations.js';
+import { nameListOption } from '../cli/flags/rolling.js';
 import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { repairOperation } from '../operations/repair-node/entry.js';
@@ -9,7 +11,7 @@ import { validateNodeInput } from '../runs/options/node-arguments.js';
 export default class RepairNode extends BaseCommand<typeof RepairNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Diagnoses a node that is down, partitioned, forgotten or empty, and brings it back without deleting its data';
+    'Diagnoses a node that is down, damaged, partitioned, forgotten or empty, and brings it back without deleting its data';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -18,7 +20,14 @@ export default class RepairNode extends BaseCommand<typeof RepairNode> {
   static override risky = true;
   static override guide = 'docs/troubleshooting.md';
   static override args = nodeArguments;
-  static override flags = { 'sync-cookie': syncCookie, ...runFlags, ...overrideFlags(repairNodeSpec) };
+  static override flags = {
+    gone: rabbitctlOnly(
+      nameListOption('the members that are gone for good, comma-separated: the node becomes a cluster of one'),
+    ),
+    'sync-cookie': syncCookie,
+    ...runFlags,
+    ...overrideFlags(repairNodeSpec),
+  };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;

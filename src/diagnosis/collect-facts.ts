@@ -10,8 +10,10 @@ import { addressOfCluster, nodesBehind } from '../cluster/load-balancer.js';
 import { isFullName } from '../config/addresses.js';
 import { CheckFailed, CliError, Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { nodeBroker } from '../ssh/broker-service.js';
+import { SilentMachine } from '../ssh/connect-failures.js';
 import { script } from '../ssh/script.js';
 import { runAsOwner } from '../ssh/sudo.js';
+import { damagedDataIn } from './damaged-data.js';
 import {
   type ClusterView,
   isMajority,
@@ -96,15 +98,14 @@ async function factsOf(node: Node, { apiOnly = false, answers }: Sources, balanc
   };
   if (machine === undefined) return { ...overHttp, unseen: '--api-only forbids SSH' };
   const isSound = view !== undefined && isMajority(view.running.length, view.members) && !view.partitions?.length;
+  const isUnreachable = machine instanceof Unavailable || machine instanceof TimedOut;
   // sudo may allow the node tools and nothing else.
-  const mayAnswer =
-    machine instanceof CliError
-      ? !(machine instanceof Unavailable || machine instanceof TimedOut)
-      : machine.hasProcess || machine.service === 'unknown';
+  const mayAnswer = machine instanceof CliError ? !isUnreachable : machine.hasProcess || machine.service === 'unknown';
   const runtime = mayAnswer && !isSound ? await askRuntime(node).catch(noAnswer) : undefined;
   return {
     ...overHttp,
     ...(machine instanceof CliError ? { unseen: machine.message } : { machine }),
+    ...(machine instanceof SilentMachine && { isSilent: true }),
     ...(runtime && { runtime }),
   };
 }
@@ -150,6 +151,7 @@ async function readMachine(node: Node): Promise<MachineFacts> {
   const hasBootFailed = lastLogged === 'failed' || probe.bootLoop === true || hasEndedInBoot;
   const exitReason = probe.result === 'exit-code' ? reasonInLog(log) : undefined;
   const bootFailure = hasBootFailed ? explainFailedBoot(log).reason : exitReason;
+  const damaged = hasBootFailed ? damagedDataIn(log) : undefined;
   return {
     ...{ service: probe.service, hasProcess: probe.processes > 0, others: probe.others ?? [], directory },
     ...{
@@ -162,6 +164,7 @@ async function readMachine(node: Node): Promise<MachineFacts> {
     ...(lastLogged !== undefined && { lastLogged }),
     ...(probe.bootLoop && { bootLoop: true }),
     ...(bootFailure !== undefined && { bootFailure }),
+    ...(damaged !== undefined && all('raft').includes(damaged) && { damaged }),
   };
 }
 

@@ -1,3 +1,4 @@
+import { goneForGoodAdvice, hasLostMajority } from '../checks/lost-majority.js';
 import { headOf, hostOf, shortHost } from '../config/addresses.js';
 import { brokerUnit } from '../ssh/broker-service.js';
 import { isMajority, type MachineFacts, type NodeFacts, ownMembers, runs, usesKhepri, viewOf } from './facts.js';
@@ -15,7 +16,7 @@ export function diagnose(name: string, all: readonly NodeFacts[]): Incident | un
   const own = sideOf(node, all);
   const related = all.filter((other) => other !== node && !own?.names.includes(other.name) && areRelated(node, other));
   const scene = { node, all, peers: largestSide(related, all) };
-  return own === undefined ? diagnoseSilent(scene) : diagnoseRunning(scene, own);
+  return own === undefined ? asLastSurvivor(scene, diagnoseSilent(scene)) : diagnoseRunning(scene, own);
 }
 
 interface Scene {
@@ -30,8 +31,30 @@ const areRelated = (node: NodeFacts, other: NodeFacts): boolean =>
   ownMembers(other).includes(node.name) ||
   compareData(node, [other]) === 'same';
 
+const lacksMajority = ({ names, members, nodes }: Side): boolean =>
+  hasLostMajority(names, members, nodes.some(usesKhepri));
+
+/** The running side, if it is too small to remove the node. */
+const minorityOf = ({ node, peers }: Scene): Side | undefined =>
+  peers?.members.includes(node.name) && lacksMajority(peers) ? peers : undefined;
+
+/** Adds the way out for a node that cannot serve without other members, of which none shows usable data. */
+function asLastSurvivor({ node, all }: Scene, incident: Incident | undefined): Incident | undefined {
+  if (incident === undefined || !['waiting', 'paused', 'stopped', 'boot-failure'].includes(incident.cause))
+    return incident;
+  const members = ownMembers(node).length > 0 ? ownMembers(node) : all.map(({ name }) => name);
+  const others = all.filter((other) => other !== node && members.includes(other.name));
+  const isLost = (other: NodeFacts) =>
+    compareData(other, [node]) === 'different' ||
+    (!runs(other) && (other.machine?.data === undefined || other.machine.damaged !== undefined));
+  if (node.machine?.data === undefined || others.length === 0 || !others.every(isLost)) return incident;
+  return { ...incident, advice: `${incident.advice}\n${goneForGoodAdvice([node.name], members)}` };
+}
+
 function diagnoseRunning(scene: Scene, own: Side): Incident | undefined {
   const { node, peers } = scene;
+  const isOnlySide = peers === undefined || peers.nodes.every((other) => compareData(other, [node]) === 'different');
+  if (isOnlySide && lacksMajority(own)) return incidents.lostMajority(node, own);
   if (peers === undefined || !peers.members.includes(node.name)) return undefined;
   if (own.members.length === 1) return diagnoseAlone(node, peers);
   if (own.members.join() !== peers.members.join()) return undefined;
@@ -67,12 +90,26 @@ function diagnoseSilent(scene: Scene): Incident | undefined {
   const { machine, runtime } = node;
   // Its HTTP API is the problem, as with a drained node.
   if (peers?.names.includes(node.name) && machine?.hasProcess !== false && runtime === undefined) return undefined;
-  if (machine === undefined && runtime === undefined) return incidents.unseen(node, peers?.names ?? []);
+  if (machine === undefined && runtime === undefined)
+    return incidents.unseen(node, peers?.names ?? [], minorityOf(scene));
   if (machine !== undefined && runtime === undefined && isRenamed(node.name, machine))
     return incidents.renamed(node, machine);
   const isPaused = runtime?.paused ?? (machine?.hasProcess === true && machine.lastLogged === 'paused');
   if (isPaused && runtime?.application !== 'booting') return cookieMismatch(scene) ?? diagnosePaused(scene);
-  return membershipConflict(scene) ?? cookieMismatch(scene) ?? diagnoseWaiting(scene) ?? diagnoseProcess(scene);
+  return (
+    membershipConflict(scene) ??
+    cookieMismatch(scene) ??
+    diagnoseDamage(scene) ??
+    diagnoseWaiting(scene) ??
+    diagnoseProcess(scene)
+  );
+}
+
+function diagnoseDamage({ node, peers }: Scene): Incident | undefined {
+  const { machine } = node;
+  if (machine?.damaged === undefined) return undefined;
+  const side = peers?.members.includes(node.name) ? peers : undefined;
+  return incidents.damagedData(node, machine, side, side !== undefined && !lacksMajority(side));
 }
 
 /** The package's service names its broker after the host, unless NODENAME has a host part. */
@@ -148,7 +185,8 @@ function diagnoseWaiting({ node, all }: Scene): Incident | undefined {
   });
 }
 
-function diagnoseProcess({ node, peers }: Scene): Incident {
+function diagnoseProcess(scene: Scene): Incident {
+  const { node, peers } = scene;
   const { machine, runtime } = node;
   if (runtime?.application === 'stopped' && runtime.paused === false && machine?.service !== 'activating')
     return incidents.applicationStopped(node);
@@ -156,11 +194,11 @@ function diagnoseProcess({ node, peers }: Scene): Incident {
   if (machine?.bootFailure !== undefined || (machine?.lastLogged === 'failed' && machine.service !== 'inactive'))
     return incidents.bootFailure(node, machine);
   if (runtime?.application === 'booting' || machine?.service === 'activating') return incidents.starting(node);
-  if (machine === undefined || !isStopped(node)) return incidents.unexplained(node);
+  if (machine === undefined || !isStopped(node)) return incidents.unexplained(node, minorityOf(scene));
   // With Mnesia, the others cannot boot before the node that stopped last. So they ran apart from it, or were forced.
   if (usesKhepri(node) === false && peers?.members.includes(node.name) && machine.data?.ranWith.join() === node.name)
     return incidents.stoppedApart(node, peers.names);
   const hasCluster =
     peers !== undefined && (usesKhepri(node) === false || isMajority(peers.names.length, peers.members));
-  return incidents.stopped(node, machine, hasCluster);
+  return incidents.stopped(node, machine, hasCluster, minorityOf(scene));
 }

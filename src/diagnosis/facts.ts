@@ -8,6 +8,8 @@ export interface NodeFacts {
   readonly machine?: MachineFacts;
   /** Why `machine` is absent. */
   readonly unseen?: string;
+  /** Its machine does not answer at all. One that refuses the login does. */
+  readonly isSilent?: true;
   /** Asked only if the node has a process, and HTTP does not show it as part of a sound majority. */
   readonly runtime?: RuntimeFacts;
 }
@@ -42,6 +44,8 @@ export interface MachineFacts {
   readonly bootFailure?: string;
   /** The last boot failed, and systemd is trying again. */
   readonly bootLoop?: boolean;
+  /** The directory of the Raft data that the last boot found damaged. */
+  readonly damaged?: 'quorum' | 'coordination';
 }
 
 export interface DataFacts {

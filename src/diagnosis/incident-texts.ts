@@ -1,9 +1,11 @@
 // The message, the evidence and the advice for each result of `diagnose`.
 import { commandOnMachine, commandToType } from '../advice.js';
+import { goneForGoodAdvice, lostMajorityMessage } from '../checks/lost-majority.js';
 import { headOf, hostOf } from '../config/addresses.js';
 import { brokerUnit } from '../ssh/broker-service.js';
 import { type MachineFacts, type NodeFacts, runs, usesKhepri } from './facts.js';
 import type { Incident } from './incident.js';
+import type { Side } from './sides.js';
 
 type Names = readonly string[];
 
@@ -224,6 +226,62 @@ export const bootFailure = ({ name }: NodeFacts, { bootFailure: reason, bootLoop
   advice: `See its log: ${commandToType('doctor', [name])}\nCorrect the cause, then start it: ${commandToType('start-node', [name])}`,
 });
 
+export function damagedData(
+  { name }: NodeFacts,
+  machine: MachineFacts,
+  peers: Side | undefined,
+  canRepair: boolean,
+): Incident {
+  const { damaged, bootFailure: reason, bootLoop, directory } = machine;
+  const owner = damaged === 'quorum' ? 'quorum queues' : 'metadata store or stream coordinator';
+  const incident = {
+    node: name,
+    cause: 'damaged-data',
+    message: `cannot boot, because the Raft data of its ${owner} is damaged${reason === undefined ? '' : `: ${reason}`}`,
+    evidence: [
+      `The data is in ${directory}/${damaged}.`,
+      ...(bootLoop ? ['systemd restarts it again and again.'] : []),
+    ],
+  } as const;
+  const warning = 'Do not delete its files. A start helps only if you have replaced that data since.';
+  if (!canRepair) {
+    const last = peers
+      ? goneForGoodAdvice(peers.names, peers.members)
+      : 'If there are none, restore its data from a backup.';
+    return {
+      ...incident,
+      advice: `${warning}\nA repair needs other members that run and have a majority: start any that are stopped.\n${last}`,
+    };
+  }
+  const command = commandToType('repair-node', [name]);
+  if (damaged === 'coordination')
+    return {
+      ...incident,
+      remedy: 'rejoin',
+      advice: `${warning}\nTo move all its data aside, its classic queues too, and join it again: ${command}`,
+    };
+  const advice = `${warning}\nTo rebuild its replicas from the others, and keep its classic queues: ${command}`;
+  return { ...incident, remedy: 'rebuild-all', advice };
+}
+
+export function lostMajority(node: NodeFacts, { names, members }: Side): Incident {
+  const missing = members.filter((name) => !names.includes(name));
+  return {
+    node: node.name,
+    cause: 'lost-majority',
+    message: `runs, but ${lostMajorityMessage(names, members)}`,
+    evidence: [
+      `Quorum queues and streams that need ${and(missing)} are unavailable.`,
+      ...(usesKhepri(node) ? ['Khepri accepts no changes, so nothing can be declared or deleted.'] : []),
+    ],
+    advice: [
+      'Bring the others back if you can, because that loses nothing:',
+      ...missing.map((name) => `  ${commandToType('start-node', [name])}`),
+      goneForGoodAdvice(names, members),
+    ].join('\n'),
+  };
+}
+
 export const applicationStopped = ({ name }: NodeFacts): Incident => ({
   ...{ node: name, cause: 'application-stopped' },
   message: 'is down: its Erlang runtime runs, but the RabbitMQ application is stopped',
@@ -240,11 +298,12 @@ export function stopped(
   { name }: NodeFacts,
   { data, directory, service }: MachineFacts,
   hasCluster: boolean,
+  minority?: Side,
 ): Incident {
   const incident = { node: name, cause: 'stopped', message: 'is stopped' } as const;
   const evidence = [`Its service is ${service}, and it has no process.`];
   const start = hasCluster
-    ? `Start it: ${commandToType('start-node', [name])}\nIf it never comes back: ${commandToType('remove-node', [name])}`
+    ? `Start it: ${commandToType('start-node', [name])}\n${ifGone(name, minority)}`
     : `Too few members run. Start the nodes in the right order: ${commandToType('start-cluster')}\nOr examine this one first: ${commandToType('doctor', [name])}`;
   if (data !== undefined)
     return { ...incident, evidence, advice: start, remedy: hasCluster ? 'start' : 'start-cluster' };
@@ -252,14 +311,19 @@ export function stopped(
   return { ...incident, evidence, advice };
 }
 
-const blindAdvice = (name: string): string =>
+const ifGone = (name: string, minority: Side | undefined): string =>
+  minority === undefined
+    ? `If it never comes back: ${commandToType('remove-node', [name])}`
+    : goneForGoodAdvice(minority.names, minority.members);
+
+const blindAdvice = (name: string, minority: Side | undefined): string =>
   [
     'Do not use start_app, force_boot or reset before you know.',
     `Start it, which checks its machine first: ${commandToType('start-node', [name])}`,
-    `If it never comes back: ${commandToType('remove-node', [name])}`,
+    ifGone(name, minority),
   ].join('\n');
 
-export function unseen({ name, refusesLogin, unseen: reason }: NodeFacts, peers: Names): Incident {
+export function unseen({ name, refusesLogin, unseen: reason }: NodeFacts, peers: Names, minority?: Side): Incident {
   const without = `Without its machine (${reason}), rabbitctl cannot tell`;
   if (refusesLogin && peers.length > 0) {
     return {
@@ -272,16 +336,16 @@ export function unseen({ name, refusesLogin, unseen: reason }: NodeFacts, peers:
   return {
     ...{ node: name, cause: 'unknown', message: 'is down' },
     evidence: [`${without} whether it is stopped, waits for other nodes, or has paused itself.`],
-    advice: blindAdvice(name),
+    advice: blindAdvice(name, minority),
   };
 }
 
-export const unexplained = ({ name, machine }: NodeFacts): Incident => ({
+export const unexplained = ({ name, machine }: NodeFacts, minority?: Side): Incident => ({
   ...{ node: name, cause: 'unknown', message: 'is down' },
   evidence: [
     machine?.hasProcess === false
       ? 'Its machine has no process or service of this node.'
       : 'Its process runs, but does not tell the node tool what it is doing.',
   ],
-  advice: `Examine it: ${commandToType('doctor', [name])}\n${blindAdvice(name)}`,
+  advice: `Examine it: ${commandToType('doctor', [name])}\n${blindAdvice(name, minority)}`,
 });

@@ -7,6 +7,9 @@ export type Cause =
   | 'forgotten'
   | 'empty'
   | 'renamed'
+  | 'damaged-data'
+  | 'dead-replicas'
+  | 'lost-majority'
   | 'unclear'
   | PlainCause;
 
@@ -16,9 +19,10 @@ type PlainCause = (typeof plainCauses)[number];
 
 /**
  * What `repair-node` does. `restart` ends a partition, `rejoin` sets the data aside and joins the node anew, and
- * `start-cluster` hands over to that operation.
+ * `start-cluster` hands over to that operation. `rebuild-all` replaces all quorum queue replicas of a node that cannot
+ * boot, and `rebuild-dead` the dead ones of a node that runs.
  */
-export type Remedy = 'start' | 'restart' | 'rejoin' | 'start-cluster';
+export type Remedy = 'start' | 'restart' | 'rejoin' | 'rebuild-all' | 'rebuild-dead' | 'start-cluster';
 
 /** Why a node is not a working member. */
 export interface Incident {

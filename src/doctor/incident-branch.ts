@@ -1,5 +1,8 @@
-import { type Branch, failure, type NodeDiagnosis } from '../checks/diagnosis.js';
+import { type Branch, failure, type NodeDiagnosis, skipped } from '../checks/diagnosis.js';
+import type { Node } from '../cluster/cluster.js';
+import { diagnoseReplicas } from '../diagnosis/diagnose-node.js';
 import { concernsCluster, explanation, type Incident } from '../diagnosis/incident.js';
+import { CliError, Interrupted } from '../errors.js';
 
 /** These checks see only symptoms of an incident. Their advice, such as to start the node, would contradict it. */
 const symptomChecks = ['service', 'epmd', 'log', 'port', 'HTTP', 'login'];
@@ -19,4 +22,16 @@ export function withIncident(examined: NodeDiagnosis, incident: Incident | undef
     ),
   }));
   return { node: examined.node, branches: [first, ...others] };
+}
+
+/** Adds a branch if a running node has dead replicas, or cannot say. */
+export async function withReplicas(examined: NodeDiagnosis, node: Node): Promise<NodeDiagnosis> {
+  const item = await diagnoseReplicas(node).then(
+    (incident) => incident && failure(incident.cause, incident.message, incident.advice),
+    (error: unknown) => {
+      if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+      return skipped('dead-replicas', `not checked: ${error.message}`);
+    },
+  );
+  return item ? { ...examined, branches: [...examined.branches, { title: 'its replicas', items: [item] }] } : examined;
 }

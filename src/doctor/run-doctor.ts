@@ -16,7 +16,7 @@ import type { Result } from '../format/result.js';
 import { visible, visibleJson } from '../format/visible.js';
 import { hideInReport } from '../hide-secrets.js';
 import { checkBroker } from './broker-branch.js';
-import { withIncident } from './incident-branch.js';
+import { withIncident, withReplicas } from './incident-branch.js';
 import { checkRefusedClients } from './refused-clients.js';
 
 /** The part of the command context that `doctor` uses. */
@@ -139,7 +139,8 @@ async function examineOne(
     broker,
     { title: 'its clients', items: [clients] },
   ];
-  return { node: node.name, branches };
+  const examined = { node: node.name, branches };
+  return target?.machine.probe?.service === 'active' && answersHttp ? withReplicas(examined, node) : examined;
 }
 
 /** Returns the nodes of the config file plus, if any node answers, the members. */

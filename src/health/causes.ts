@@ -1,8 +1,10 @@
+import { withDeadReplicas } from '../checks/dead-replicas.js';
 import { type CheckName, type HealthFinding, worstOf } from '../checks/finding.js';
 import { hangs } from '../checks/reach.js';
 import type { Snapshot } from '../checks/snapshot.js';
 import { collectFacts } from '../diagnosis/collect-facts.js';
 import { diagnose } from '../diagnosis/diagnose.js';
+import { type NodeFacts, usesKhepri } from '../diagnosis/facts.js';
 import { concernsCluster, explanation, type Incident } from '../diagnosis/incident.js';
 
 const symptomChecks: readonly CheckName[] = ['running', 'partitions', 'members', 'reach'];
@@ -18,11 +20,14 @@ export async function withCauses(
 ): Promise<readonly HealthFinding[]> {
   const symptoms = found.filter(({ check }) => symptomChecks.includes(check) && !skipped.includes(check));
   const suspects = [...new Set(symptoms.flatMap(subjectsOf))];
-  if (suspects.length === 0 || nodes.some(hangs)) return found;
+  if (nodes.some(hangs)) return found;
+  if (suspects.length === 0) return apiOnly ? found : withDeadReplicas(found, nodes);
   // Behind a load balancer, a view may come from any node.
   const answers = new Map(nodes.map((node) => [node.name, node.indirect === undefined ? node : {}]));
   const facts = await collectFacts(cluster, [...answers.keys()], { apiOnly, answers });
-  const incidents = suspects.flatMap((name) => diagnose(name, facts) ?? []);
+  const incidents = suspects
+    .flatMap((name) => diagnose(name, facts) ?? [])
+    .filter(({ cause }) => cause !== 'lost-majority');
   const explained = incidents.flatMap((incident) => {
     const own = symptoms.filter(({ node }) => node === incident.node);
     const named = symptoms.filter((finding) => subjectsOf(finding).includes(incident.node));
@@ -39,7 +44,16 @@ export async function withCauses(
     const advice = `The finding "${cause.check}" of ${cause.node} names the cause and the next step.`;
     return cause.check === finding.check ? [] : [{ ...finding, advice }];
   });
-  return [...explained, ...others];
+  return [...lostMajority(facts, skipped), ...explained, ...others];
+}
+
+/** One finding for all survivors, which have no symptoms of their own. */
+function lostMajority(facts: readonly NodeFacts[], skipped: readonly string[]): readonly HealthFinding[] {
+  const incident = facts.map(({ name }) => diagnose(name, facts)).find((one) => one?.cause === 'lost-majority');
+  const check = facts.some(usesKhepri) ? 'metadata-store' : 'quorum';
+  if (incident === undefined || skipped.includes(check)) return [];
+  const { node, cause, message } = incident;
+  return [{ check, level: 'critical', node, cause, message, advice: explanation(incident) }];
 }
 
 /** A finding of a partition concerns the node that reports it, and the node that it does not see. */

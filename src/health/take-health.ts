@@ -8,7 +8,7 @@ import { checkListeners } from '../checks/listeners.js';
 import { checkMembership } from '../checks/membership.js';
 import { eachNode } from '../checks/node-queries.js';
 import { checkNamedQueues, checkQueues, type NamedQueues } from '../checks/queues.js';
-import { checkMetadataStore, checkQuorum } from '../checks/quorum.js';
+import { checkMetadataStore, checkQuorumOfNodes } from '../checks/quorum.js';
 import { checkChurn, checkResources } from '../checks/resources.js';
 import {
   answering,
@@ -39,10 +39,7 @@ const groups: readonly (readonly [readonly CheckName[], (snapshot: Snapshot) => 
   [['listeners'], (snapshot) => checkListeners(askedDirectly(snapshot))],
   [['vhosts'], checkVhostsOfCluster],
   [['leaders', 'mirrors', 'queue-length', 'unacknowledged'], checkQueues],
-  [
-    ['quorum'],
-    (snapshot) => eachNode(askedDirectly(snapshot), 'quorum', (node) => checkQuorum(node, membersOf(snapshot.nodes))),
-  ],
+  [['quorum'], checkQuorumOfNodes],
   [['metadata-store'], (snapshot) => eachNode(askedDirectly(snapshot), 'metadata-store', checkMetadataStore)],
   [['connection-churn', 'channel-churn'], checkChurn],
   [['feature-flags'], checkFeatureFlags],

@@ -19,18 +19,25 @@ export function isTooManyTries(error: Error): boolean {
   return /too many auth/i.test(error.message);
 }
 
+/** Nothing answers at the address, not even with a refusal. */
+export class SilentMachine extends Unavailable {
+  override readonly name = 'Unavailable';
+}
+
 /** Turns a connection error of Node or ssh2 into a user-facing error. Only its message is shown. */
 export function explainConnectError(error: unknown, host: ResolvedHost): CliError {
   if (error instanceof CliError) return error; // already explained
   const { code, message, level } = error as { code?: unknown; message: string; level?: string };
   const address = `${host.hostname}:${host.port}`;
-  const fail = (text: string, hint: string) => new Unavailable(`${host.alias}: ${text}`, { hint, cause: error });
+  const fail = (text: string, hint: string, Kind = Unavailable) =>
+    new Kind(`${host.alias}: ${text}`, { hint, cause: error });
   switch (code) {
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
       return fail(
         `cannot resolve "${host.hostname}"`,
         'Check the name, or set the address with --ssh or HostName in ~/.ssh/config.',
+        SilentMachine,
       );
     case 'ECONNREFUSED':
       return fail(
@@ -42,6 +49,7 @@ export function explainConnectError(error: unknown, host: ResolvedHost): CliErro
       return fail(
         `no route to ${address}`,
         'Is the VPN up? Does it need a jump host (ssh.jump, or ProxyJump in ~/.ssh/config)?',
+        SilentMachine,
       );
     case 'ETIMEDOUT':
       return connectTimedOut(host);
@@ -69,8 +77,8 @@ export function explainConnectError(error: unknown, host: ResolvedHost): CliErro
 }
 
 /** Error for no response within the connect deadline. */
-export function connectTimedOut(host: ResolvedHost): CliError {
-  return new Unavailable(
+export function connectTimedOut(host: ResolvedHost, isConnected = false): CliError {
+  return new (isConnected ? Unavailable : SilentMachine)(
     `${host.alias}: ${host.hostname}:${host.port} did not answer within ${host.connectDeadline / 1000} seconds`,
     {
       hint: 'Check that the machine is up and no firewall blocks SSH. A jump host may be needed (ssh.jump, ProxyJump).',

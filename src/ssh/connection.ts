@@ -143,7 +143,7 @@ export async function logIn(
     if (route.socket.destroyed) throw closedEarly(host);
     // SSH has no half-open connections. ssh2 waits for 'close', but a ProxyCommand or tunnel only emits 'end'.
     route.socket.once('end', () => route.socket.destroy());
-    const deadline = new PausableDeadline(host.connectDeadline, () => connectTimedOut(host));
+    const deadline = new PausableDeadline(host.connectDeadline, () => connectTimedOut(host, true));
     const renew = (minimum: number) => {
       const time = Math.max(host.connectDeadline, minimum);
       deadline.renew(time, () => loginTimedOut(host, time));

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { damagedDataIn } from '../../src/diagnosis/damaged-data.js';
 import { diagnose } from '../../src/diagnosis/diagnose.js';
 import type { DataFacts, NodeFacts } from '../../src/diagnosis/facts.js';
 
@@ -187,3 +188,31 @@ it('stops every node of a smaller side before it starts one', () => {
     /stop-node .*mq4\n.*stop-node .*mq5\n.*start-node .*mq4\n.*start-node .*mq5$/,
   );
 });
+
+describe('damaged Raft data', () => {
+  const log = readFileSync(join(import.meta.dirname, '../fixtures/crashes/damaged-wal.txt'), 'utf8');
+
+  it.each([
+    ['quorum_queues', 'wal_checksum_validation_failure', 'quorum'],
+    ['coordination', 'wal_checksum_validation_failure', 'coordination'],
+    ['quorum_queues', '{unknown_wal_file_format,<<0,0,0,0>>,0}', 'quorum'],
+    ['quorum_queues', 'enospc', undefined],
+    ['quorum_queues', 'eacces', undefined],
+    ['another_system', 'wal_checksum_validation_failure', undefined],
+  ])('in %s with %s is %s', (system, reason, found) => {
+    expect(
+      damagedDataIn(log.replaceAll('quorum_queues', system).replaceAll('wal_checksum_validation_failure', reason)),
+    ).toBe(found);
+  });
+});
+
+it.each(['3.13.7-waiting', '4.2.5-waiting', '3.13.7-paused', '3.13.7-cut-off', '4.2.5-cut-off'])(
+  '%s: leads to a cluster of one only if the other machines are lost',
+  (name) => {
+    const wayOut = `repair-node --gone ${mq2},${mq3} ${mq1}`;
+    expect(diagnose(mq1, recorded(name))?.advice).not.toContain(wayOut);
+    const facts = recorded(name).map((node) => (node.name === mq1 ? node : { name: node.name, unseen: 'no route' }));
+    expect(diagnose(mq1, facts)?.advice).toContain(wayOut);
+    expect(diagnose(mq1, facts)?.remedy).toBeUndefined();
+  },
+);

@@ -1,8 +1,12 @@
+import { commandToType } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import { messagesText } from '../../cluster/message-counts.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
+import { asUnknown } from '../as-unknown.js';
+import { checkDeadReplicas, withDeadReplicas } from '../dead-replicas.js';
 import { type HealthFinding, joinNames, queueName, queueNames } from '../finding.js';
-import { checkMaintenance, compareViews, disagreementFinding } from '../membership.js';
+import { goneForGoodAdvice, hasLostMajority, lostMajorityMessage } from '../lost-majority.js';
+import { checkMaintenance, compareViews, type Disagreement, disagreementFinding } from '../membership.js';
 import { mirrorCritical, syncCommands, syncsAutomatically } from '../mirrors.js';
 import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../queues.js';
 import {
@@ -16,8 +20,9 @@ import {
 import { replicaAdvice } from '../replica-commands.js';
 import { alarmFinding, clusterAlarms } from '../resources.js';
 import { copiesIn, type MembershipChange, majorityOf, queuesWithoutSpare, queueTitle } from '../survey/queue-copies.js';
-import { knowsPartitions, type MemberSurvey, pendingMembers, type Survey } from '../survey/survey.js';
+import { knowsPartitions, type MemberSurvey, needsMajority, pendingMembers, type Survey } from '../survey/survey.js';
 import { checkVhosts } from '../vhosts.js';
+import { viewFrom } from '../views.js';
 import {
   answeringMembers,
   asBlocker,
@@ -33,10 +38,11 @@ import {
 } from './verdict.js';
 
 /** Checks that every node reports the same members, all running, none partitioned or drained. */
-export const membership: Check = async ({ members }) => {
+export const membership: Check = async (survey) => {
+  const { members } = survey;
   const names = members.map(({ name }) => name);
   const drained = await drainedOf(members);
-  const disagreements = compareViews(members, names).map((found) => asBlocker(disagreementFinding(found)));
+  const disagreements = await describeDisagreements(compareViews(members, names), survey);
   const found = [...disagreements, ...drained.found];
   const seenAll = drained.all && members.every(knowsPartitions);
   return toVerdicts(
@@ -46,6 +52,29 @@ export const membership: Check = async ({ members }) => {
     seenAll,
   );
 };
+
+/** Without a majority, no member can be removed, so the usual advice for a node that is down would go in a circle. */
+async function describeDisagreements(found: readonly Disagreement[], survey: Survey): Promise<readonly RunFinding[]> {
+  const usual = found.map((one) => asBlocker(disagreementFinding(one)));
+  const [via] = answeringMembers(survey.members);
+  if (via === undefined || found.length === 0 || found.some(({ kind }) => kind !== 'down')) return usual;
+  // The survey may omit a joining or leaving node.
+  const views = await viewFrom(via.member).catch(asUnknown);
+  if (views === undefined) return usual;
+  const members = views.map(({ name }) => name).toSorted();
+  const running = views.filter((view) => view.running).map(({ name }) => name);
+  if (!hasLostMajority(running, members, needsMajority(survey))) return usual;
+  return [
+    ...found.map(
+      ({ node }): RunFinding => ({
+        level: 'blocker',
+        node,
+        message: `is down\nStart it: ${commandToType('start-node', [node])}`,
+      }),
+    ),
+    { level: 'blocker', message: `${lostMajorityMessage(running, members)}\n${goneForGoodAdvice(running, members)}` },
+  ];
+}
 
 /** Asks only one node: all nodes share the maintenance status. */
 async function drainedOf(members: readonly MemberSurvey[]): Promise<MemberFindings> {
@@ -99,18 +128,14 @@ const lacksMajority = ({ type, state, members, online }: Queue): boolean =>
 export const initialSync: Check = async (survey) => {
   const members = membersSince('3.13.0', survey.members);
   if (members.length === 0) return [];
-  const { found, all } = await eachMember(members, async ({ member, name }) =>
-    (await initialSyncPending(member))
-      ? [
-          {
-            level: 'blocker',
-            node: name,
-            message: 'new replicas of quorum queues are still synchronising: wait until they finish',
-            lasting: 'transient',
-          },
-        ]
-      : [],
-  );
+  const { found, all } = await eachMember(members, async ({ member, name }) => {
+    if (!(await initialSyncPending(member))) return [];
+    // The node's check also fails for a dead replica, which no waiting brings back.
+    const dead = (await checkDeadReplicas(member).catch(asUnknown)) ?? [];
+    if (dead.length > 0) return dead.map(asBlocker);
+    const message = 'new replicas of quorum queues are still synchronising: wait until they finish';
+    return [{ level: 'blocker', node: name, message, lasting: 'transient' }];
+  });
   return toVerdicts('initial-sync', found, 'no replica is in its initial sync', all);
 };
 
@@ -153,14 +178,23 @@ const transientBlocker = (finding: HealthFinding): RunFinding => asBlocker({ ...
 /** Checks that no node's turn breaks a majority. Separates structural problems from those that waiting resolves. */
 export const quorum: Check = async (survey, options) => {
   const nodes = survey.members.map(({ name }) => name);
-  const { found, all } = await eachMember(pendingMembers(survey, options), async ({ member }) =>
-    (await checkQuorum(member, nodes, survey.queues)).map(
-      (finding): RunFinding => ({
-        ...asBlocker(finding),
-        ...(finding.lasting === 'structural' && { override: 'unavailable-queues' }),
-      }),
-    ),
+  const { queues } = survey;
+  const critical = new Map<string, readonly HealthFinding[]>();
+  const { found: unchecked, all } = await eachMember(pendingMembers(survey, options), async ({ member, name }) => {
+    critical.set(name, await checkQuorum(member, nodes, queues && (async () => queues)));
+    return [];
+  });
+  const located = await withDeadReplicas(
+    nodes.flatMap((name) => critical.get(name) ?? []),
+    answeringMembers(survey.members).map(({ member }) => member),
   );
+  const blockers = located.map(
+    (finding): RunFinding => ({
+      ...asBlocker(finding),
+      ...(finding.lasting === 'structural' && { override: 'unavailable-queues' }),
+    }),
+  );
+  const found = [...blockers, ...unchecked];
   return toVerdicts('quorum', found, 'no queue, stream or Raft component depends on a single node', all);
 };
 

@@ -30,7 +30,7 @@ export const rollingArguments = {
   run: optional(text('with history: a run id')),
 } as const;
 
-const nameListOption = (description: string): OptionFlag<readonly string[] | undefined> =>
+export const nameListOption = (description: string): OptionFlag<readonly string[] | undefined> =>
   parsedOption(description, (word): readonly string[] =>
     word
       .split(',')

@@ -22,6 +22,7 @@ export const overrides = {
   'ram-nodes': 'continue even if the cluster has RAM nodes',
   'data-loss': 'continue even if queues on the joining node will be lost',
   'lost-changes': 'continue even if the changes on one side of a partition will be lost',
+  'lost-majority': 'continue even if all that only the lost nodes had is given up for good',
   'queue-loss': 'continue even if queues that exist only on the leaving node will be lost',
   'message-loss': 'continue even if messages will be deleted',
   'unreached-node': 'continue even if the node is unreachable and may still be running',

@@ -38,6 +38,7 @@ export const membershipStates = [
   'leave',
   'forget',
   'set-aside',
+  'stand-alone',
 ] as const;
 
 /** The additional state of a node in a cold backup (docs/backup.md). */
@@ -142,6 +143,7 @@ export const defaultTimeouts: Readonly<Record<StateName, number>> = {
   leave: 600,
   forget: 300,
   'set-aside': 7200,
+  'stand-alone': 1800,
   import: 600,
   'put-files': 300,
   'put-data': 7200,

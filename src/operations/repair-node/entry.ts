@@ -1,28 +1,37 @@
 import { commandToType } from '../../advice.js';
 import { getGlobalParameter } from '../../api/parameters.js';
+import { asUnknown } from '../../checks/as-unknown.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { lockParameter } from '../../cluster/runs/lock-record.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isFullName } from '../../config/addresses.js';
 import { collectFacts } from '../../diagnosis/collect-facts.js';
 import { diagnose } from '../../diagnosis/diagnose.js';
+import { diagnoseReplicas } from '../../diagnosis/diagnose-node.js';
 import { type NodeFacts, runs } from '../../diagnosis/facts.js';
 import { explanation } from '../../diagnosis/incident.js';
 import { compareData, largestSide, sideOf } from '../../diagnosis/sides.js';
-import { CheckFailed, CliError, Interrupted } from '../../errors.js';
+import { CheckFailed, CliError, Interrupted, UsageError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
+import { readOutageLock } from '../../runs/lock/outage-lock.js';
+import { lockedBy } from '../../runs/lock/run-lock.js';
 import { clusterOfNode } from '../../runs/nodes/cluster-of-node.js';
 import { fullName } from '../../runs/nodes/open-run-nodes.js';
 import { parseNodeArguments } from '../../runs/options/node-arguments.js';
+import type { OperationFlags } from '../../runs/options/operation-flags.js';
+import { stateDirectory, unfinishedRun } from '../../runs/records/journal.js';
 import { type NodeOperationInput, type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
 import { startClusterSpec } from '../start-cluster/spec.js';
-import { repairNodeSpec } from './spec.js';
+import type { RepairPlan } from './options.js';
+import { repairNodeSpec, survivorSpec } from './spec.js';
+
+type RepairInput = NodeOperationInput<OperationFlags & { readonly gone?: readonly string[] | undefined }>;
 
 /**
  * Runs `repair-node` or one of its subcommands. The diagnosis comes first, because it decides which nodes speak for the
  * cluster. Its task throws CheckFailed if rabbitctl has no remedy.
  */
-export function repairOperation(context: NodeOperationInput): Result {
+export function repairOperation(context: RepairInput): Result {
   const { action, nodes, run } = parseNodeArguments(repairNodeSpec, context.args.node);
   const input = withArguments(context, { action, run });
   const options = () => repairNodeSpec.options(context.flags, nodes);
@@ -40,12 +49,35 @@ export function repairOperation(context: NodeOperationInput): Result {
 
 /** Goes through a node that has the lock. Of two nodes, the emptied one and its peer both list only themselves. */
 async function openRun(input: OperationInput, options: () => RunOptions): Promise<Result> {
+  const recorded = recordedSurvivor(input);
+  if (recorded !== undefined) return operation(survivorSpec, await through(input, { name: recorded }), options);
   const facts = await collectFacts(input.cluster, [], { apiOnly: true });
   const answering = facts.filter(({ view }) => view !== undefined);
   const locks = await Promise.all((await input.cluster.named(answering.map(({ name }) => name))).map(hasLock));
   const locked = answering.filter((_, index) => locks[index]);
+  const names = facts.map(({ name }) => name);
+  // The lock in the cluster may be that of a run which the loss of the majority has interrupted.
+  const held = locked.length === 0 || input.flags['take-over'] ? await lockOnMachines(input.cluster, names) : undefined;
+  const [survivor] = held?.members ?? [];
+  if (survivor !== undefined) return operation(survivorSpec, await through(input, { name: survivor }), options);
   const side = largestSide(locked.length > 0 ? locked : facts, facts);
   return operation(repairNodeSpec, await through(input, side?.nodes[0]), options);
+}
+
+/** The node of an unfinished run with --gone in this machine's journal. */
+function recordedSurvivor({ cluster, env }: OperationInput): string | undefined {
+  const members = configuredNames(cluster);
+  const plan: RepairPlan | undefined = unfinishedRun(stateDirectory(env), repairNodeSpec, {
+    cluster: cluster.name,
+    members,
+  })?.plan;
+  return plan?.options.gone && plan.members[0];
+}
+
+/** Finds the lock of a run with --gone. A lost machine may refuse the login. */
+async function lockOnMachines(cluster: Cluster, names: readonly string[]) {
+  const read = (node: Node) => readOutageLock([{ name: node.name, node }]).catch(asUnknown);
+  return (await Promise.all((await cluster.named(names)).map(read))).find((held) => held?.kind === 'repair-node');
 }
 
 async function hasLock({ api }: Node): Promise<boolean> {
@@ -58,18 +90,24 @@ async function hasLock({ api }: Node): Promise<boolean> {
   }
 }
 
-async function newRun({ flags }: NodeOperationInput, input: OperationInput, word: string): Promise<Result> {
+async function newRun({ flags }: RepairInput, input: OperationInput, word: string): Promise<Result> {
   const name = await resolveName(input.cluster, word);
-  const facts = await collectFacts(input.cluster, [name]);
-  const incident = diagnose(name, facts);
   const options = repairNodeSpec.options(flags, [name]);
-  if (incident === undefined)
-    return operation(repairNodeSpec, await through(input, soundMember(name, facts)), () => options);
+  if (flags.gone !== undefined) {
+    const gone = [...new Set(await Promise.all(flags.gone.map((one) => resolveName(input.cluster, one))))];
+    if (gone.length === 0 || gone.includes(name))
+      throw new UsageError(`--gone must name the other members, and not ${name}, which stays`);
+    return operation(survivorSpec, await through(input, { name }), () => ({ ...options, gone }));
+  }
+  const [facts, held] = await Promise.all([collectFacts(input.cluster, [name]), lockOnMachines(input.cluster, [name])]);
+  if (held !== undefined) throw lockedBy(held);
+  const incident = diagnose(name, facts) ?? (await diagnoseSound(input.cluster, soundMember(name, facts)));
+  if (incident === undefined) return operation(repairNodeSpec, await through(input, { name }), () => options);
   const { cause, message, evidence, remedy } = incident;
   if (remedy === undefined) {
     throw new CheckFailed(`${name} ${message}`, {
       node: name,
-      hint: `${explanation(incident)}\nrepair-node cannot do this for you, and has changed nothing.`,
+      hint: `${explanation(incident)}\n${cause === 'lost-majority' ? 'Nothing was changed.' : 'repair-node cannot do this for you, and has changed nothing.'}`,
     });
   }
   if (remedy === 'start-cluster') {
@@ -85,10 +123,18 @@ async function newRun({ flags }: NodeOperationInput, input: OperationInput, word
   return operation(repairNodeSpec, await through(input, peer), () => ({ ...options, repair }));
 }
 
+async function diagnoseSound(cluster: Cluster, { name }: NodeFacts) {
+  const [node] = await cluster.named([name]);
+  return node && diagnoseReplicas(node);
+}
+
+const configuredNames = ({ nodes, listedNames = [] }: Cluster): readonly string[] =>
+  [...nodes.map(({ name }) => name), ...listedNames].filter(isFullName);
+
 const listsNode = ({ view }: NodeFacts, name: string): boolean => view?.members.includes(name) === true;
 
 async function resolveName(cluster: Cluster, word: string): Promise<string> {
-  const configured = [...cluster.nodes.map(({ name }) => name), ...(cluster.listedNames ?? [])].filter(isFullName);
+  const configured = configuredNames(cluster);
   if (isFullName(word) || configured.length > 0) return fullName(word, [...new Set(configured)]);
   return fullName(
     word,

@@ -27,6 +27,7 @@ export interface StoredQueue {
 
 const contentsScript = script('operations/repair-node/scripts/data-contents.sh');
 const findScript = script('operations/repair-node/scripts/find-kept-data.sh');
+const keepReplicasScript = script('operations/repair-node/scripts/keep-replicas.sh');
 const setAsideScript = script('operations/repair-node/scripts/set-aside.sh');
 
 /** Throws CheckFailed if the directory cannot be read, and the errors of `runAsRoot`. */
@@ -99,15 +100,42 @@ export async function findData({ name, node }: QueryableMember, run: string) {
   return { directory, aside: asideFolder(directory, run), isSetAside: kept === 'kept' };
 }
 
-/** Moves or copies the data of a stopped node into the run's folder. Throws CheckFailed. */
-export async function setDataAside(context: NodeContext, how: 'move' | 'copy'): Promise<void> {
+/** Moves or copies the data of a stopped node, or one `part` of it, into the run's folder. Throws CheckFailed. */
+export async function setDataAside(context: NodeContext, how: 'move' | 'copy', part = ''): Promise<void> {
   const { member, engine, timeout } = context;
   const { directory, aside } = await findData(member, engine.run);
-  const argv = ['sh', '-c', setAsideScript, 'rabbitctl', how, directory, aside];
+  const argv = ['sh', '-c', setAsideScript, 'rabbitctl', how, posix.join(directory, part), aside];
   const { code, stderr } = await engine.stopwatch.waiting(() =>
     runAsRabbitmq(member.node.host, argv, { deadline: timeout * 1000 }),
   );
   if (code !== 0)
     throw new CheckFailed(`the data of ${member.name} cannot be set aside`, { node: member.name, hint: stderr.trim() });
   context.note(`its data is kept in ${aside}: remove that folder once you no longer need it`);
+}
+
+/** Keeps the files of these replicas of a running node in the run's folder. Throws CheckFailed. */
+export async function keepReplicaFiles(
+  { member, engine, timeout, note }: NodeContext,
+  folders: readonly string[],
+): Promise<void> {
+  const { name, node } = member;
+  const { directory, aside } = await findData(member, engine.run);
+  const argv = ['sh', '-c', keepReplicasScript, 'rabbitctl', posix.join(directory, 'quorum', name), aside];
+  const { code, stderr } = await runAsRabbitmq(node.host, argv, {
+    deadline: timeout * 1000,
+    input: `${folders.join('\n')}\n`,
+  });
+  if (code !== 0)
+    throw new CheckFailed(`the files of the replicas on ${name} cannot be kept`, { node: name, hint: stderr.trim() });
+  note(`the files of its dead replicas are kept in ${aside}: remove that folder once you no longer need it`);
+}
+
+/** Creates or removes the file with which Mnesia boots without its peers. Throws CheckFailed. */
+export async function setForcedBoot(member: QueryableMember, run: string, isForced: boolean): Promise<void> {
+  const { name, node } = member;
+  const { directory } = await findData(member, run);
+  const argv = ['sh', '-c', isForced ? 'touch -- "$1/force_load"' : 'rm -f -- "$1/force_load"', 'rabbitctl', directory];
+  const { code, stderr } = await runAsRabbitmq(node.host, argv, { deadline: 60_000 });
+  if (code !== 0)
+    throw new CheckFailed(`${directory}/force_load cannot be changed on ${name}`, { node: name, hint: stderr.trim() });
 }

@@ -1,9 +1,12 @@
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { Remedy } from '../../diagnosis/incident.js';
 import type { Plan } from '../../runs/records/plan.js';
 
 export interface RepairRunOptions extends RunOptions {
   /** Absent if the node needs no repair. */
   readonly repair?: RepairOptions;
+  /** The members that are gone for good. The node then becomes a cluster of one, and `repair` is absent. */
+  readonly gone?: readonly string[];
 }
 
 export interface RepairPlan extends Plan {
@@ -15,7 +18,7 @@ export interface RepairPlan extends Plan {
 /** The diagnosis that a repair was planned for (`Incident`). */
 export interface RepairOptions {
   readonly cause: string;
-  readonly remedy: 'start' | 'restart' | 'rejoin';
+  readonly remedy: Exclude<Remedy, 'start-cluster'>;
   readonly message: string;
   readonly evidence: readonly string[];
 }

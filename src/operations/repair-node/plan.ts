@@ -1,3 +1,6 @@
+import { listNodes } from '../../api/nodes.js';
+import { asUnknown } from '../../checks/as-unknown.js';
+import { listDeadReplicas } from '../../checks/dead-replicas.js';
 import { joinNames } from '../../checks/finding.js';
 import { membership } from '../../checks/preflight/cluster-health.js';
 import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
@@ -10,6 +13,7 @@ import {
   copiesIn,
   isOnlyOn,
   isReplicated,
+  listLiveCopiesOn,
   type QueueCopies,
   queueKey,
   queueTitle,
@@ -30,6 +34,7 @@ import { isDown } from '../../ssh/broker-service.js';
 import { withoutLostQueues } from '../remove-node/procedure.js';
 import { asideFolder, type DataContents, queuesNotAmong, queuesOnlyInData, readDataContents } from './node-data.js';
 import type { RepairOptions, RepairPlan, RepairRunOptions } from './options.js';
+import { rebuildBlockers } from './rebuild-replicas.js';
 
 type Checks = Readonly<Record<string, Check>>;
 
@@ -43,24 +48,23 @@ export async function planRepair(
   const [member] = outsiders;
   if (member === undefined) throw new Defect('repair-node has no node');
   const { repair } = options;
-  const node: NodePlan = {
-    ...{ name: member.name, standing: repair === undefined ? 'done' : 'to-do', from: '', installed: '' },
-    ...{ changes: [], leaders: null, packages: [], held: false },
-  };
+  const node = nodePlan(member.name, repair === undefined);
   const plan: Plan = { cluster: cluster.name, options, nodes: [node], members: members.map(({ name }) => name) };
   if (repair === undefined) return { plan, verdicts: [] };
   const evidence = [`${member.name} ${repair.message}.`, ...repair.evidence.map((line) => `  ${line}`)];
   if (repair.remedy === 'start') {
-    const survey = { members: [], flags: undefined, queues: undefined, user: undefined, problems: [] };
-    const verdicts = await preflight(survey, options, { broker: canBeManaged(member) });
+    const verdicts = await preflight(noSurvey, options, { broker: canBeManaged(member) });
     return { plan: { ...plan, details: evidence }, verdicts };
   }
+  if (repair.remedy === 'rebuild-all' || repair.remedy === 'rebuild-dead')
+    return planRebuild(cluster, member, members, { ...plan, details: evidence });
   const [survey, data, baseline] = await Promise.all([
     takeSurvey(cluster, members, options),
     readDataContents(member),
     // If the baseline is unavailable, the checks report the cause.
     takeBaseline(cluster, members).catch(() => undefined),
   ]);
+  const freeLimit = Math.max(0, ...survey.members.map(({ disk }) => disk?.freeLimit ?? 0));
   const leaving = repair.remedy === 'rejoin' ? await surveyLeavingNode(member, survey.members) : undefined;
   const verdicts = await preflight(survey, options, {
     reach,
@@ -68,7 +72,8 @@ export async function planRepair(
     membership: async () =>
       (await membership(withoutNodes(survey, [member.name]), options)).filter(({ node }) => node !== member.name),
     broker: canBeManaged(member),
-    'data-directory': () => toVerdicts('data-directory', obstacles(data, repair, survey), 'the data can be set aside'),
+    'data-directory': () =>
+      toVerdicts('data-directory', obstacles(data, leaving ? undefined : freeLimit), 'the data can be set aside'),
     ...(leaving === undefined
       ? { changes: changesOf(member, cluster, data) }
       : await rejoinChecks(leaving, members, data, repair)),
@@ -87,6 +92,64 @@ export async function planRepair(
       ...(baseline !== undefined && { baseline: withoutLostQueues(baseline, leaving ? [leaving] : []) }),
     },
   };
+}
+
+export const noSurvey: Survey = { members: [], flags: undefined, queues: undefined, user: undefined, problems: [] };
+
+export const nodePlan = (name: string, isDone: boolean): NodePlan => ({
+  name,
+  standing: isDone ? 'done' : 'to-do',
+  from: '',
+  installed: '',
+  changes: [],
+  leaders: null,
+  packages: [],
+  held: false,
+});
+
+/** Other members may be down, as with two damaged nodes of five: only the majority of each queue counts. */
+async function planRebuild(
+  cluster: Cluster,
+  member: Member,
+  members: readonly Member[],
+  plan: RepairPlan,
+): Promise<PlanResult<RepairPlan>> {
+  const { options } = plan;
+  const isAll = options.repair?.remedy === 'rebuild-all';
+  const down = (await listNodes(cluster.api, ['name', 'running'])).flatMap(({ name = '', running }) =>
+    running ? [] : name,
+  );
+  const peers = members.filter(({ name }) => !down.includes(name));
+  const [survey, data, baseline, copies, dead] = await Promise.all([
+    takeSurvey(cluster, peers, options),
+    readDataContents(member),
+    peers.length === members.length ? takeBaseline(cluster, members).catch(asUnknown) : undefined,
+    listLiveCopiesOn(member.name, peers[0] ?? member),
+    isAll ? [] : listDeadReplicas(member.node),
+  ]);
+  const deadKeys = new Set(dead.map(queueKey));
+  const queues = copies.filter((queue) => queue.type === 'quorum' && (isAll || deadKeys.has(queueKey(queue))));
+  const verdicts = await preflight(survey, options, {
+    reach,
+    membership: async () =>
+      (await membership(withoutNodes(survey, [member.name, ...down]), options)).filter(
+        ({ node }) => node !== member.name,
+      ),
+    ...(isAll && { broker: canBeManaged(member) }),
+    'data-directory': () => toVerdicts('data-directory', obstacles(data), 'the data can be set aside'),
+    majority: () =>
+      toVerdicts(
+        'majority',
+        rebuildBlockers(queues, member.name, isAll),
+        'every queue has a majority without this node',
+      ),
+  });
+  const details = [
+    ...(plan.details ?? []),
+    `Quorum queues that get a new replica on it: ${queues.length}.`,
+    `The old files go to ${asideFolder(data.directory, 'RUN')}.`,
+  ];
+  return { verdicts, plan: { ...plan, details, replicas: queues.map(queueKey), ...(baseline && { baseline }) } };
 }
 
 /**
@@ -108,7 +171,7 @@ export function replicasToRestore(
   );
 }
 
-const canBeManaged =
+export const canBeManaged =
   ({ name, node, service }: Member): Check =>
   async (_, options) => {
     const broker = { name, machine: node.host.name, probe: await service.probe() };
@@ -116,11 +179,11 @@ const canBeManaged =
     return toVerdicts('broker', brokerFindings(broker, options, advice), 'its broker can be stopped and started');
   };
 
-function obstacles(data: DataContents, { remedy }: RepairOptions, { members }: Survey): readonly RunFinding[] {
-  const limit = Math.max(0, ...members.map(({ disk }) => disk?.freeLimit ?? 0));
+/** For a copy, `limit` bytes must stay free. A move needs no space. */
+export function obstacles(data: DataContents, limit?: number): readonly RunFinding[] {
   const megabytes = (bytes: number) => `${Math.ceil(bytes / 1e6)} MB`;
-  const hasSpace = remedy !== 'restart' || data.size + limit < data.free;
-  const space = `a copy needs ${megabytes(data.size)}, ${megabytes(data.free)} are free, and ${megabytes(limit)} must stay free`;
+  const hasSpace = limit === undefined || data.size + limit < data.free;
+  const space = `a copy needs ${megabytes(data.size)}, ${megabytes(data.free)} are free, and ${megabytes(limit ?? 0)} must stay free`;
   return [...data.obstacles, ...(hasSpace ? [] : [space])].map((reason) => ({
     level: 'blocker',
     message: `${data.directory} cannot be set aside: ${reason}`,
@@ -183,7 +246,7 @@ async function rejoinChecks(
     'only-copy': () => toVerdicts('only-copy', soleCopies(leaving), 'the cluster has no queue only on this node'),
     'own-queues': ({ queues = [] }) => {
       // The queues of a node with another cluster's data only share their names with this cluster's.
-      const names = queuesOnlyInData(data.queues, cause === 'forgotten' ? copiesIn(queues) : [], member.name);
+      const names = queuesOnlyInData(data.queues, cause !== 'empty' ? copiesIn(queues) : [], member.name);
       const message = `its data has queues that the cluster will not get, with any messages in them: ${names.join(', ')}`;
       const found: RunFinding = { level: 'blocker', node: member.name, message, override: 'data-loss' };
       return toVerdicts(

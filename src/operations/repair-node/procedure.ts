@@ -21,8 +21,9 @@ export const repairNode: Procedure = {
   },
   takeTurn: (engine, member, node, mark) => turnRunner(repairTurn(engine))(engine, member, node, mark),
   after: async (engine) => {
-    // Other members may still be down after a start.
-    if (!onlyStarts(engine)) await runClusterState(engine, 'verify', (timeout) => verify(engine, timeout));
+    // Other members may be down during a start or a rebuild. The plan then has no baseline.
+    const compares = rebuilds(engine) ? engine.plan.baseline !== undefined : !onlyStarts(engine);
+    if (compares) await runClusterState(engine, 'verify', (timeout) => verify(engine, timeout));
     await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
   },
   nodeStatus: async ({ node: { name }, done, current, seenBy }) => {
@@ -33,10 +34,13 @@ export const repairNode: Procedure = {
   },
   // The state before the run was the incident. A start would lose what the operator may now want to keep.
   planRollback: async (engine, { name }) => {
+    if (remedyOf(engine) === 'rebuild-dead')
+      return { words: `${name} stays in service\n${rebuildWarning}`, go: async () => {} };
     const member = memberNamed(engine, name);
     const found = member && (await findData(member, engine.run));
     const data = found?.isSetAside ? `its old data stays in ${found.aside}` : 'its data has not been set aside';
-    const warning = remedyOf(engine) === 'rejoin' ? `\n${rejoinWarning}` : '';
+    const warning =
+      remedyOf(engine) === 'rejoin' ? `\n${rejoinWarning}` : rebuilds(engine) ? `\n${rebuildWarning}` : '';
     return { words: `${name} is neither started nor stopped; ${data}${warning}`, go: async () => {} };
   },
   stateAfterAbort: async (engine, node) => {
@@ -48,22 +52,30 @@ export const repairNode: Procedure = {
 const rejoinWarning =
   'If this run has removed the node or moved its data, resume it instead: a new repair would not add the node and its replicas again.';
 
+const rebuildWarning = 'If this run has removed replicas, resume it instead: a new repair would not add them again.';
+
 const remedyOf = ({ plan }: Engine<RepairPlan>) => plan.options.repair?.remedy ?? 'start';
 const onlyStarts = (engine: Engine): boolean => remedyOf(engine) === 'start';
+
+const rebuilds = (engine: Engine): boolean => remedyOf(engine).startsWith('rebuild');
 
 const conditions = {
   ...nodeConditions,
   // A resumed run passes the gate again, also after it has stopped the node.
   gate: 'this attempt has not changed the node',
   shrink: 'the node is stopped; some replicas may have been removed from it',
+  grow: 'the node runs, and has some of its replicas',
+  'await-sync': 'the node runs, and its replicas are synchronising in the background',
 };
 
 function repairTurn(engine: Engine): Turn<RepairFacts> {
+  const keepsRunning = remedyOf(engine) === 'rebuild-dead';
   return {
     steps: repairSteps[remedyOf(engine)],
     look: ({ member }) => findData(member, engine.run),
     isBegun: ({ isSetAside }) => isSetAside,
-    touchesIn: onlyStarts(engine) ? 'start' : 'stop',
-    stopped: async ({ context: { state } }) => conditions[state],
+    touchesIn: onlyStarts(engine) ? 'start' : keepsRunning ? 'shrink' : 'stop',
+    stopped: async ({ context: { state } }) =>
+      (keepsRunning && state === 'shrink' ? nodeConditions : conditions)[state],
   };
 }

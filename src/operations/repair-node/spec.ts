@@ -1,14 +1,16 @@
-import { allowing } from '../../cluster/runs/run-options.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { joinOverrides } from '../../runs/membership/join-steps.js';
+import { openOutsiders } from '../../runs/nodes/open-members.js';
 import { openNamedApart } from '../../runs/nodes/open-run-nodes.js';
 import { oneNode } from '../../runs/options/node-arguments.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
 import type { RepairPlan } from './options.js';
 import { repairNode } from './procedure.js';
 import { repairSteps } from './steps.js';
-import { repairTexts } from './texts.js';
+import { survivorLock } from './survivor-lock.js';
+import { recoverSurvivor } from './survivor-procedure.js';
+import { repairTexts, survivorTexts } from './texts.js';
 
 export const repairNodeSpec: NodeOperationSpec<RepairPlan> = {
   kind: 'repair-node',
@@ -16,13 +18,17 @@ export const repairNodeSpec: NodeOperationSpec<RepairPlan> = {
   states: [
     'export',
     ...Object.values(repairSteps).flatMap((steps) => steps.map(({ state }) => state)),
+    'stand-alone',
     'verify',
     'release',
   ],
   overrides: {
     'lost-changes': "continue even if the changes on the node's side of a partition will be lost",
-    ...allowing('queue-loss'),
+    'lost-majority': 'with --gone: give up all that only those nodes had',
+    'queue-loss': 'continue even if queues that have no other copy will be lost',
+    'unavailable-queues': 'with --gone: finish even if RabbitMQ cannot recover some queues or streams',
     ...joinOverrides,
+    'unreached-node': 'with abort or --gone: skip a machine that cannot be checked',
     'data-loss': 'continue even if the data that is moved aside has queues of its own',
   },
   lock: clusterLock,
@@ -30,4 +36,16 @@ export const repairNodeSpec: NodeOperationSpec<RepairPlan> = {
   texts: repairTexts,
   procedure: repairNode,
   nodeArguments: oneNode,
+};
+
+/** `repair-node --gone`. Its cluster is that of `clusterOfNode`: the survivor, which may be down. */
+export const survivorSpec: NodeOperationSpec<RepairPlan> = {
+  ...repairNodeSpec,
+  lock: survivorLock,
+  nodes: async (cluster, options) => ({
+    members: await openOutsiders(cluster, options.nodes ?? [], options),
+    outsiders: [],
+  }),
+  texts: survivorTexts,
+  procedure: recoverSurvivor,
 };

@@ -18,6 +18,7 @@ import { writeDefinitions } from '../../runs/steps/before-nodes.js';
 import { checkBrokerDown, isDown } from '../../ssh/broker-service.js';
 import { queuesOnlyInData, readDataContents, setDataAside } from './node-data.js';
 import type { RepairOptions, RepairPlan } from './options.js';
+import { electEmptiedQueues, removeDeadReplicas, removeReplicas } from './rebuild-replicas.js';
 
 /**
  * Setting the data aside is the last step on the broken node, and the machine shows whether it has happened. Before it,
@@ -34,7 +35,7 @@ const beforeAside = (state: NodeState, perform: RepairStep['perform']): RepairSt
   isDone: ({ isSetAside }) => isSetAside,
 });
 
-const always = (state: NodeState, perform: RepairStep['perform']): RepairStep => ({
+export const always = (state: NodeState, perform: RepairStep['perform']): RepairStep => ({
   state,
   perform,
   isDone: () => false,
@@ -54,10 +55,15 @@ const gate = beforeAside('gate', async (context: NodeContext<RepairPlan>) => {
   const { cause, remedy } = engine.plan.options.repair ?? {};
   await engine.lock.check();
   // An earlier attempt has made the peers forget it, or has stopped it.
-  if (cause === 'empty' && !(await readJoinFacts(context)).isMember) return;
+  if (remedy === 'rejoin' && cause !== 'forgotten' && !(await readJoinFacts(context)).isMember) return;
   await awaitEarlierStop(context);
   const now = await diagnoseNode(engine.cluster, member.name);
   if (remedy === 'restart' && now?.cause === 'stopped') return;
+  // A stop in the middle of a boot can push the damage out of the end of the log.
+  if (cause === 'damaged-data' && now?.cause === 'stopped') return;
+  // An abort would forget the replicas that an earlier attempt has removed.
+  if (cause === 'damaged-data' && now?.cause === cause && now.remedy === undefined)
+    throw new Paused('gate', 'the other members have no majority', { hint: 'Start them, then resume.' });
   if (now === undefined || now.cause !== cause || now.remedy !== remedy) {
     throw new Paused('gate', `the diagnosis has changed: ${member.name} ${now?.message ?? 'shows no incident'}`, {
       node: member.name,
@@ -68,7 +74,7 @@ const gate = beforeAside('gate', async (context: NodeContext<RepairPlan>) => {
 });
 
 /** The stop job outlives an interrupted run, and a broker that is stopping has no diagnosis. */
-function awaitEarlierStop({ engine, member, plan, wait }: NodeContext): Promise<void> {
+export function awaitEarlierStop({ engine, member, plan, wait }: NodeContext): Promise<void> {
   const job = jobName(engine, 'stop', member.name);
   const { timeout } = nodeContext(engine, member, plan, 'stop');
   const poll = async () => (await member.launcher.state(job)).state !== 'running' || 'stop is in progress';
@@ -82,7 +88,7 @@ async function saveOwnDefinitions({ engine, member, timeout, note }: NodeContext
   note(`the definitions of its side are saved in ${file}`);
 }
 
-const stop = beforeAside('stop', async (context) => {
+export const stop = beforeAside('stop', async (context) => {
   await context.engine.lock.check();
   await runJob(context, 'stop', context.member.service.stopArgv);
 });
@@ -90,13 +96,13 @@ const stop = beforeAside('stop', async (context) => {
 const awaitDown = (context: NodeContext) =>
   context.wait(async () => checkBrokerDown(await context.member.service.probe()), { every: 1000 });
 
-const proveDown = beforeAside('prove-down', awaitDown);
+export const proveDown = beforeAside('prove-down', awaitDown);
 
 /** Throws Paused if clients have declared a queue on the node since planning. */
 async function assertNoOwnQueues({ engine, member }: NodeContext<RepairPlan>): Promise<void> {
   const { overrides, repair } = engine.plan.options;
   if (overrides.includes('data-loss')) return;
-  const cluster = repair?.cause === 'forgotten' ? await engine.fromPeers(member, listAllCopies) : [];
+  const cluster = repair?.cause !== 'empty' ? await engine.fromPeers(member, listAllCopies) : [];
   const names = queuesOnlyInData((await readDataContents(member)).queues, cluster, member.name);
   if (names.length === 0) return;
   throw new Paused('set-aside', `the data of ${member.name} has queues of its own: ${names.join(', ')}`, {
@@ -105,7 +111,7 @@ async function assertNoOwnQueues({ engine, member }: NodeContext<RepairPlan>): P
   });
 }
 
-const setAside = (how: 'move' | 'copy') =>
+export const setAside = (how: 'move' | 'copy') =>
   beforeAside('set-aside', async (context) => {
     if (how === 'move') {
       // A new node of this name must not be taken for the old one.
@@ -117,7 +123,7 @@ const setAside = (how: 'move' | 'copy') =>
     await setDataAside(context, how);
   });
 
-const start = always('start', async (context) => {
+export const start = always('start', async (context) => {
   const { engine, member } = context;
   if ((await member.service.probe()).service === 'active') return;
   await engine.lock.check();
@@ -148,13 +154,18 @@ const forgetSteps = (['shrink', 'forget'] as const)
   .flatMap((state) => leaveSteps.findLast((step) => step.state === state) ?? [])
   .map((step): RepairStep => ({ ...borrowed(step, readLeaveFacts), isDone: ({ isSetAside }) => isSetAside }));
 
-const joinAndGrowSteps = [
-  ...joinSteps.filter(({ state }) => state !== 'gate'),
-  ...growSteps(({ plan }: Engine<RepairPlan>) => {
-    const wanted = new Set(plan.replicas);
-    return (queue) => wanted.has(queueKey(queue));
-  }),
-].map((step) => borrowed(step, readJoinFacts));
+const joinAgainSteps = joinSteps.filter(({ state }) => state !== 'gate').map((step) => borrowed(step, readJoinFacts));
+
+const growAgainSteps = growSteps(({ plan }: Engine<RepairPlan>) => {
+  const wanted = new Set(plan.replicas);
+  return (queue) => wanted.has(queueKey(queue));
+}).map((step) => borrowed(step, readJoinFacts));
+
+const setQuorumDataAside = beforeAside('set-aside', async (context) => {
+  await context.engine.lock.check();
+  await awaitDown(context);
+  await setDataAside(context, 'move', 'quorum');
+});
 
 /** The steps of each remedy. */
 export const repairSteps: Readonly<Record<RepairOptions['remedy'], readonly RepairStep[]>> = {
@@ -169,5 +180,19 @@ export const repairSteps: Readonly<Record<RepairOptions['remedy'], readonly Repa
     always('await-rejoin', awaitSeenByAll),
     always('await-sync', awaitSync),
   ],
-  rejoin: [gate, stop, proveDown, ...forgetSteps, setAside('move'), start, ...joinAndGrowSteps],
+  rejoin: [gate, stop, proveDown, ...forgetSteps, setAside('move'), start, ...joinAgainSteps, ...growAgainSteps],
+  'rebuild-all': [
+    gate,
+    stop,
+    proveDown,
+    beforeAside('shrink', removeReplicas),
+    setQuorumDataAside,
+    start,
+    always('await-rejoin', async (context) => {
+      await awaitRunning.perform(context);
+      await electEmptiedQueues(context);
+    }),
+    ...growAgainSteps,
+  ],
+  'rebuild-dead': [always('shrink', removeDeadReplicas), ...growAgainSteps],
 };

@@ -1,3 +1,4 @@
+import { commandToType } from '../../advice.js';
 import { nodeNames, type RunTexts } from '../../runs/progress/run-texts.js';
 import type { RepairPlan } from './options.js';
 
@@ -6,7 +7,9 @@ export const repairTexts: RunTexts<RepairPlan> = {
   course: ({ repair }) => repairCourses[repair?.remedy ?? 'start'],
   question: (plan) => `Repair ${nodeNames(plan)} of ${plan.cluster}?`,
   nothing: (plan) => `${nodeNames(plan)} is a running member, and shows no incident`,
-  done: (plan) => ({ message: `${nodeNames(plan)} is a running member again` }),
+  done: (plan) => ({
+    message: `${nodeNames(plan)} ${plan.options.repair?.remedy === 'rebuild-dead' ? 'has its replicas' : 'is a running member'} again`,
+  }),
 };
 
 const repairCourses = {
@@ -15,4 +18,31 @@ const repairCourses = {
     'The definitions of each side that runs are saved. The node is stopped, and its data is copied. Its clients are disconnected, and queues that need it are unavailable meanwhile. It then starts with the database of the other side.',
   rejoin:
     'The node is stopped, and the others forget it if they still list it. Its data is moved aside. It then starts empty, joins the cluster and gets its replicas.',
+  'rebuild-all':
+    'The node is stopped, and its quorum queues remove their replicas on it. Only the data of these queues is moved aside: its classic queues and streams stay. It then starts, and gets new replicas from the others.',
+  'rebuild-dead':
+    'The node stays in service. The files of its dead replicas are kept aside. Each of these queues then removes its replica on the node, and gets a new one from the others.',
 } as const;
+
+const goneNames = ({ options }: RepairPlan): string => options.gone?.join(' and ') ?? '';
+
+export const neverReturn = (gone: readonly string[]): string =>
+  `${gone.join(' and ')} must never return with the old data: that would start a second cluster with the same queues.`;
+
+export const survivorTexts: RunTexts<RepairPlan> = {
+  subject: nodeNames,
+  course: () =>
+    'The node is stopped, and its data is copied. Its clients are disconnected, and its transient queues and messages are lost. It then starts alone, forgets the other members, and becomes the only replica of its quorum queues and streams. The run names those that RabbitMQ cannot recover.',
+  question: (plan) => `Give up ${goneNames(plan)} for good, and make ${nodeNames(plan)} a cluster of one?`,
+  nothing: (plan) => `${nodeNames(plan)} is a cluster of one, and no queue waits for ${goneNames(plan)}`,
+  done: (plan) => ({
+    message: `${nodeNames(plan)} is a cluster of one`,
+    hint: [
+      neverReturn(plan.options.gone ?? []),
+      'Each queue now has one replica. Add machines that have no data, or remove these nodes from the config file:',
+      ...(plan.options.gone ?? []).map(
+        (name) => `  ${commandToType('add-node', [name], { node: nodeNames(plan), 'with-replicas': true })}`,
+      ),
+    ].join('\n'),
+  }),
+};

@@ -164,6 +164,7 @@ export const nodeConditions: Readonly<Record<NodeState, string>> = {
   'put-data': 'the node is stopped; its data is either unchanged or restored from the backup',
   forget: 'the node is stopped; the other nodes may still list it as a member',
   'set-aside': 'the node is stopped; its data is complete, in its old place or beside it',
+  'stand-alone': 'the node runs, and its old data is copied; some queues may still wait for the lost nodes',
 };
 
 export type WaitOptions = Partial<Pick<PollOptions, 'every' | 'times' | 'helps' | 'timeout' | 'report'>>;

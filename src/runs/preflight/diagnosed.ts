@@ -1,10 +1,12 @@
 import { commandToType } from '../../advice.js';
+import { goneForGoodAdvice } from '../../checks/lost-majority.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { collectFacts } from '../../diagnosis/collect-facts.js';
 import { diagnose } from '../../diagnosis/diagnose.js';
 import { concernsCluster, explanation } from '../../diagnosis/incident.js';
+import { largestSide } from '../../diagnosis/sides.js';
 
 /** The checks that only see that a joining or leaving node is down or apart. */
 const symptomChecks = ['newcomer', 'leaver', 'membership'];
@@ -19,9 +21,14 @@ export async function withDiagnosis(
     ({ level, check, node = '', override }) =>
       level === 'blocker' && override === undefined && symptomChecks.includes(check) && nodes.includes(node),
   );
-  if (symptoms.length === 0) return verdicts;
+  const lacksMajority = ({ level, check }: Verdict) => level === 'blocker' && check === 'majority';
+  if (symptoms.length === 0 && !verdicts.some(lacksMajority)) return verdicts;
   const facts = await collectFacts(cluster, nodes);
+  const side = largestSide(facts, facts);
   return verdicts.flatMap((verdict) => {
+    // In a larger cluster, `membership` names the way out.
+    if (lacksMajority(verdict) && side?.members.length === 2 && side.names.length === 1)
+      return [{ ...verdict, message: `${verdict.message}\n${goneForGoodAdvice(side.names, side.members)}` }];
     const { check, node = '' } = verdict;
     const incident = symptoms.includes(verdict) ? diagnose(node, facts) : undefined;
     if (incident === undefined || !(concernsCluster(incident) || incident.cause === 'boot-failure')) return [verdict];

@@ -43,6 +43,7 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   leave: 'leaving the cluster, which resets the node',
   forget: 'removing it from the member list',
   'set-aside': 'setting its data aside',
+  'stand-alone': 'making it the only member',
   import: 'importing definitions',
   'put-files': 'writing its configuration files',
   'put-data': 'restoring its data',

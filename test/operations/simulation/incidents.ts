@@ -52,13 +52,13 @@ function breakNode(world: World, node: SimulatedNode, cause: SimulatedCause): vo
 
 const directoryOf = ({ name }: SimulatedNode) => `/var/lib/rabbitmq/mnesia/${name}`;
 
-function scriptsOf(cause: SimulatedCause): readonly (readonly [string, Program])[] {
+export function scriptsOf(cause: SimulatedCause): readonly (readonly [string, Program])[] {
   const hasOldData = (node: SimulatedNode) => node.name === broken && node.dataAside.length === 0;
   const isAlone = (world: World, node: SimulatedNode) =>
     node.isEmpty || (world.nonMembers.has(node.name) && !hasOldData(node));
 
   const identity: Program = (world, node) => ({
-    stdout: `directory ${directoryOf(node)}\npresent yes\nhostname ${node.name.split('@')[1]}\ncluster ${isAlone(world, node) ? 'new' : 'old'}\n`,
+    stdout: `directory ${directoryOf(node)}\npresent yes\nraft quorum\nhostname ${node.name.split('@')[1]}\ncluster ${isAlone(world, node) ? 'new' : 'old'}\n`,
   });
   const ownMembers: Program = (world, node) => {
     const text = dataOf(world, node);
@@ -85,7 +85,7 @@ function scriptsOf(cause: SimulatedCause): readonly (readonly [string, Program])
   ];
 }
 
-const repairScript = (name: string) => script(`operations/repair-node/scripts/${name}.sh`);
+export const repairScript = (name: string) => script(`operations/repair-node/scripts/${name}.sh`);
 
 const findKeptData: Program = (_world, node, argv) => ({
   stdout: `${directoryOf(node)}\n${node.dataAside.some((folder) => folder.endsWith(`/${argv.at(-1)}`)) ? 'kept\n' : ''}`,

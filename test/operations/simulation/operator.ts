@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { CliError } from '../../../src/errors.js';
+import { survivorSpec } from '../../../src/operations/repair-node/spec.js';
 import { currentUpgradeKind } from '../../../src/operations/upgrade-via/upgrade-specs.js';
 import type { RunConsole } from '../../../src/runs/engine/engine.js';
 import type { OperationSpec } from '../../../src/runs/engine/operation-spec.js';
@@ -65,14 +66,15 @@ async function act(
   options: RunOptions,
   changed?: ChangedOptions,
 ): Promise<number> {
-  if (action === 'run') return startRun(console, specs[options.kind], options);
-  if (action === 'plan') return showPlan(console, specs[options.kind], options, false);
+  const specOf = (kind: RunOptions['kind']) => ('gone' in options ? survivorSpec : specs[kind]);
+  if (action === 'run') return startRun(console, specOf(options.kind), options);
+  if (action === 'plan') return showPlan(console, specOf(options.kind), options, false);
   const kind = options.kind === 'upgrade-via' ? await currentUpgradeKind(console) : options.kind;
-  if (action === 'status') return showStatus(console, specs[kind], false);
+  if (action === 'status') return showStatus(console, specOf(kind), false);
   const takeOver = action.endsWith('--take-over');
   return action.startsWith('resume')
-    ? resumeRun(console, specs[kind], takeOver, changed)
-    : abortRun(console, specs[kind], takeOver, changed);
+    ? resumeRun(console, specOf(kind), takeOver, changed)
+    : abortRun(console, specOf(kind), takeOver, changed);
 }
 
 async function ended(

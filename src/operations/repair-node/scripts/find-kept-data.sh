@@ -1,7 +1,9 @@
-# $1 is the node, $2 the name of a folder beside its data directory. Prints the data directory, and `kept` if that folder has the data.
+# $1 is the node, $2 the name of a folder beside its data directory. Prints the data directory, and `kept` if that folder has the
+# data, or that of the quorum queues.
 node=$1
 . ssh/scripts/locate-broker.sh
 locate_own_broker
 data=$data_dir
 printf '%s\n' "$data"
-[ ! -d "$(dirname -- "$data")/$2/$(basename -- "$data")" ] || echo kept
+aside=$(dirname -- "$data")/$2
+if [ -d "$aside/$(basename -- "$data")" ] || [ -d "$aside/quorum" ]; then echo kept; fi

@@ -1,0 +1,66 @@
+import { commandToType } from '../advice.js';
+import type { ToolNode } from '../cluster/ask-queues.js';
+import { CheckFailed } from '../errors.js';
+import { script } from '../ssh/script.js';
+import { type HealthFinding, joinNames, queueNames } from './finding.js';
+import { askEach, type NamedNode } from './node-queries.js';
+
+/** A replica of a quorum queue that has no process, although its node is in service. */
+export interface DeadReplica {
+  readonly vhost: string;
+  readonly name: string;
+  /** The name of its directory. Empty if it has none. */
+  readonly folder: string;
+}
+
+const question = script('checks/scripts/dead-replicas.erl').replace(/\n\s*/g, ' ').trim();
+
+/** Asks a node in one call of its node tool. Throws CheckFailed and the errors of `Node.tool`. */
+export async function listDeadReplicas(node: ToolNode): Promise<readonly DeadReplica[]> {
+  const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', question], {
+    quiet: true,
+    deadline: 60_000,
+  });
+  if (code !== 0 || !/^replicas_asked$/m.test(stdout))
+    throw new CheckFailed(`${node.name} does not report which of its replicas run`, {
+      node: node.name,
+      hint: stderr.trim(),
+    });
+  return [...stdout.matchAll(/^dead (\S+) (.*)$/gm)].map(([, key = '', folder = '']) => ({
+    ...decodeQueue(key),
+    folder,
+  }));
+}
+
+/** Scripts print a queue as `VHOST\0NAME` in base64. */
+export function decodeQueue(key: string): Pick<DeadReplica, 'vhost' | 'name'> {
+  const [vhost = '', ...name] = Buffer.from(key, 'base64').toString().split('\0');
+  return { vhost, name: name.join('\0') };
+}
+
+/** Returns at most one finding. Throws like `listDeadReplicas`. */
+export async function checkDeadReplicas({ name, node }: NamedNode): Promise<readonly HealthFinding[]> {
+  const names = queueNames(await listDeadReplicas(node));
+  if (names.length === 0) return [];
+  const message = `runs, but its replicas of these quorum queues do not: ${joinNames(names)}`;
+  const advice = `Their files may be damaged. Stop no other node.\nTo rebuild them from the other replicas: ${commandToType('repair-node', [name])}`;
+  return [{ check: 'quorum', level: 'warning', node: name, cause: 'dead-replicas', names, message, advice }];
+}
+
+/**
+ * Every node of a queue reports that it lacks a replica. Replaces these findings with one about the node whose replica is
+ * dead. They stay if that node cannot be asked.
+ */
+export async function withDeadReplicas(
+  found: readonly HealthFinding[],
+  nodes: readonly NamedNode[],
+): Promise<readonly HealthFinding[]> {
+  const symptoms = found.filter(({ check, lasting }) => check === 'quorum' && lasting === 'transient');
+  if (symptoms.length === 0) return found;
+  const { found: dead } = await askEach(nodes, checkDeadReplicas);
+  const located = new Set(dead.flatMap(({ names = [] }) => names));
+  return [
+    ...dead,
+    ...found.filter((one) => !(symptoms.includes(one) && one.names?.every((name) => located.has(name)))),
+  ];
+}

@@ -1,0 +1,22 @@
+%% Prints each quorum queue whose replica on this node has no process, with the directory of that replica.
+%% A node that boots or is drained, and a virtual host that is down, have stopped their replicas on purpose. A queue that
+%% is being declared or deleted lacks its process for a moment, so a second look must agree.
+Dead = fun() ->
+  IsDrained = (catch rabbit_maintenance:is_being_drained_local_read(node())) =:= true,
+  (rabbit:is_running() andalso not rabbit:is_booting() andalso not IsDrained) orelse error(node_is_not_in_service),
+  [{Resource, Group} ||
+    Q <- rabbit_amqqueue:list(), amqqueue:get_type(Q) =:= rabbit_quorum_queue,
+    {Group, _} <- [amqqueue:get_pid(Q)], whereis(Group) =:= undefined,
+    #{nodes := Nodes} <- [amqqueue:get_type_state(Q)],
+    lists:member(node(), case is_map(Nodes) of true -> maps:keys(Nodes); false -> Nodes end),
+    {resource, Vhost, _, _} = Resource <- [amqqueue:get_name(Q)], rabbit_vhost_sup_sup:is_vhost_alive(Vhost)]
+end,
+Lasting = case Dead() of [] -> []; First -> timer:sleep(2000), First -- (First -- Dead()) end,
+Folder = fun(Group) ->
+  case try ra_directory:uid_of(quorum_queues, Group) catch error:undef -> ra_directory:uid_of(Group) end of
+    undefined -> <<>>;
+    Id -> Id
+  end
+end,
+[io:format("dead ~s ~s~n", [base64:encode(<<Vhost/binary, 0, Name/binary>>), Folder(Group)]) || {{resource, Vhost, queue, Name}, Group} <- Lasting],
+replicas_asked.

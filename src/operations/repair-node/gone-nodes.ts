@@ -1,0 +1,62 @@
+import { commandOnMachine, commandToType } from '../../advice.js';
+import type { RunFinding } from '../../checks/preflight/verdict.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { QueryableMember } from '../../cluster/runs/member.js';
+import { collectFacts } from '../../diagnosis/collect-facts.js';
+import { type NodeFacts, ownMembers, runs } from '../../diagnosis/facts.js';
+import { compareData } from '../../diagnosis/sides.js';
+import { brokerUnit } from '../../ssh/broker-service.js';
+import { runStage } from './stand-alone.js';
+
+/** Looks for the lost nodes from this machine and, if its runtime answers, from the survivor. Changes nothing. */
+export async function checkGone(cluster: Cluster, { name, node }: QueryableMember, gone: readonly string[]) {
+  const facts = await collectFacts(cluster, [name, ...gone]);
+  const survivor = facts.find((one) => one.name === name) ?? { name };
+  const canAsk = runs(survivor) || survivor.runtime !== undefined;
+  const answering = canAsk ? (await runStage(node, gone, 'look')).answering : [];
+  return { survivor, facts, canAsk, blockers: goneBlockers(survivor, facts, gone, answering) };
+}
+
+/** Says why the survivor must not give up these nodes. `answering` are those that the survivor reaches. */
+export function goneBlockers(
+  survivor: NodeFacts,
+  facts: readonly NodeFacts[],
+  gone: readonly string[],
+  answering: readonly string[],
+): readonly RunFinding[] {
+  const unnamed = ownMembers(survivor).filter((name) => name !== survivor.name && !gone.includes(name));
+  const message = 'is a member too. The result is a cluster of one, so --gone must name every other member';
+  return [
+    ...unnamed.map((node): RunFinding => ({ level: 'blocker', node, message })),
+    ...gone.flatMap(
+      (name) =>
+        signOfLife(facts.find((one) => one.name === name) ?? { name }, survivor, answering.includes(name)) ?? [],
+    ),
+  ];
+}
+
+function signOfLife(node: NodeFacts, survivor: NodeFacts, answersSurvivor: boolean): RunFinding | undefined {
+  const { name, machine } = node;
+  const blocker = (...lines: string[]): RunFinding => ({ level: 'blocker', node: name, message: lines.join('\n') });
+  const hasBroker = machine?.hasProcess || machine?.service === 'activating' || node.runtime !== undefined;
+  if (answersSurvivor || runs(node) || node.refusesLogin || hasBroker) {
+    return blocker(
+      'still answers, so it is not gone',
+      `To see what keeps it apart: ${commandToType('doctor', [name])}`,
+      `To give it up, stop it, ${commandOnMachine(name, ['systemctl', 'stop', machine?.unit ?? brokerUnit])}`,
+    );
+  }
+  if (machine === undefined) {
+    if (node.isSilent) return undefined;
+    return {
+      ...blocker(`may still have its data, because its machine cannot be checked: ${node.unseen}`),
+      override: 'unreached-node',
+    };
+  }
+  if (machine.data === undefined || compareData(node, [survivor]) === 'different') return undefined;
+  return blocker(
+    'is stopped, but its machine answers and has its data, so it could return',
+    ...(machine.damaged ? [] : [`Start it, which loses nothing: ${commandToType('start-node', [name])}`]),
+    `To give it up, move its data away, ${commandOnMachine(name, ['mv', '-T', machine.directory, `${machine.directory}.gone`])}`,
+  );
+}

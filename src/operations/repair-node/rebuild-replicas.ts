@@ -1,0 +1,109 @@
+// Replaces a node's replicas of quorum queues. A replica leaves its queue before it loses its files: a voter that has
+// forgotten its log could elect a leader that lacks confirmed messages.
+import { commandToType } from '../../advice.js';
+import { listDeadReplicas } from '../../checks/dead-replicas.js';
+import { joinNames } from '../../checks/finding.js';
+import type { RunFinding } from '../../checks/preflight/verdict.js';
+import {
+  isOnlyOn,
+  listLiveCopiesOn,
+  type QueueCopies,
+  queueKey,
+  queueTitle,
+} from '../../checks/survey/queue-copies.js';
+import { askQueues } from '../../cluster/ask-queues.js';
+import { counted } from '../../format/prose.js';
+import { Paused } from '../../runs/engine/engine.js';
+import type { NodeContext } from '../../runs/engine/node-turn.js';
+import { needsNodeForMajority } from '../../runs/membership/leave-steps.js';
+import { changeReplicas } from '../../runs/steps/replicas.js';
+import { keepReplicaFiles } from './node-data.js';
+import type { RepairPlan } from './options.js';
+
+type Context = NodeContext<RepairPlan>;
+
+/** Removes the planned replicas of a stopped node, or those among `only`. Throws Paused if a queue needs its replica. */
+export async function removeReplicas(context: Context, only?: ReadonlySet<string>): Promise<void> {
+  const { engine, member, state } = context;
+  const poll = async () => {
+    const copies = (await plannedCopies(context)).filter((queue) => only?.has(queueKey(queue)) !== false);
+    const blocker = rebuildBlockers(copies, member.name, only === undefined).find(
+      ({ override }) => override === undefined || !engine.plan.options.overrides.includes(override),
+    );
+    if (blocker !== undefined) throw new Paused(state, blocker.message, { node: member.name });
+    const remaining = copies.filter((queue) => !isOnlyOn(queue, member.name));
+    if (remaining.length === 0) return true;
+    await engine.lock.check();
+    const [failure] = await changeReplicas(context, 'delete', remaining);
+    const reason = `${counted(remaining.length, 'replica')} to remove${failure ? `: ${failure.message}` : ''}`;
+    return { reason, left: remaining.length };
+  };
+  await context.wait(poll, { every: 3000 });
+}
+
+/** Leaves the replicas alone that run by now, such as those that an earlier attempt has added. */
+export async function removeDeadReplicas(context: Context): Promise<void> {
+  const planned = new Set(context.engine.plan.replicas);
+  const dead = (await listDeadReplicas(context.member.node)).filter((queue) => planned.has(queueKey(queue)));
+  if (dead.length === 0) return;
+  await keepReplicaFiles(
+    context,
+    dead.map(({ folder }) => folder),
+  );
+  await removeReplicas(context, new Set(dead.map(queueKey)));
+}
+
+/** A queue whose only replica was set aside starts empty, and older versions then hold no election. */
+export async function electEmptiedQueues(context: Context): Promise<void> {
+  const { engine, member } = context;
+  if (!engine.plan.options.overrides.includes('queue-loss')) return;
+  const emptied = (await plannedCopies(context)).filter((queue) => isOnlyOn(queue, member.name));
+  if (emptied.length === 0) return;
+  const queues = emptied.map(({ vhost, name }) => ({ vhost, name }));
+  await context.wait(async () => {
+    const answers = await askQueues(member.node, queues, election);
+    const silent = queues.filter((queue) => answers(queue) === undefined);
+    return silent.length === 0 || `no leader yet: ${joinNames(silent.map(queueTitle))}`;
+  });
+  context.warn(`these queues had no other replica, and have started empty: ${joinNames(queues.map(queueTitle))}`);
+}
+
+const election = `fun(Q) ->
+  {Group, _} = amqqueue:get_pid(Q), Id = {Group, node()},
+  {ok, [Id], _} = ra:members({local, Id}), ra:trigger_election(Id), {ok, _, _} = ra:members(Id), "elected"
+end`;
+
+async function plannedCopies({ engine, member }: Context): Promise<readonly QueueCopies[]> {
+  const planned = new Set(engine.plan.replicas);
+  const copies = await engine.fromPeers(member, (peer) => listLiveCopiesOn(member.name, peer));
+  return copies.filter((queue) => queue.type === 'quorum' && planned.has(queueKey(queue)));
+}
+
+/** Names the queues that the other replicas cannot rebuild. Only a node that cannot boot gains by giving one up. */
+export function rebuildBlockers(queues: readonly QueueCopies[], node: string, isDown: boolean): readonly RunFinding[] {
+  const titles = (some: readonly QueueCopies[]) => joinNames(some.map(queueTitle));
+  const sole = queues.filter((queue) => isOnlyOn(queue, node));
+  const needy = queues.filter((queue) => needsNodeForMajority(queue, node));
+  const found: RunFinding[] = [];
+  if (needy[0] !== undefined) {
+    const status = commandToType('quorum_status', [needy[0].name], { vhost: needy[0].vhost });
+    const message = `the other replicas of these queues have no majority: ${titles(needy)}\nBring those back first. To see them: ${status}\nIf they cannot return, see "A queue without a majority" in docs/troubleshooting.md.`;
+    found.push({ level: 'blocker', node, message });
+  }
+  if (sole[0] === undefined) return found;
+  const message = `these quorum queues have no other replica: ${titles(sole)}`;
+  if (isDown)
+    return [
+      ...found,
+      { level: 'blocker', node, message: `${message}\nThey would start empty.`, override: 'queue-loss' },
+    ];
+  const deletion = commandToType('delete_queue', [sole[0].name], { vhost: sole[0].vhost });
+  return [
+    ...found,
+    {
+      level: 'blocker',
+      node,
+      message: `${message}\nAfter a full disk or a wrong owner, a restart brings them back. To see the cause: ${commandToType('doctor', [node])}\nTo give one up, first copy the directory quorum in the node's data, because this deletes its files: ${deletion}`,
+    },
+  ];
+}

@@ -1,0 +1,96 @@
+import { listNodes } from '../../api/nodes.js';
+import { asUnknown } from '../../checks/as-unknown.js';
+import { joinNames } from '../../checks/finding.js';
+import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
+import { listAllCopies, type QueueCopies, queueTitle } from '../../checks/survey/queue-copies.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { RunNodes } from '../../cluster/runs/member.js';
+import { type NodeFacts, ownMembers } from '../../diagnosis/facts.js';
+import { Defect } from '../../errors.js';
+import type { PlanResult } from '../../runs/engine/procedure.js';
+import { preflight } from '../../runs/preflight/preflight.js';
+import { checkGone } from './gone-nodes.js';
+import { asideFolder, readDataContents } from './node-data.js';
+import type { RepairPlan, RepairRunOptions } from './options.js';
+import { canBeManaged, nodePlan, noSurvey, obstacles } from './plan.js';
+import { neverReturn } from './texts.js';
+
+/** Plans a cluster of one. The survivor may run, wait for the others, or be stopped. */
+export async function planSurvivor(
+  cluster: Cluster,
+  { members: [member] }: RunNodes,
+  options: RepairRunOptions,
+): Promise<PlanResult<RepairPlan>> {
+  if (member === undefined) throw new Defect('repair-node has no node');
+  const { name } = member;
+  const { gone = [] } = options;
+  const [{ survivor, facts, canAsk, blockers }, data, installed] = await Promise.all([
+    checkGone(cluster, member, gone),
+    readDataContents(member),
+    member.packages.installed(),
+  ]);
+  const queues = survivor.view && (await listAllCopies(member).catch(asUnknown));
+  const isDone =
+    ownMembers(survivor).join() === name && queues?.every(({ members }) => members.join() === name) === true;
+  const plan = { cluster: cluster.name, options, members: [name], nodes: [nodePlan(name, isDone)] };
+  if (isDone) return { plan, verdicts: [] };
+  const rows = survivor.view && (await listNodes(member.node.api, ['name', 'disk_free_limit']).catch(asUnknown));
+  const freeLimit = rows?.find((row) => row.name === name)?.disk_free_limit ?? defaultFreeLimit;
+  const verdicts = await preflight(noSurvey, options, {
+    gone: () =>
+      toVerdicts('gone', canAsk ? blockers : [...blockers, notChecked(unasked, name)], 'no other member answers'),
+    survivor: () => toVerdicts('survivor', survivorBlockers(survivor, installed?.rabbitmq), 'it can run alone'),
+    broker: canBeManaged(member),
+    'data-directory': () => toVerdicts('data-directory', obstacles(data, freeLimit), 'the data can be copied'),
+    'only-copy': () => toVerdicts('only-copy', lostQueues(queues, name), 'every queue has a copy on the node'),
+    'lost-majority': () => toVerdicts('lost-majority', [consent(name, gone)], ''),
+  });
+  const details = [
+    `Gone for good: ${gone.join(', ')}.`,
+    ...facts.flatMap(({ unseen }) => (unseen === undefined ? [] : `  ${unseen}`)),
+    `Its data in ${data.directory} is copied to ${asideFolder(data.directory, 'RUN')}.`,
+  ];
+  return { plan: { ...plan, details }, verdicts };
+}
+
+const unasked = 'whether it reaches the others, because it is down. The run asks it during its boot';
+
+/** RabbitMQ's default of disk_free_limit, in bytes. */
+const defaultFreeLimit = 50e6;
+
+function survivorBlockers({ name, machine, unseen }: NodeFacts, version: string | undefined): readonly RunFinding[] {
+  const blocker = (message: string) => [{ level: 'blocker', node: name, message } as const];
+  if (machine === undefined) return blocker(`its machine cannot be checked: ${unseen}`);
+  if (machine.damaged !== undefined)
+    return blocker('its last boot found its own Raft data damaged. Restore a backup; if you have, start the node once');
+  if (version && compareVersions(version, '3.13.0') >= 0) return [];
+  return blocker(
+    `--gone needs RabbitMQ 3.13 or later, and its version is ${version || 'unknown'}. See "A lost majority" in docs/troubleshooting.md`,
+  );
+}
+
+function lostQueues(queues: readonly QueueCopies[] | undefined, node: string): readonly RunFinding[] {
+  if (queues === undefined)
+    return [
+      notChecked(
+        'the node does not list its queues. The run names those that it lacks, and deletes them only with --allow-queue-loss. A mirror that was not promoted is no copy: see "A lost majority" in docs/troubleshooting.md',
+      ),
+    ];
+  const lost = queues.filter(({ members }) => !members.includes(node));
+  if (lost.length === 0) return [];
+  const names = joinNames(lost.map((queue) => `${queueTitle(queue)} (${queue.type})`));
+  const message = `these queues have no copy on ${node}, and are deleted with their bindings: ${names}`;
+  return [{ level: 'blocker', message, override: 'queue-loss' }];
+}
+
+const consent = (node: string, gone: readonly string[]): RunFinding => ({
+  level: 'blocker',
+  override: 'lost-majority',
+  message: [
+    `whatever had not reached ${node} will be missing: messages, even confirmed ones, and changes of definitions`,
+    'Messages that were acknowledged may be delivered again.',
+    'A node that does not answer may still run behind a broken network: make sure that it does not.',
+    neverReturn(gone),
+  ].join('\n'),
+});

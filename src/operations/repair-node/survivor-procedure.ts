@@ -1,0 +1,191 @@
+import { existsSync } from 'node:fs';
+import { commandToType } from '../../advice.js';
+import { joinNames } from '../../checks/finding.js';
+import { isApplicationRunning } from '../../checks/views.js';
+import { memberNamed } from '../../cluster/runs/member.js';
+import { CliError, Defect, Interrupted, TimedOut } from '../../errors.js';
+import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
+import { type NodeContext, nodeConditions, turnRunner } from '../../runs/engine/node-turn.js';
+import type { Procedure } from '../../runs/engine/procedure.js';
+import { type Poll, withTimeLimit } from '../../runs/engine/wait-until.js';
+import { isMachineFailure } from '../../runs/nodes/unreachable.js';
+import { release } from '../../runs/steps/after-nodes.js';
+import { writeDefinitions } from '../../runs/steps/before-nodes.js';
+import { checkGone } from './gone-nodes.js';
+import { findData, setForcedBoot } from './node-data.js';
+import type { RepairPlan } from './options.js';
+import { runStage, type Stage, type StageResult } from './stand-alone.js';
+import { always, awaitEarlierStop, proveDown, type RepairFacts, setAside, start, stop } from './steps.js';
+import { planSurvivor } from './survivor-plan.js';
+
+type Context = NodeContext<RepairPlan>;
+
+/** Makes the survivor of a lost majority a cluster of one. Nothing is forced before the copy of its data is complete. */
+export const recoverSurvivor: Procedure<RepairPlan> = {
+  plan: planSurvivor,
+  before: async () => {},
+  takeTurn: turnRunner<RepairFacts>({
+    steps: [
+      always('gate', gate),
+      stop,
+      proveDown,
+      setAside('copy'),
+      always('start', startAlone),
+      always('stand-alone', standAlone),
+    ],
+    look: ({ member, engine }) => findData(member, engine.run),
+    isBegun: ({ isSetAside }) => isSetAside,
+    touchesIn: 'stop',
+    stopped: async ({ context: { state } }) =>
+      state === 'gate' ? 'this attempt has not changed the node' : nodeConditions[state],
+  }),
+  after: (engine) =>
+    runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine))),
+  nodeStatus: async ({ node: { name }, done, current }) => ({
+    name,
+    standing: done ? 'done' : current ? 'half-way' : 'to-do',
+  }),
+  planRollback: async (engine, { name }) => {
+    const member = survivorOf(engine, name);
+    const { isSetAside, aside } = await findData(member, engine.run);
+    const data = isSetAside
+      ? `it may already have given up the other members. Its earlier data stays in ${aside}: put that back before one of them returns`
+      : 'it has not given up the other members';
+    return {
+      words: `${name} is neither started nor stopped; ${data}`,
+      go: () => setForcedBoot(member, engine.run, false),
+    };
+  },
+  stateAfterAbort: async (engine, { name }) => ({
+    standing: 'to-do',
+    inService: await isApplicationRunning(survivorOf(engine, name)),
+  }),
+};
+
+function survivorOf(engine: Engine, name: string) {
+  const member = memberNamed(engine, name);
+  if (member === undefined) throw new Defect(`repair-node has not opened ${name}`);
+  return member;
+}
+
+/** A lost node may have returned while the question was open, or while the run was paused. */
+async function gate(context: Context): Promise<void> {
+  const { engine, member } = context;
+  const { gone = [], overrides } = engine.plan.options;
+  await awaitEarlierStop(context);
+  const { survivor, blockers } = await checkGone(engine.cluster, member, gone);
+  const blocker = blockers.find(({ override }) => override === undefined || !overrides.includes(override));
+  if (blocker === undefined) return survivor.view && saveDefinitionsEarly(context);
+  const [message, ...advice] = blocker.message.split('\n');
+  const { isSetAside } = await findData(member, engine.run);
+  const hint = blocker.override
+    ? `If you know that it is gone: ${commandToType('repair-node', ['resume'], { 'allow-unreached-node': true })}`
+    : // Once the node may have been forced, only the last advice holds: to give the other up.
+      advice.slice(isSetAside ? -1 : 0).join('\n');
+  throw new Paused('gate', `${blocker.node} ${message}`, { hint });
+}
+
+/** Mnesia needs a file before the boot. Khepri can be forced only while the boot waits for it. */
+async function startAlone(context: Context): Promise<void> {
+  const { engine, member } = context;
+  const forcing =
+    (ask: Poll): Poll =>
+    async (progressed) => {
+      const answer = await ask(progressed);
+      if (answer === true) return answer;
+      try {
+        return (await perform(context, 'store')).waits ?? answer;
+      } catch (error) {
+        // The runtime is not up yet. If it never comes up, the job fails with the reason.
+        if (isMachineFailure(error)) return error.message;
+        throw error;
+      }
+    };
+  await setForcedBoot(member, engine.run, true);
+  await start.perform({ ...context, wait: (ask, options) => context.wait(forcing(ask), options) });
+  await context.wait(async () => (await perform(context, 'store')).waits ?? true);
+  await setForcedBoot(member, engine.run, false);
+}
+
+/** After a boot, Mnesia's export lacks the bindings of the lost queues. */
+const saveDefinitionsEarly = (context: Context): Promise<void> =>
+  saveDefinitions(context).catch((error: unknown) => {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    context.warn(`the definitions are saved only after the start: ${error.message}`);
+  });
+
+async function saveDefinitions({ engine, timeout, note }: Context): Promise<void> {
+  const file = engine.file('definitions.json');
+  if (existsSync(file)) return;
+  await writeDefinitions(engine, file, timeout);
+  note(`the definitions are saved in ${file}`);
+}
+
+async function standAlone(context: Context): Promise<void> {
+  await saveDefinitions(context);
+  await context.wait(() => forgetLostNodes(context), { timeout: Math.min(settleTimeout, context.timeout) });
+  await shrinkQueues(context);
+}
+
+/** The journal gets the name of each lost queue before it is deleted. */
+async function forgetLostNodes(context: Context): Promise<true | string> {
+  const { lost, waits } = await perform(context, 'forget');
+  if (lost.length === 0) return waits ?? true;
+  const message = `these queues have no usable copy on the node: ${lost.join(', ')}`;
+  if (!allowsQueueLoss(context)) {
+    const hint = `To delete them with their bindings: ${commandToType('repair-node', ['resume'], { 'allow-queue-loss': true })}`;
+    throw new Paused('stand-alone', message, { hint });
+  }
+  context.warn(`${message}. They are deleted: declare and bind them again`);
+  return (await perform(context, 'forget', true)).waits ?? true;
+}
+
+const allowsQueueLoss = ({ engine }: Context): boolean => engine.plan.options.overrides.includes('queue-loss');
+
+/** In seconds without progress. An election among one replica takes a moment. */
+const settleTimeout = 60;
+
+async function shrinkQueues(context: Context): Promise<void> {
+  let down: readonly string[] = [];
+  const poll: Poll = async () => {
+    down = [];
+    const result = await perform(context, 'replicas', allowsQueueLoss(context));
+    if (result.waits !== undefined) return result.waits;
+    down = result.down;
+    return down.length === 0 || { reason: `no leader yet: ${joinNames(down)}`, left: down.length };
+  };
+  try {
+    await context.wait(poll, { timeout: Math.min(settleTimeout, context.timeout) });
+  } catch (error) {
+    if (!(error instanceof TimedOut) || down.length === 0) throw error;
+    const message = `RabbitMQ has not recovered these queues or streams: ${down.join(', ')}`;
+    if (context.engine.plan.options.overrides.includes('unavailable-queues'))
+      return context.warn(`${message}. Delete them and declare them again; the copy of the data keeps their files`);
+    const hint = `All others work. A long queue may still be reading its log: resume later.\nTo finish without them: ${commandToType('repair-node', ['resume'], { 'allow-unavailable-queues': true })}`;
+    throw new Paused('stand-alone', message, { hint });
+  }
+}
+
+/** Throws Paused if the survivor reaches a lost node, or has a member that was not named. */
+async function perform(
+  { engine, member, state, timeout }: Context,
+  stage: Stage,
+  mayDelete = false,
+): Promise<StageResult> {
+  const { gone = [] } = engine.plan.options;
+  await engine.lock.check();
+  const result = await runStage(member.node, gone, stage, {
+    mayDelete,
+    seconds: timeout,
+  });
+  const { answering, unnamed } = result;
+  if (answering.length > 0)
+    throw new Paused(state, `${member.name} still reaches ${answering.join(' and ')}`, {
+      hint: 'Stop the broker there, and move its data away.',
+    });
+  if (unnamed.length > 0) {
+    const hint = `Abort this run, and name every other member: ${commandToType('repair-node', ['abort'])}`;
+    throw new Paused(state, `--gone does not name these members: ${unnamed.join(', ')}`, { hint });
+  }
+  return result;
+}

@@ -1,0 +1,99 @@
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { Unavailable } from '../../src/errors.js';
+import { runsTier } from '../tiers.js';
+import { openDamagedLog, openDeadReplica, openLostMajority, others } from './simulation/disasters.js';
+import { broken } from './simulation/incidents.js';
+import { crash } from './simulation/machine.js';
+import { endedOf, type Scene } from './simulation/scene.js';
+
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
+vi.mock('../../src/runs/nodes/open-members.js', async () => {
+  const cluster = await import('./simulation/simulated-cluster.js');
+  return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
+});
+vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
+  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+}));
+
+function opened(scene: Scene): Scene {
+  onTestFinished(scene.end);
+  return scene;
+}
+
+it.each([
+  ['a damaged log', openDamagedLog, 3],
+  ['a dead replica', openDeadReplica, 3],
+  ['a lost majority', openLostMajority, 1],
+])('the repair of %s survives a kill at any step', { timeout: 300_000 }, async (_, open, replicas) => {
+  for (let step = 1, killed = true; killed; step += runsTier('all') ? 1 : 7) {
+    const scene = opened(open());
+    const { world } = scene;
+    const node = world.node(broken);
+    killed = (await scene.use('run', { killedAt: step })).killed;
+    if (world.parameters.size === 2 || node.outageLock !== undefined) {
+      const ending = await scene.use('resume --take-over', {}, step % 2 === 0 ? scene.one : scene.other);
+      expect(ending, `step ${step}: ${endedOf(scene)}`).toMatchObject({ code: 0, error: undefined });
+    } else if (killed && scene.events.length === 0) continue;
+    const end = [
+      world.violations,
+      world.queues[0]?.members.length,
+      node.dataAside.length,
+      node.service,
+      node.isForced === true,
+    ];
+    expect(end, `step ${step}: ${endedOf(scene)}`).toEqual([[], replicas, 1, 'active', false]);
+  }
+});
+
+it.each([openDamagedLog, openDeadReplica])(
+  '%o keeps the replica if another one has failed since the plan',
+  async (open) => {
+    const scene = opened(open());
+    await scene.use('run', { killedIn: 'shrink' });
+    crash(scene.world, scene.world.node('rabbit@mq2'), false);
+    expect((await scene.use('resume --take-over')).code).toBe(75);
+    expect(endedOf(scene)).toContain('have no majority');
+    expect([scene.world.queues[0]?.members, scene.world.violations]).toEqual([[...others, broken], []]);
+  },
+);
+
+describe('a lost majority', () => {
+  it.each([
+    ['--allow-lost-majority:', { overrides: [] }, {}],
+    ['must name every other member', { gone: ['rabbit@mq1'] }, {}],
+    ['still answers', {}, { look: 'answers rabbit@mq1' }],
+  ])('is blocked: %s', async (text, options, says) => {
+    const ending = await opened(openLostMajority(says)).useWith('run', options);
+    expect(ending).toMatchObject({ code: 69, printed: expect.stringContaining(text) });
+  });
+
+  it.each([
+    ['has its data', undefined],
+    ['cannot be checked', new Unavailable('it refuses connections')],
+  ])('does not resume if a machine is back and %s', async (text, loginError) => {
+    const scene = opened(openLostMajority());
+    await scene.use('run', { killedIn: 'start' });
+    Object.assign(scene.world.node('rabbit@mq1'), { loginError });
+    expect((await scene.use('resume --take-over')).code).toBe(75);
+    expect(endedOf(scene)).toContain(text);
+    expect(scene.world.node(broken).broker).toBeUndefined();
+  });
+
+  it.each([
+    ['queue-loss', { forget: `lost ${btoa('/\0far')}` }],
+    ['unavailable-queues', { replicas: `down ${btoa('/\0far')}` }],
+  ] as const)('names a queue, and pauses until --allow-%s', async (override, says) => {
+    const scene = opened(openLostMajority(says));
+    expect((await scene.use('run')).code).toBe(75);
+    expect(endedOf(scene)).toMatch(/: far.*resume/);
+    expect((await scene.use('resume', { changed: { timeouts: {}, overrides: [override] } })).code).toBe(0);
+  });
+
+  it('leaves no forced boot and no lock after an abort', async () => {
+    const scene = opened(openLostMajority({ store: 'unnamed rabbit@mq4' }));
+    expect((await scene.use('run')).code).toBe(75);
+    expect((await scene.use('abort')).code).toBe(76);
+    expect(scene.world.node(broken)).toMatchObject({ isForced: false, outageLock: undefined });
+  });
+});
