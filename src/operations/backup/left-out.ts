@@ -1,9 +1,14 @@
 import { commandToType } from '../../advice.js';
-import type { Manifest } from '../../runs/backup-files/backup-directory.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { type Manifest, namesNodeOf } from '../../runs/backup-files/backup-directory.js';
 import { findOmittedFiles } from '../../runs/backup-files/omitted-files.js';
 
 /** The last lines of a backup: what it lacks, and how to restore it. Throws like `readArchive`. */
-export async function leftOutText(directory: string, { nodes, withSecrets }: Manifest): Promise<string> {
+export async function leftOutText(
+  cluster: Cluster,
+  directory: string,
+  { nodes, withSecrets }: Manifest,
+): Promise<string> {
   const hasData = nodes.every(({ data }) => data !== undefined);
   const items: string[] = [];
   if (!hasData) items.push('the messages and other node data (--cold includes them)');
@@ -16,9 +21,12 @@ export async function leftOutText(directory: string, { nodes, withSecrets }: Man
   const lines = items.length === 0 ? [] : ['Not in this backup:', ...items.map((item) => `  ${item}`)];
   if (nodes.some(({ leftOut }) => leftOut.length > 0))
     lines.push('--with-secrets includes the keys and certificates in the configuration directory.');
+  // After a disaster, no node can say which name belongs to a URL.
+  const named = nodes.filter((node) => namesNodeOf(cluster, [node]));
+  const seed = named.length > 1 ? undefined : (named[0] ?? nodes[0])?.name;
   if (hasData)
     lines.push(
-      `To restore it onto new machines: ${commandToType('restore', [directory], { configuration: true, data: true })}`,
+      `To restore it onto new machines: ${commandToType('restore', [directory], { node: seed, configuration: true, data: true })}`,
     );
   return lines.join('\n');
 }

@@ -170,10 +170,10 @@ async function finishManifest({ plan }: Engine): Promise<void> {
   await rm(join(backupDir, unfinishedManifest), { force: true });
 }
 
-async function closingHint({ plan }: Engine): Promise<string> {
+async function closingHint({ cluster, plan }: Engine): Promise<string> {
   const { backupDir = '' } = plan.options;
   try {
-    return await leftOutText(backupDir, await readManifest(backupDir));
+    return await leftOutText(cluster, backupDir, await readManifest(backupDir));
   } catch (error) {
     if (!(error instanceof DataError || error instanceof FileError)) throw error;
     return `It can no longer be read, so what it lacks is unknown: ${error.message}`;

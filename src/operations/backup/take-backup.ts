@@ -42,7 +42,7 @@ export async function takeBackup(console: RunConsole, options: RunOptions, json:
   };
   const manifest = await take().catch((error: unknown) => removeFailedBackup(directory, isNew, error));
   if (json) console.printJson({ version: 1, directory, manifest });
-  else console.print(`${backupText(directory, manifest)}${await leftOutText(directory, manifest)}\n`);
+  else console.print(`${backupText(directory, manifest)}${await leftOutText(cluster, directory, manifest)}\n`);
   return 0;
 }
 

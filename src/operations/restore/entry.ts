@@ -2,14 +2,16 @@ import { getGlobalParameter } from '../../api/parameters.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { memberNames } from '../../cluster/discovery.js';
 import { lockParameter, lockRecordOf } from '../../cluster/runs/lock-record.js';
+import { LoginRefused } from '../../api/errors.js';
 import type { Result } from '../../format/result.js';
-import { readManifest } from '../../runs/backup-files/backup-directory.js';
+import { namesNodeOf, readManifest } from '../../runs/backup-files/backup-directory.js';
+import { readOutageLock } from '../../runs/lock/outage-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
-import { ifUnreachable, isUnreachable } from '../../runs/nodes/unreachable.js';
+import { ifUnreachable, isMachineFailure, isUnreachable } from '../../runs/nodes/unreachable.js';
 import { parseDirectoryArguments } from '../../runs/options/directory-arguments.js';
 import { type OperationInput, operation, withArguments, withRunConsole } from '../../runs/runner/dispatch.js';
 import { restoreOffline } from './offline.js';
-import { namesNodeOf } from './offline-survey.js';
+import { newMachinesAdvice } from './offline-survey.js';
 import { hasPart, type RestoreFlags, type RestoreOptions } from './options.js';
 import { restoreSpec } from './spec.js';
 
@@ -22,14 +24,15 @@ export async function runRestore(
   const input = withArguments(context, { action, run });
   const options = () => restoreSpec.options(context.flags, [directory]);
   const isNewRun = action === 'run' || action === 'plan';
-  if (!isNewRun || !(await worksOffline(context.cluster, options()))) return operation(restoreSpec, input, options);
+  if (!isNewRun || !(await worksOffline(context, options()))) return operation(restoreSpec, input, options);
   return withRunConsole('restore', input, (console, json) =>
     restoreOffline(console, options(), { planOnly: action === 'plan', json }),
   );
 }
 
 /** Configuration alone goes without HTTP only if the cluster does not answer. Throws Locked and API errors. */
-async function worksOffline(cluster: Cluster, options: RestoreOptions): Promise<boolean> {
+async function worksOffline(context: Pick<OperationInput, 'cluster' | 'note'>, options: RestoreOptions): Promise<boolean> {
+const { cluster } = context;
   if (hasPart(options, 'data')) return true;
   if (hasPart(options, 'definitions')) return false;
   const { nodes } = await readManifest(options.backupDir ?? '');
@@ -37,6 +40,7 @@ async function worksOffline(cluster: Cluster, options: RestoreOptions): Promise<
     await memberNames(cluster.api);
     return false;
   } catch (error) {
+    if (error instanceof LoginRefused) context.note(newMachinesAdvice(nodes, options));
     if (!isUnreachable(error) || !namesNodeOf(cluster, nodes)) throw error;
   }
   await assertNoRun(
@@ -46,12 +50,17 @@ async function worksOffline(cluster: Cluster, options: RestoreOptions): Promise<
   return true;
 }
 
-/** A run may have stopped the one node that the operator named. The other members then show its lock. */
+/** A run may have stopped the node that the operator named, or all nodes. Other members or the machines then have its lock. */
 async function assertNoRun(cluster: Cluster, names: readonly string[]): Promise<void> {
   const nodes = await cluster.named(names);
   const values = await Promise.all(
     nodes.map(({ api }) => getGlobalParameter(api, lockParameter).catch(ifUnreachable(undefined))),
   );
-  const [held] = values.flatMap((value) => lockRecordOf(value, names) ?? []);
+  const onMachines = await readOutageLock(nodes.map((node) => ({ name: node.name, node }))).catch((error: unknown) => {
+    // Only root can read that lock. The survey reports any other failure.
+    if (isMachineFailure(error)) return undefined;
+    throw error;
+  });
+  const [held = onMachines] = values.flatMap((value) => lockRecordOf(value, names) ?? []);
   if (held !== undefined) throw lockedBy(held);
 }

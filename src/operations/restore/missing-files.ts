@@ -2,7 +2,7 @@ import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import type { BackedUpNode } from '../../runs/backup-files/backup-directory.js';
-import { findOmittedFiles } from '../../runs/backup-files/omitted-files.js';
+import { findOmittedFiles, isSettingsFile } from '../../runs/backup-files/omitted-files.js';
 import { runAsKeeper } from '../../ssh/broker-scripts.js';
 
 export const missingFilesCheck = 'omitted-files';
@@ -24,7 +24,7 @@ export async function missingFileVerdicts(
   const verdicts: Verdict[] = [];
   if (needed.length > 0) {
     const message = [
-      'the settings need these files, which the backup lacks and the broker cannot read on its machine:',
+      'the settings need these files, which the backup lacks. On the machine they are missing, unreadable or only a template:',
       ...needed.map((path) => `  ${path}`),
       "Put them there before the node starts, readable by the broker's user.",
     ].join('\n');
@@ -32,6 +32,11 @@ export async function missingFileVerdicts(
   }
   if (others.length > 0) {
     const message = `the backup lacks these files, and the broker cannot read them on its machine; no setting names them literally: ${others.join(', ')}`;
+    verdicts.push({ ...about, level: 'warning', message });
+  }
+  const kept = node.leftOut.filter((path) => isSettingsFile(path) && !unreadable.includes(path));
+  if (kept.length > 0) {
+    const message = `the backup omitted these settings because they held a secret; check that the machine has the right ones, and the files that they name: ${kept.join(', ')}`;
     verdicts.push({ ...about, level: 'warning', message });
   }
   return verdicts;
@@ -45,4 +50,10 @@ async function findUnreadable({ name, node }: QueryableMember, paths: readonly s
   throw new CheckFailed(`the files of ${name} could not be checked`, { node: name, hint: stderr.trim() });
 }
 
-const unreadableScript = `for file; do [ -r "$file" ] || printf '%s\\n' "$file"; done`;
+// A package may install a settings file that has only comments.
+const unreadableScript = `
+for file; do
+  case $file in *.conf | *.config) grep -qs '^[[:space:]]*[^#%[:space:]]' -- "$file" ;; *) [ -r "$file" ] ;; esac ||
+    printf '%s\\n' "$file"
+done
+`;

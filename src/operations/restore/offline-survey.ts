@@ -7,7 +7,7 @@ import { seriesOf } from '../../checks/tables/upgrade-path.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CliError, DataError, Defect, UsageError } from '../../errors.js';
-import type { BackedUpNode, Manifest } from '../../runs/backup-files/backup-directory.js';
+import { type BackedUpNode, type Manifest, namesNodeOf } from '../../runs/backup-files/backup-directory.js';
 import { findCustomBase, findCustomDataLocation, isDataRestored } from '../../runs/backup-files/node-data.js';
 import { verifyBackupParts } from '../../runs/backup-files/verify.js';
 import { openOutsiders } from '../../runs/nodes/open-members.js';
@@ -96,14 +96,15 @@ function selectNodes(cluster: Cluster, { nodes }: Manifest, options: RestoreOpti
   return nodes.filter(({ name }) => options.nodes?.includes(name) ?? true);
 }
 
-/** Whether the command line or the config file names one of these nodes. */
-export const namesNodeOf = (cluster: Cluster, nodes: readonly BackedUpNode[]): boolean =>
-  cluster.nodes.some(({ name }) => nodes.some((node) => node.name === name));
+export const newMachinesAdvice = (nodes: readonly BackedUpNode[], options: RestoreOptions): string =>
+  nodes.every(({ data }) => data !== undefined)
+    ? `On new machines, restore the data too: ${fullRestoreCommand(options)}`
+    : withoutDataAdvice(options);
 
-export const withoutDataAdvice = ({ backupDir = '' }: RestoreOptions): string =>
+const withoutDataAdvice = ({ backupDir = '' }: RestoreOptions): string =>
   `On new machines, first form a cluster with create-cluster, then run: ${commandToType('restore', [backupDir], { definitions: true, configuration: true })}`;
 
-export const fullRestoreCommand = ({ backupDir = '' }: RestoreOptions): string =>
+const fullRestoreCommand = ({ backupDir = '' }: RestoreOptions): string =>
   commandToType('restore', [backupDir], { configuration: true, data: true });
 
 interface Subject {

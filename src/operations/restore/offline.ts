@@ -11,13 +11,7 @@ import type { Plan } from '../../runs/records/plan.js';
 import { cookieDetails } from './cookies.js';
 import { missingFilesCheck } from './missing-files.js';
 import { restoreNodes } from './offline-steps.js';
-import {
-  fullRestoreCommand,
-  type OfflineNode,
-  type OfflineSurvey,
-  surveyOffline,
-  withoutDataAdvice,
-} from './offline-survey.js';
+import { newMachinesAdvice, type OfflineNode, type OfflineSurvey, surveyOffline } from './offline-survey.js';
 import { hasPart, isOfflineRestore, type RestoreOptions, type RestorePlan } from './options.js';
 import { nodePlan } from './procedure.js';
 import { restoreSpec } from './spec.js';
@@ -139,23 +133,23 @@ function nextSteps(survey: OfflineSurvey, options: RestoreOptions): string {
   return [...lines, ...(hasPart(options, 'data') ? [start] : stepsAfterFiles(survey, options))].join('\n');
 }
 
-function stepsAfterFiles({ nodes }: OfflineSurvey, options: RestoreOptions): readonly string[] {
+function stepsAfterFiles({ nodes, manifest }: OfflineSurvey, options: RestoreOptions): readonly string[] {
+  const lines = ['The files take effect at the next start of each node.', newMachinesAdvice(manifest.nodes, options)];
   const running = nodes.filter(({ probe }) => probe !== undefined && mayRun(probe));
-  const restarts = running.flatMap(({ node, probe, files }) =>
-    probe?.unit === undefined || files.length === 0
-      ? []
-      : [`  ${commandOnMachine(node.name, ['systemctl', 'restart', probe.unit])}`],
+  lines.push(
+    running.length < nodes.length
+      ? `If the stopped nodes have their data, start them: ${commandToType('start-cluster')}`
+      : `If only a firewall keeps HTTP out, restart the nodes through SSH: ${commandToType('rolling-restart', [], { tunnel: true })}`,
   );
-  return [
-    'The files take effect at the next start of each node.',
-    nodes.every(({ node }) => node.data !== undefined)
-      ? `On new machines, restore the data too: ${fullRestoreCommand(options)}`
-      : withoutDataAdvice(options),
-    ...(running.length < nodes.length
-      ? [`If the stopped nodes have their data, start them: ${commandToType('start-cluster')}`]
-      : []),
-    ...(restarts.length > 0 ? ['If the running nodes have their data, restart them one by one:', ...restarts] : []),
-  ];
+  for (const { node, probe, files } of running) {
+    if (probe?.unit === undefined || files.length === 0) continue;
+    lines.push(
+      `To restart ${node.name} without HTTP, once the first command has succeeded:`,
+      `  ${commandToType('await_online_quorum_plus_one', [], { node: node.name })}`,
+      `  ${commandOnMachine(node.name, ['systemctl', 'restart', probe.unit])}`,
+    );
+  }
+  return lines;
 }
 
 const runSummary = (progressByNode: ReadonlyMap<string, NodeProgress>, startedAt: number, now: number) => ({

@@ -5,7 +5,7 @@ import { CheckFailed } from '../../errors.js';
 import { type BrokerProbe, brokerUnit, nodeBroker } from '../../ssh/broker-service.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 
-// A package starts a broker when it is installed. A restore onto new machines stops it, if it is provably unused.
+// A package starts a broker when it is installed. A restore onto new machines stops it, if it is unused.
 
 export const mayRun = ({ processes, service, registered }: BrokerProbe): boolean =>
   processes > 0 || !['inactive', 'failed', 'unknown'].includes(service) || registered;
@@ -36,8 +36,10 @@ export async function findUse(
   return strangers.length === 0 ? undefined : `is clustered with ${strangers.join(', ')}`;
 }
 
-const countUse =
-  '{rabbit:is_running(), rabbit_amqqueue:count(), length(rabbit_networking:local_connections()), nodes()}.';
+/** With Mnesia, `count` lacks the durable queues that are down. */
+const countUse = `
+Durable = [Q || erlang:function_exported(rabbit_amqqueue, list_durable, 0), Q <- rabbit_amqqueue:list_durable()],
+{rabbit:is_running(), rabbit_amqqueue:count() + length(Durable), length(rabbit_networking:local_connections()), nodes()}.`;
 
 /** Throws CheckFailed and the errors of `runAsOwner`. */
 export async function stopOccupant({ name, node }: Member, broker: string, seconds: number): Promise<void> {

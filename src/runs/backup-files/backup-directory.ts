@@ -4,6 +4,7 @@ import { open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { commandToType } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
+import type { Cluster } from '../../cluster/cluster.js';
 import { JsonScanner } from '../../cluster/definitions/json-scanner.js';
 import { DataError, FileError } from '../../errors.js';
 import { fileError, readingFile, writingFile } from '../../file-error.js';
@@ -176,3 +177,7 @@ const removeBackupEntry = async (directory: string, name: string): Promise<void>
 const backupEntryPattern = new RegExp(
   `^(${[definitionsFile, manifestFile].join('|').replaceAll('.', '\\.')}|nodes)(\\.unfinished|\\.part)?$`,
 );
+
+/** Whether the command line or the config file names one of these nodes. */
+export const namesNodeOf = (cluster: Cluster, nodes: readonly BackedUpNode[]): boolean =>
+  cluster.nodes.some(({ name }) => nodes.some((node) => node.name === name));

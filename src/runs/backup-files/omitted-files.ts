@@ -32,7 +32,7 @@ export function omittedFilesOf(
   return { needed: [...needed].toSorted(), others: leftOut.filter((path) => !needed.has(path)) };
 }
 
-const isSettingsFile = (path: string): boolean => /\.(conf|config)$/.test(path);
+export const isSettingsFile = (path: string): boolean => /\.(conf|config)$/.test(path);
 
 /** An absolute path in quotes, or one without them. */
 const anyPath = /["'](\/[^"'\n]*)["']|(\/[^\s"']*)/g;
