@@ -74,6 +74,11 @@ export function closeClientConnection(
   return isFound(api.request('DELETE', path`connections/${name}`, { query, headers: { 'x-reason': reason } }));
 }
 
+/** Closes the connections of a user in all virtual hosts. `reason` must pass `checkCloseReason`. Needs 3.10.8. */
+export async function closeUserConnections(api: ManagementApi, user: string, reason: string): Promise<void> {
+  await api.request('DELETE', path`connections/username/${user}`, { headers: { 'x-reason': reason } });
+}
+
 /** Bypasses the statistics, which neither list nor find a connection during its first seconds. */
 const bypassStatistics = { disable_stats: true };
 

@@ -18,6 +18,8 @@ export interface Overview {
   readonly default_queue_type?: string;
   readonly release_series_support_status?: string;
   readonly exchange_types?: readonly { readonly name?: string }[];
+  /** False if HTTP may not change operator policies. Absent in versions without that setting. */
+  readonly is_op_policy_updating_enabled?: boolean;
   readonly rates_mode?: string;
   readonly disable_stats?: boolean;
   readonly enable_queue_totals?: boolean;

@@ -53,13 +53,7 @@ export async function declareEntrance(
   destination: string,
   { kind = 'queue', args = {} }: { kind?: 'queue' | 'exchange'; args?: DeclareArguments } = {},
 ): Promise<void> {
-  await declareExchange(api, vhost, name, {
-    type: 'fanout',
-    durable: true,
-    auto_delete: true,
-    internal: false,
-    arguments: args,
-  });
+  await declareExchange(api, vhost, name, entranceDefinition(args));
   const ends = { vhost, source: name, destination, destination_type: kind };
   try {
     await bind(api, ends, { routing_key: '', arguments: {} });
@@ -70,6 +64,14 @@ export async function declareEntrance(
   if ((await bindingsBetween(api, ends)).length === 0)
     throw new CheckFailed(`${kind} ${destination} did not get its binding from exchange ${name}`);
 }
+
+export const entranceDefinition = (args: DeclareArguments) => ({
+  type: 'fanout',
+  durable: true,
+  auto_delete: true,
+  internal: false,
+  arguments: args,
+});
 
 /** Undefined if the login may not list them: that needs an administrator. Throws other API errors. */
 export async function visiblePermissions(

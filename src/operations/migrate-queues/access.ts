@@ -1,18 +1,15 @@
 // Keeps clients out of a virtual host and lets them in again. Removed permissions stop clients but not rabbitctl's
 // shovels, which have no user. A connection limit of 0 refuses them too, so it is lifted before they connect.
 
-import { type ClientConnection, listClientConnections, listUserConnections } from '../../api/connections.js';
 import { listVhostLimits } from '../../api/limits.js';
 import { type ManagementApi, path } from '../../api/management-api.js';
 import { listParameters, type Parameter, putParameter } from '../../api/parameters.js';
 import { deletePermission, listVhostPermissions, type Permission, putPermission } from '../../api/permissions.js';
-import { emptyIfNotFound, isFound } from '../../api/refusals.js';
+import { isFound } from '../../api/refusals.js';
 import { asRecord } from '../../api/shapes.js';
 import { getUser } from '../../api/users.js';
 import { getVhost } from '../../api/vhosts.js';
-import { joinNames } from '../../checks/finding.js';
-import { connectionCloser } from '../../cluster/connection-closer.js';
-import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
+import { disconnect, hasNoUser } from './connections.js';
 import type { MigrationRun } from './migration-run.js';
 import { localVhostOf, uriKeys, withPause } from './plan/link-uris.js';
 import { isTemporary } from './plan/record.js';
@@ -29,7 +26,7 @@ export async function lockOut(run: MigrationRun, vhost: string): Promise<void> {
   await run.save({ access: { ...saved, permissions: [...removed, ...present] } });
   await setShovelsPaused(run, vhost, true);
   const others = present.filter(({ user }) => user !== run.user);
-  await run.each(others, ({ user = '' }) => isFound(deletePermission(api, vhost, user)));
+  await run.each('removing permissions', others, ({ user = '' }) => isFound(deletePermission(api, vhost, user)));
   // After an interrupted replacement a queue may be missing, and only the limit keeps every publisher out.
   if (record.done.at(-1) !== 'move-out') await setConnectionLimit(api, vhost, undefined);
   await disconnect(run, vhost, (connection) => !hasNoUser(connection));
@@ -50,6 +47,7 @@ export async function restoreAccess(run: MigrationRun, { staysClosed = false } =
   // A permission that exists now is newer than the saved one.
   const present = new Set((await listVhostPermissions(api, vhost)).map(({ user }) => user));
   await run.each(
+    'restoring permissions',
     permissions.filter(({ user }) => !present.has(user)),
     (row) => grant(run, vhost, row),
   );
@@ -79,14 +77,14 @@ export async function borrowPermissions(run: MigrationRun, vhost: string): Promi
 
 export async function returnPermissions(run: MigrationRun): Promise<void> {
   const { borrowed = [] } = run.record;
-  await run.each(borrowed, async ({ vhost, user, before }) => {
+  await run.each('restoring permissions', borrowed, async ({ vhost, user, before }) => {
     if (before === undefined) await isFound(deletePermission(run.api, vhost, user));
     else if (await isFound(getVhost(run.api, vhost))) await grant(run, vhost, before);
   });
   if (borrowed.length > 0) await run.save({ borrowed: [] });
 }
 
-const connectionLimit = async (api: ManagementApi, vhost: string): Promise<unknown> =>
+export const connectionLimit = async (api: ManagementApi, vhost: string): Promise<unknown> =>
   (await listVhostLimits(api)).find((entry) => entry.vhost === vhost)?.value?.['max-connections'];
 
 /** Undefined removes the limit. */
@@ -95,43 +93,6 @@ export async function setConnectionLimit(api: ManagementApi, vhost: string, valu
   const limit = path`vhost-limits/${vhost}/max-connections`;
   await (value === undefined ? api.request('DELETE', limit) : api.request('PUT', limit, { body: { value } }));
 }
-
-/** Closes the selected connections, and waits until they are gone. */
-export async function disconnect(run: MigrationRun, vhost: string, selects: (connection: ClientConnection) => boolean) {
-  const users = run.record.access?.permissions ?? [];
-  const { clock, signal } = run.engine;
-  const close = connectionCloser(run.api, {
-    rabbitmq: run.version,
-    explanation: 'queues are being migrated',
-    clock,
-    signal,
-  });
-  const closeAll = async () => {
-    const open = (await connectionsIn(run, vhost, users)).filter(selects);
-    await run.each(open, ({ name = '' }) => close(name));
-    return open.length === 0 || `clients are still connected to ${vhost}: ${joinNames(open.map(connectionText))}`;
-  };
-  // A client that has just passed the access check is listed a moment later.
-  await run.wait(closeAll, { times: 2 });
-}
-
-/** Lists the current connections. After 4.0 the list of all lags, but those of single users do not. */
-export async function connectionsIn(
-  { api, version }: Pick<MigrationRun, 'api' | 'version'>,
-  vhost: string,
-  permissions: readonly Permission[],
-): Promise<readonly ClientConnection[]> {
-  const lists = [await listClientConnections(api)];
-  for (const { user = '' } of isAtLeast(version, '4.1.0') ? [...permissions, { user: 'none' }] : [])
-    lists.push(await emptyIfNotFound(api, listUserConnections(api, user)));
-  const found = lists.flat().filter((connection) => connection.vhost === vhost);
-  return [...new Map(found.map((connection) => [connection.name, connection])).values()];
-}
-
-/** True for a shovel or federation link inside a node. Its name is a process id. */
-export const hasNoUser = ({ user, name = '' }: ClientConnection): boolean => user === 'none' && name.startsWith('<');
-
-export const connectionText = ({ user, name }: ClientConnection): string => `${user} (${name})`;
 
 /** Lists the dynamic shovels of others that enter the virtual host without a user. */
 export async function shovelsWithoutUser(api: ManagementApi, vhost: string): Promise<readonly Parameter[]> {

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { commandToType } from '../../advice.js';
 import { listVhostLimits, putVhostLimits } from '../../api/limits.js';
 import { deleteParameter, putParameter } from '../../api/parameters.js';
@@ -8,15 +9,16 @@ import { isFound } from '../../api/refusals.js';
 import { declareExchange, declareQueue, exchangeItems, hasVoidValue, listExchangeNames } from '../../api/topology.js';
 import { getVhost, putVhost } from '../../api/vhosts.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
-import { exactPatterns, noLimit } from '../../cluster/definitions/quorum/policies.js';
+import { exactPatterns, noLimit, withDefaults } from '../../cluster/definitions/quorum/policies.js';
 import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { grant, returnPermissions, setConnectionLimit } from './access.js';
+import { priorityAbove } from './entrances.js';
 import { policyKinds, removeTemporaryPolicies, writePolicy } from './holding.js';
 import type { MigrationRun } from './migration-run.js';
-import { localUri, priorityAbove } from './move.js';
+import { localUri } from './move.js';
 import { type Migration, temporaryPrefix } from './plan/record.js';
 import { subscribersText } from './plan/report.js';
 import { federatesQuorumQueues, isCopied, isDeclarable } from './plan/vhost-plan.js';
@@ -70,7 +72,10 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
     const originals = (await listPolicies(api, vhost, kind)).filter(
       (policy) => kind !== 'policies' || !isSuperseded(policy, record, others),
     );
+    // The broker can give a new virtual host its default operator policies, and refuse to change them.
+    const given = (await listPolicies(api, into, kind)).map(withDefaults);
     for (const policy of [...originals, ...copies.filter((copy) => copy.kind === kind)]) {
+      if (given.some((other) => isDeepStrictEqual(other, withDefaults(policy)))) continue;
       // An upgraded node keeps the keys for mirroring, but refuses them in a new policy.
       const kept = isAtLeast(run.version, '4.0.0') ? without(/^ha-/, policy.definition) : { ...policy.definition };
       await writePolicy(run, into, { ...policy, definition: Object.keys(kept).length > 0 ? kept : noLimit }, kind);
@@ -113,19 +118,20 @@ export async function copyTopology(
     .filter(isDeclarable)
     .filter(({ name = '' }) => !exchanges.has(name) && (whole || sources.has(name)));
   await run.each(
+    'copying exchanges',
     wanted,
     async ({ name = '', type = '', durable = true, auto_delete = false, internal = false, arguments: args }) => {
       await declareExchange(api, to, name, { type, durable, auto_delete, internal, arguments: { ...args } });
       exchanges.add(name);
     },
   );
-  await run.each(queues, (queue) => {
+  await run.each('copying queues', queues, (queue) => {
     const { name = '', durable = true, auto_delete = false } = queue;
     // Otherwise the default queue type would decide.
     const type = isAtLeast(run.version, '3.10.8') && { 'x-queue-type': typeOfQueue(queue) };
     return declareQueue(api, to, name, { durable, auto_delete, arguments: { ...type, ...queue.arguments } });
   });
-  await run.each(await missingBindings(run, to, bindings), async (binding) => {
+  await run.each('copying bindings', await missingBindings(run, to, bindings), async (binding) => {
     const { source = '', destination = '', destination_type } = binding;
     if (hasVoidValue(binding.arguments))
       run.warn(
@@ -174,8 +180,11 @@ async function copyAccess(run: MigrationRun, into: string): Promise<void> {
   // An aborted attempt may have closed it.
   await setConnectionLimit(api, into, undefined);
   if (Object.keys(limits).length > 0) await putVhostLimits(api, into, limits);
-  await run.each(await listVhostTopicPermissions(api, vhost), ({ user = '', exchange = '', write = '', read = '' }) =>
-    putTopicPermission(api, into, user, { exchange, write, read }),
+  await run.each(
+    'copying topic permissions',
+    await listVhostTopicPermissions(api, vhost),
+    ({ user = '', exchange = '', write = '', read = '' }) =>
+      putTopicPermission(api, into, user, { exchange, write, read }),
   );
   const permissions = (await listVhostPermissions(api, vhost)).flatMap((row) => {
     const loan = borrowed.find((entry) => entry.vhost === vhost && entry.user === row.user);
@@ -185,5 +194,5 @@ async function copyAccess(run: MigrationRun, into: string): Promise<void> {
   await run.save({
     borrowed: borrowed.map((loan) => (loan.vhost === into ? { ...loan, before: copyOf(loan.user) } : loan)),
   });
-  await run.each(permissions, (row) => grant(run, into, row));
+  await run.each('copying permissions', permissions, (row) => grant(run, into, row));
 }

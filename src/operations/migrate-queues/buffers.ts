@@ -14,11 +14,14 @@ import { deadLetterRoute } from '../../cluster/queues/policy.js';
 import { CheckFailed } from '../../errors.js';
 import { setConnectionLimit } from './access.js';
 import { awaitQuorumCounts, noRoomError, readPolicies, withoutRoom } from './counts.js';
+import { removeEntrances } from './entrances.js';
 import { policyKinds, putTemporaryPolicy, removeTemporaryPolicies } from './holding.js';
 import { type MigrationRun, messagesIn } from './migration-run.js';
-import { type Move, moveMessages, type Route, removeEntrances, stopShovels } from './move.js';
+import { type Move, moveMessages, type Route } from './move.js';
+import { buffersOf } from './plan/operator-policies.js';
 import { temporaryName } from './plan/record.js';
 import type { Backlog } from './plan/speed.js';
+import { stopShovels } from './shovel-pool.js';
 
 export const bufferOf = (queue: string): string => temporaryName(queue, 'holding');
 
@@ -71,9 +74,10 @@ async function declareBuffers(
   policyOf: (queue: Queue) => Settings,
 ) {
   await run.save({ buffered: [...new Set([...(run.record.buffered ?? []), ...queues.map(({ name = '' }) => name)])] });
-  for (const kind of policyKinds) await putTemporaryPolicy(run, vhost, kind);
+  for (const kind of policyKinds) await putTemporaryPolicy(run, vhost, kind, buffersOf(queues));
   const present = await run.queues(vhost);
   await run.each(
+    'declaring holding queues',
     queues.filter(({ name = '' }) => !present.has(bufferOf(name))),
     (queue) => {
       const { exchange, routingKey } = deadLetterRoute(queue.arguments, policyOf(queue));
@@ -98,15 +102,17 @@ export const refusesFetch = (queue: Queue): boolean =>
 
 /** Only a fetch asks the leader of a quorum queue. It puts a message back, if there is one. */
 export async function leadersAreEmpty(
-  { api }: MigrationRun,
+  run: MigrationRun,
   vhost: string,
   names: readonly string[],
 ): Promise<true | string> {
-  for (const name of names) {
-    const found = await getMessages(api, vhost, name, { count: 1, ackmode: 'ack_requeue_true', truncate: 1 });
-    if (found.length > 0) return `queue ${name} is not empty yet`;
-  }
-  return true;
+  let filled: string | undefined;
+  await run.each('checking that queues are empty', names, async (name) => {
+    if (filled !== undefined) return;
+    const found = await getMessages(run.api, vhost, name, { count: 1, ackmode: 'ack_requeue_true', truncate: 1 });
+    if (found.length > 0) filled = name;
+  });
+  return filled === undefined || `queue ${filled} is not empty yet`;
 }
 
 /** Returns the buffered messages to their sources and deletes the buffers. No shovel of the run may be running. */
@@ -140,7 +146,7 @@ export async function removeBuffers(run: MigrationRun, vhost: string): Promise<v
     throw new CheckFailed(`queue ${full} in ${vhost} still holds messages`, {
       hint: 'Abort the run: that returns them to their queue.',
     });
-  await run.each(names, (name) => isFound(deleteQueue(run.api, vhost, name)));
+  await run.each('deleting holding queues', names, (name) => isFound(deleteQueue(run.api, vhost, name)));
   await removeEntrances(run, vhost);
   await removeTemporaryPolicies(run, vhost);
   await run.save({ buffered: undefined });

@@ -51,7 +51,7 @@ export async function settledDifferences(run: MigrationRun, compare: () => Promi
   const deadline = clock.now() + quorumCountSeconds * 1000;
   while (differences.some(({ missing }) => missing > 0) && clock.now() <= deadline) {
     run.report(countsPending);
-    await clock.sleep(250, signal);
+    await clock.sleep(500, signal);
     differences = await compare();
   }
   return differences;

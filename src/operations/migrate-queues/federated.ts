@@ -3,7 +3,8 @@
 
 import { deadLetterRoute } from '../../cluster/queues/policy.js';
 import { federatedExchanges, hasFederationKey, reachedQueues, readRoutes } from '../../cluster/queues/routes.js';
-import { connectionsIn, disconnect, setConnectionLimit } from './access.js';
+import { setConnectionLimit } from './access.js';
+import { connectionsIn, disconnect } from './connections.js';
 import type { MigrationRun } from './migration-run.js';
 
 /** Returns the names of the queues that federation links can fill, also with dead letters. */

@@ -12,8 +12,6 @@ import { isServing } from '../../cluster/shards.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import {
-  connectionsIn,
-  hasNoUser,
   lockOut,
   refuseAllConnections,
   restoreAccess,
@@ -23,6 +21,7 @@ import {
 } from './access.js';
 import { besideStates, copyTopology, federate, nextCommands, stopFederation } from './beside.js';
 import { bufferOf, leadersAreEmpty, moveAcross, refusesFetch, removeBuffers, returnBuffered } from './buffers.js';
+import { connectionsIn, hasNoUser } from './connections.js';
 import {
   awaitQuorumCounts,
   checkComplete,
@@ -33,12 +32,13 @@ import {
   reportDifferences,
   settledDifferences,
 } from './counts.js';
+import { removeEntrances } from './entrances.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
-import { removeEntrances, stopShovels } from './move.js';
 import { refuseOverflow, restoreOverflow } from './overflow.js';
 import { directionOf, isTemporary, type Migration } from './plan/record.js';
 import { messagesText } from './plan/report.js';
 import { isDeclarable } from './plan/vhost-plan.js';
+import { stopShovels } from './shovel-pool.js';
 
 /**
  * Ends a migration to a new virtual host: closes one of the two and moves its messages to the other. The closed one is

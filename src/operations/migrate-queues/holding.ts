@@ -5,36 +5,45 @@ import { printJson } from '../../api/json.js';
 import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../../api/policies.js';
 import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
-import { declareQueue, exchangeItems } from '../../api/topology.js';
-import { noLimit } from '../../cluster/definitions/quorum/policies.js';
+import { declareQueue, exchangeItems, listBindings } from '../../api/topology.js';
+import { noLimit, type PolicyUser } from '../../cluster/definitions/quorum/policies.js';
 import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
 import { declareEntrance } from '../../cluster/queues/entrance.js';
 import { deadLetterRoute } from '../../cluster/queues/policy.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
+import { entrancesOf, openEntrances, openRelays, priorityAbove, removeEntrances } from './entrances.js';
 import { fedByLinks } from './federated.js';
 import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
-import { type Move, moveMessages, priorityAbove, removeEntrances } from './move.js';
+import { type Move, moveMessages } from './move.js';
+import { holdingQueuesOf, limitingPolicies } from './plan/operator-policies.js';
 import { temporaryName, temporaryPrefix } from './plan/record.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 
 export const policyKinds: readonly PolicyKind[] = ['policies', 'operator-policies'];
 
-/** Does all that can be done while clients still work: policies, holding queues, and a try of each new declaration. */
+/** Does all that can be done while clients still work: policies, holding queues with their exchanges, and a try of each new declaration. */
 export async function prepare(run: MigrationRun): Promise<void> {
   const { api, record } = run;
   const { vhost, queues, copies } = record;
   await run.save();
   for (const kind of policyKinds) await putHoldingPolicy(run, kind);
   for (const copy of copies) await writePolicy(run, vhost, copy, copy.kind);
-  for (const { name, arguments: args } of new Map(
-    queues.map((queue) => [printJson(queue.arguments), queue]),
-  ).values()) {
+  const distinct = new Map(queues.map((queue) => [printJson(queue.arguments), queue]));
+  await run.each('trying the new arguments', [...distinct.values()], async ({ name, arguments: args }) => {
     await declareDurable(run, temporaryName(name, 'probe'), args);
     await isFound(deleteQueue(api, vhost, temporaryName(name, 'probe')));
-  }
-  await run.each(queues, (queue) => declareHolding(run, queue));
+  });
+  await run.each('declaring holding queues', queues, (queue) => declareHolding(run, queue));
+  await openEntrances(run, vhost, entrancesOf(run, queues.map(moveOutOf)));
+  const bindings = await listBindings(api, vhost, ['source', 'destination']);
+  const bound = new Set(bindings.filter(({ source }) => source !== '').map(({ destination }) => destination));
+  await openRelays(
+    run,
+    queues.map(({ name }) => name).filter((name) => bound.has(name)),
+  );
+  if (queues.length > 1) await run.roundTrip();
 }
 
 export const declareDurable = ({ api, record }: MigrationRun, name: string, args: Settings): Promise<void> =>
@@ -55,15 +64,23 @@ export async function putHoldingPolicy(run: MigrationRun, kind: PolicyKind): Pro
       'ha-sync-mode': 'automatic',
     }),
   };
-  await putTemporaryPolicy(run, vhost, kind, storage);
+  await putTemporaryPolicy(run, vhost, kind, holdingQueuesOf(queues), storage);
 }
 
 /** Outranks all policies, so that their limits and TTLs do not reach the temporary objects. */
-export async function putTemporaryPolicy(run: MigrationRun, vhost: string, kind: PolicyKind, storage: Settings = {}) {
+export async function putTemporaryPolicy(
+  run: MigrationRun,
+  vhost: string,
+  kind: PolicyKind,
+  holders: readonly PolicyUser[],
+  storage: Settings = {},
+) {
   const { copies } = run.record;
   const present = await listPolicies(run.api, vhost, kind);
   const isOperator = kind === 'operator-policies';
-  if (isOperator && present.length === 0) return;
+  const rivals = [...present, ...copies.filter((copy) => copy.kind === kind)];
+  // Some brokers refuse every change of an operator policy.
+  if (isOperator && limitingPolicies(rivals, holders, run.version).length === 0) return;
   const policy = {
     ...{ name: `${temporaryPrefix}holding`, pattern: `^${temporaryPrefix.replace('.', '\\.')}` },
     ...{ priority: priorityAbove([...present, ...copies]), 'apply-to': isOperator ? 'queues' : 'all' },
@@ -99,10 +116,7 @@ export const countAll = (run: MigrationRun): Promise<QueuesByName> =>
 /** Empties the queues. If federation links fill some of them, the connection limit can be 0 afterwards. */
 export async function moveToHolding(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<void> {
   const { vhost } = run.record;
-  const moves = queues.map((queue) => ({
-    ...{ name: temporaryName(queue.name, 'out'), backlog: queue },
-    ...{ source: queue.name, target: { queue: temporaryName(queue.name, 'holding') } },
-  }));
+  const moves = queues.map(moveOutOf);
   const fed = await fedByLinks(run);
   const linked = moves.filter(({ source }) => fed.has(source));
   await moveMessages(
@@ -111,6 +125,13 @@ export async function moveToHolding(run: MigrationRun, queues: readonly PlannedQ
   );
   if (linked.length > 0) await moveMessages(run, linked, { from: vhost, to: vhost }, { keepsLinksOut: true });
 }
+
+const moveOutOf = (queue: PlannedQueue): Move => ({
+  name: temporaryName(queue.name, 'out'),
+  source: queue.name,
+  target: { queue: temporaryName(queue.name, 'holding') },
+  backlog: queue,
+});
 
 export const moveFromHolding = (run: MigrationRun, queues = run.record.queues): Promise<void> =>
   moveMessages(
@@ -153,9 +174,11 @@ export async function removeHolding(run: MigrationRun): Promise<void> {
     const hint = 'Abort the run: that returns them to their queue, and converted queues stay converted.';
     throw new CheckFailed(`queue ${full} still holds ${counted(messagesIn(queues, full), 'message')}`, { hint });
   }
-  await run.each(holding, (name) => isFound(deleteQueue(api, record.vhost, name, { ifEmpty: true, ifUnused: true })));
+  await run.each('deleting holding queues', holding, (name) =>
+    isFound(deleteQueue(api, record.vhost, name, { ifEmpty: true, ifUnused: true })),
+  );
   const probes = record.queues.map(({ name }) => temporaryName(name, 'probe')).filter((name) => queues.has(name));
-  await run.each(probes, (name) => isFound(deleteQueue(api, record.vhost, name)));
+  await run.each('deleting test queues', probes, (name) => isFound(deleteQueue(api, record.vhost, name)));
   await removeEntrances(run, record.vhost);
   await removeTemporaryPolicies(run, record.vhost);
 }

@@ -1,12 +1,12 @@
 import { commandToType } from '../../advice.js';
-import { deletePolicy } from '../../api/policies.js';
+import { deletePolicy, listPolicies } from '../../api/policies.js';
 import { isFound } from '../../api/refusals.js';
 import { sameArguments } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../cluster/definitions/mirroring-policies.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import { deadLetterRoute, limitOf } from '../../cluster/queues/policy.js';
-import { reachedQueues, readRoutes } from '../../cluster/queues/routes.js';
+import { type Routes, reachedQueues, readRoutes } from '../../cluster/queues/routes.js';
 import { changeVhost } from '../../cluster/vhosts.js';
 import { CheckFailed, CliError, Interrupted, Locked } from '../../errors.js';
 import { counted } from '../../format/prose.js';
@@ -34,12 +34,12 @@ import {
   removeHolding,
 } from './holding.js';
 import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
-import { stopShovels } from './move.js';
 import { refreshOverflow, refuseOverflow, restoreOverflow, restoreOverflowEarly } from './overflow.js';
 import type { ExpectedCount, Migration } from './plan/record.js';
 import { messagesText } from './plan/report.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { ofType, replaceQueues, restoreQueues, saveBindings } from './replace.js';
+import { stopShovels } from './shovel-pool.js';
 
 /** Converts the queues under their own names. Each state can be repeated from any point at which it was interrupted. */
 export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
@@ -117,8 +117,9 @@ async function moveIn(run: MigrationRun): Promise<Partial<Migration>> {
   const { queues, held, missing = 0, movingInSince = run.engine.clock.now() } = run.record;
   if (run.record.movingInSince === undefined) await run.save({ movingInSince });
   await moveHeld(run, queues);
+  const routes = await readRoutes(run.api, run.record.vhost);
   // The queues are new and have no consumers, so an old count can only be too low.
-  const differences = await settledDifferences(run, () => compareWith(run, held, inNewQueue(movingInSince)));
+  const differences = await settledDifferences(run, () => compareWith(run, held, inNewQueue(movingInSince), routes));
   checkComplete(
     run,
     differences,
@@ -139,8 +140,8 @@ async function moveHeld(run: MigrationRun, queues: readonly PlannedQueue[]): Pro
 }
 
 /** Compares earlier counts with the messages in each queue and its holding queues. */
-async function compareWith(run: MigrationRun, before: readonly number[] | undefined, expiryOf: Expiry) {
-  const routes = await readRoutes(run.api, run.record.vhost);
+async function compareWith(run: MigrationRun, before: readonly number[] | undefined, expiryOf: Expiry, known?: Routes) {
+  const routes = known ?? (await readRoutes(run.api, run.record.vhost));
   const found = await countAll(run);
   return compareCounts(
     run.record.queues.map((queue, index) => ({
@@ -243,8 +244,11 @@ export async function abortInPlace(run: MigrationRun): Promise<ClosingWords> {
   await run.always('let-in', () => letIn(run));
   const converted = ofType('quorum', queues, await run.queues()).map(({ name }) => name);
   await run.always('clean-up', async () => {
-    for (const { name, kind } of converted.length === 0 ? copies : [])
-      await isFound(deletePolicy(api, vhost, name, kind));
+    for (const { name, kind } of converted.length === 0 ? copies : []) {
+      // Where operator policies are read-only, even the deletion of a missing one is refused.
+      if (kind === 'policies' || (await listPolicies(api, vhost, kind)).some((policy) => policy.name === name))
+        await isFound(deletePolicy(api, vhost, name, kind));
+    }
     await cleanUp(run);
   });
   const types = converted.length === 0 ? 'no queue was converted' : `these stay quorum queues: ${joinNames(converted)}`;

@@ -6,14 +6,14 @@ import { asRecord } from '../../api/shapes.js';
 import { quorumCountLagMs } from '../../cluster/message-counts.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { type CliError, TimedOut, Unavailable } from '../../errors.js';
+import { changeEach } from '../../runs/engine/change-each.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
-import { type PollOptions, waitUntil } from '../../runs/engine/wait-until.js';
+import { type Poll, type PollOptions, waitUntil } from '../../runs/engine/wait-until.js';
+import { requestsAtOnce } from '../../side-by-side.js';
 import { type Migration, migrationParameter, parameterValue } from './plan/record.js';
+import { measureRoundTrip } from './plan/speed.js';
 
 export type QueuesByName = ReadonlyMap<string, Queue>;
-
-/** Requests that are sent at a time. */
-const batchSize = 8;
 
 /** The context of a migration's steps: its record in the cluster, and the current state with its time limit. */
 export class MigrationRun {
@@ -21,6 +21,7 @@ export class MigrationRun {
   #state: ClusterState = 'prepare';
   #timeout = 60;
   #reportedAt = 0;
+  #roundTrip: number | undefined;
 
   constructor(
     readonly engine: Engine,
@@ -68,7 +69,7 @@ export class MigrationRun {
   }
 
   /** Polls within the time limit of the state, also while no node answers. Throws TimedOut. */
-  wait(ask: () => Promise<true | string>, options: Partial<PollOptions> = {}): Promise<void> {
+  wait(ask: Poll, options: Partial<PollOptions> = {}): Promise<void> {
     const { clock, signal } = this.engine;
     const helps = (error: CliError) => error instanceof Unavailable || error instanceof TimedOut;
     const report = (reason: string) => this.report(reason);
@@ -88,14 +89,19 @@ export class MigrationRun {
   }
 
   /** Changes a few objects at a time, as long as this process has the lock. No request is still open when it throws. */
-  async each<T>(items: readonly T[], change: (item: T) => Promise<unknown>): Promise<void> {
-    for (let first = 0; first < items.length; first += batchSize) {
-      this.engine.signal.throwIfAborted();
-      await this.engine.lock.check();
-      const results = await Promise.allSettled(items.slice(first, first + batchSize).map((item) => change(item)));
-      const failed = results.find((result) => result.status === 'rejected');
-      if (failed !== undefined) throw failed.reason;
-    }
+  async each<T>(
+    doing: string,
+    items: readonly T[],
+    change: (item: T) => Promise<unknown>,
+    atOnce = requestsAtOnce,
+  ): Promise<void> {
+    await changeEach(this.engine, items, change, { doing, atOnce, report: (text) => this.report(text) });
+  }
+
+  /** Seconds. It is measured once. */
+  async roundTrip(): Promise<number> {
+    this.#roundTrip ??= await measureRoundTrip(this.api, this.engine.clock);
+    return this.#roundTrip;
   }
 
   /**

@@ -14,9 +14,9 @@ import { limitOf, policyDefinitionOf } from '../../cluster/queues/policy.js';
 import { overflowInMove } from '../../cluster/queues/room.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { allowsLoss, awaitQuorumCounts, readPolicies } from './counts.js';
+import { priorityAbove } from './entrances.js';
 import { removeTemporaryPolicies, writePolicy } from './holding.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
-import { priorityAbove } from './move.js';
 import { digest, isTemporary, temporaryPrefix } from './plan/record.js';
 import { grouped } from './replace.js';
 

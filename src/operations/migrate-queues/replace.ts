@@ -17,12 +17,14 @@ import { mergeDefinitions } from '../../cluster/definitions/quorum/settings.js';
 import { declareEntrance } from '../../cluster/queues/entrance.js';
 import { bindingText, readRoutes, voidAdvice, voidBindings, voidProblem } from '../../cluster/queues/routes.js';
 import { CheckFailed } from '../../errors.js';
+import { mapSideBySide } from '../../side-by-side.js';
 import { refuseAllConnections, setConnectionLimit } from './access.js';
+import { openRelays } from './entrances.js';
 import { countAll, declareDurable, moveToHolding } from './holding.js';
 import { isSilent, type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
-import { stopShovels } from './move.js';
 import { isTemporary, temporaryName } from './plan/record.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
+import { stopShovels } from './shovel-pool.js';
 
 /**
  * Replaces the emptied classic queues with quorum queues. The broker confirms and drops a message for a queue that is
@@ -45,11 +47,8 @@ export async function replaceQueues(run: MigrationRun): Promise<void> {
   // A shovel of a killed run would declare its source again.
   await stopShovels(run, { from: vhost, to: vhost });
   const bindings = byQueue(await saveBindings(run, old));
-  let replaced = queues.length - old.length;
-  await run.each(old, async (queue) => {
-    await replaceQueue(run, queue, bindings.get(queue.name) ?? []);
-    run.report(`${++replaced} of ${queues.length} queues replaced`);
-  });
+  const relays = await openRelays(run, [...bindings.keys()]);
+  await run.each('replacing queues', old, (queue) => replaceQueue(run, queue, bindings.get(queue.name) ?? [], relays));
   await reassignPolicies(api, vhost, run.version);
   await run.wait(() => compareWithPlan(run));
   await setConnectionLimit(api, vhost, undefined);
@@ -63,21 +62,28 @@ export const ofType = (
 ): readonly PlannedQueue[] =>
   planned.filter(({ name }) => present.has(name) && typeOfQueue(present.get(name) ?? {}) === type);
 
-async function replaceQueue(run: MigrationRun, queue: PlannedQueue, bindings: readonly Binding[]): Promise<void> {
+async function replaceQueue(
+  run: MigrationRun,
+  queue: PlannedQueue,
+  bindings: readonly Binding[],
+  relays: ReadonlySet<string>,
+): Promise<void> {
   const { api, record } = run;
   const { vhost } = record;
+  const bindAll = (end: Binding) =>
+    mapSideBySide(bindings, (binding) => addBinding(run, vhost, { ...binding, ...end }));
   // The relay catches messages that the broker routes by itself, and keeps auto-delete exchanges alive.
   const relay = temporaryName(queue.name, 'relay');
-  if (bindings.length > 0) await declareEntrance(run, vhost, relay, temporaryName(queue.name, 'holding'));
-  for (const binding of bindings)
-    await addBinding(run, vhost, { ...binding, destination: relay, destination_type: 'exchange' });
+  if (bindings.length > 0 && !relays.has(relay))
+    await declareEntrance(run, vhost, relay, temporaryName(queue.name, 'holding'));
+  await bindAll({ destination: relay, destination_type: 'exchange' });
   await deleteQueue(api, vhost, queue.name, { ifEmpty: true, ifUnused: true });
   await declareDurable(run, queue.name, queue.arguments);
-  for (const binding of bindings) await addBinding(run, vhost, binding);
+  await bindAll({});
   if (bindings.length > 0) await deleteExchange(api, vhost, relay);
 }
 
-/** Repairs interrupted replacements: declares the missing queues, adds their saved bindings and removes the relays. */
+/** Repairs interrupted replacements: declares the missing queues, adds their saved bindings and removes their relays. */
 export async function restoreQueues(
   run: MigrationRun,
   argumentsOf: (queue: PlannedQueue) => PlannedQueue['arguments'],
@@ -86,21 +92,25 @@ export async function restoreQueues(
   const { vhost, queues, bindings = [] } = record;
   const present = await run.queues();
   await run.each(
+    'declaring missing queues',
     queues.filter(({ name }) => !present.has(name)),
     (queue) => declareDurable(run, queue.name, argumentsOf(queue)),
   );
-  const exchanges = new Set(await listExchangeNames(api, vhost));
+  const [names, current] = await Promise.all([listExchangeNames(api, vhost), explicitBindings(run, vhost)]);
+  const exchanges = new Set(names);
+  // A relay that nothing is bound to is only prepared.
+  const inUse = new Set(current.map(({ destination }) => destination));
   const hasSource = ({ source = '' }: Binding) => exchanges.has(source);
-  for (const binding of await missingBindings(run, vhost, bindings)) {
+  for (const binding of lacking(current, bindings)) {
     // A queue that is down cannot be bound. Without a relay it is not being replaced, and its bindings return with it.
     const { destination = '' } = binding;
-    if (isSilent(present, destination) && !exchanges.has(temporaryName(destination, 'relay'))) continue;
+    if (isSilent(present, destination) && !inUse.has(temporaryName(destination, 'relay'))) continue;
     if (hasSource(binding)) await addBinding(run, vhost, binding);
     else run.warn(`exchange ${binding.source} no longer exists, so queue ${binding.destination} is not bound to it`);
   }
   if (!bindings.every(hasSource)) await run.save({ bindings: bindings.filter(hasSource) });
-  const relays = queues.map(({ name }) => temporaryName(name, 'relay')).filter((name) => exchanges.has(name));
-  await run.each(relays, (name) => isFound(deleteExchange(api, vhost, name)));
+  const relays = queues.map(({ name }) => temporaryName(name, 'relay')).filter((name) => inUse.has(name));
+  await run.each('deleting temporary exchanges', relays, (name) => isFound(deleteExchange(api, vhost, name)));
 }
 
 /** Records the current bindings of the queues that are about to be deleted, and returns them. Throws CheckFailed for a void value. */
@@ -128,9 +138,13 @@ export async function explicitBindings({ api }: MigrationRun, vhost: string): Pr
 
 /** Binding twice is not harmless: an old consistent-hash exchange would double the queue's share. */
 export async function missingBindings(run: MigrationRun, vhost: string, wanted: readonly Binding[]) {
+  return lacking(await explicitBindings(run, vhost), wanted);
+}
+
+function lacking(current: readonly Binding[], wanted: readonly Binding[]): readonly Binding[] {
   const keyOf = (binding: Binding) =>
     JSON.stringify([binding.source, binding.destination_type, binding.destination, binding.routing_key]);
-  const present = grouped(await explicitBindings(run, vhost), keyOf);
+  const present = grouped(current, keyOf);
   return wanted.filter(
     (binding) =>
       !present.get(keyOf(binding))?.some((other) => sameArguments({ ...other.arguments }, { ...binding.arguments })),

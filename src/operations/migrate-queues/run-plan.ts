@@ -25,6 +25,7 @@ import { acceptsLoss } from './options.js';
 import { clusterVerdicts } from './plan/cluster-checks.js';
 import { entersWithoutConnection } from './plan/link-uris.js';
 import { planMigration } from './plan/migration-plan.js';
+import { bufferPolicyFindings } from './plan/operator-policies.js';
 import { directionOf, type Migration, readMigrations } from './plan/record.js';
 import { messagesText, speedText, vhostLines } from './plan/report.js';
 import { referenceSpeed, totalOf } from './plan/speed.js';
@@ -179,6 +180,7 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
     { check: 'clients', level: clients.length > 1 ? 'warning' : 'ok', message: clients.join('\n') },
     ...toVerdicts('retries', await checkRetries(api, to, moved), ''),
     ...toVerdicts('protocols', await checkAmqp10Clients(cluster, from, to), ''),
+    ...survey.vhosts.flatMap((vhost) => toVerdicts('access', bufferPolicyFindings(survey, vhost), '')),
     ...about('access', 'warning', strangers, `users of ${from} have no permissions in ${to}`),
     ...about(
       'links',

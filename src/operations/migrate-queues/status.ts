@@ -9,9 +9,9 @@ import { counted } from '../../format/prose.js';
 import { localTime } from '../../format/time-text.js';
 import type { RunProgress } from '../../runs/engine/procedure.js';
 import type { QueueStatus } from '../../runs/progress/status-text.js';
-import { connectionsIn, connectionText, hasNoUser } from './access.js';
 import { nextCommands } from './beside.js';
 import { bufferOf } from './buffers.js';
+import { connectionsIn, connectionText, hasNoUser } from './connections.js';
 import { holdingNames } from './holding.js';
 import type { QueuesByName } from './migration-run.js';
 import type { MigrationRunPlan } from './options.js';
@@ -94,7 +94,9 @@ async function clientLines(cluster: Cluster, { vhost, into, access }: Migration)
   return into === undefined ? ['Clients may connect.'] : connectedClientLines(cluster, vhost);
 }
 
-/** Returns a heading, and a line for each client of the virtual host. */
+const namedClients = 20;
+
+/** Returns a heading, and a line for each of the first clients of the virtual host. */
 export async function connectedClientLines(cluster: Cluster, vhost: string): Promise<readonly string[]> {
   const { api } = cluster;
   const [{ rabbitmq: version }, permissions] = await Promise.all([
@@ -105,6 +107,9 @@ export async function connectedClientLines(cluster: Cluster, vhost: string): Pro
   if (clients.length === 0) return [`No client is connected to ${vhost}.`];
   return [
     `${counted(clients.length, 'client')} still connected to ${vhost}:`,
-    ...clients.map((client) => `  ${connectionText(client)}`),
+    ...clients.slice(0, namedClients).map((client) => `  ${connectionText(client)}`),
+    ...(clients.length > namedClients
+      ? [`  and ${clients.length - namedClients} more: ${commandToType('list_connections', ['vhost', 'user', 'name'])}`]
+      : []),
   ];
 }

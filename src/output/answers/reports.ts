@@ -96,7 +96,10 @@ const effectivePolicy = object({ ...each(text, 'policy operator_policy'), defini
 
 const migrationPlan = single('json', {
   ...{ version: integer, cluster: text, rabbitmq: text, blocked: boolean },
-  speed: object({ source: text, ...each(number, 'messages_per_second bytes_per_second seconds_per_queue') }),
+  speed: object({
+    source: text,
+    ...each(number, 'messages_per_second bytes_per_second seconds_per_queue round_trip_seconds'),
+  }),
   vhosts: objects({
     ...each(text, 'name into sets_default_queue_type'),
     ...{ ...each(integer, 'messages bytes disk_bytes'), seconds: number, leaves_durable_classic: boolean },

@@ -5,7 +5,7 @@ import type { Override } from '../../../cluster/runs/run-options.js';
 import { checkAmqp10Clients } from '../../../runs/steps/moved-messages.js';
 import { loggedPrefetchVerdicts, nextBootVerdicts } from './client-checks.js';
 import { canMeasure, clusterVerdicts } from './cluster-checks.js';
-import { measureSpeed, referenceSpeed, type Speed } from './speed.js';
+import { measureRoundTrip, measureSpeed, referenceSpeed, type Speed } from './speed.js';
 import { type MigrationSurvey, takeMigrationSurvey, type VhostSurvey, withMachineFacts } from './survey.js';
 import { vhostVerdicts } from './vhost-checks.js';
 import { convertedQueues, planVhost, type Selection, type VhostPlan } from './vhost-plan.js';
@@ -35,7 +35,10 @@ export async function planMigration(
   { measure, overrides }: PlanOptions = {},
 ): Promise<MigrationPlan> {
   const survey = await withMachineFacts(cluster, await takeMigrationSurvey(cluster, selection.vhost));
-  const speed = measure && canMeasure(survey) ? await measureSpeed(cluster.api, measure.signal) : referenceSpeed;
+  const speed =
+    measure && canMeasure(survey)
+      ? await measureSpeed(cluster.api, measure.signal)
+      : { ...referenceSpeed, roundTripSeconds: await measureRoundTrip(cluster.api) };
   const planned = planFromSurvey(survey, selection, speed, overrides);
   const moving = planned.vhosts.filter((vhost) => convertedQueues(vhost).length > 0).map(({ name }) => name);
   const protocols = moving.length === 0 ? [] : await checkAmqp10Clients(cluster, ...moving);

@@ -1,10 +1,11 @@
 import { commandToType } from '../../../advice.js';
 import { printJson } from '../../../api/json.js';
+import { joinNames } from '../../../checks/finding.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../../cluster/definitions/mirroring-policies.js';
 import { noLimit, type PolicyCopy } from '../../../cluster/definitions/quorum/policies.js';
 import type { ClientAdvice } from '../../../cluster/definitions/quorum/redeclaration.js';
-import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
+import { type Change, isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
 import { entranceOf } from '../../../cluster/queues/entrance.js';
 import { counted, folded } from '../../../format/prose.js';
 import type { Result } from '../../../format/result.js';
@@ -14,7 +15,8 @@ import { hideInReport, hideSecrets } from '../../../hide-secrets.js';
 import { verdictsText } from '../../../runs/progress/plan-text.js';
 import { amqp10Lines } from '../../../runs/steps/moved-messages.js';
 import { type MigrationPlan, planMigration } from './migration-plan.js';
-import type { Speed } from './speed.js';
+import { firstLines, foldWarnings, largestFirst, mostListed } from './shorten.js';
+import { type Backlog, type Speed, totalOf } from './speed.js';
 import { changeSubject } from './vhost-checks.js';
 import { convertedQueues, type PlannedQueue, type Selection, sizeText, type VhostPlan } from './vhost-plan.js';
 
@@ -69,21 +71,62 @@ export function migrationText(plan: MigrationPlan, leftovers: readonly string[] 
   const { survey, selection, vhosts, verdicts } = plan;
   const withWork = vhosts.filter((vhost) => convertedQueues(vhost).length > 0);
   const { pattern, policy, into, drop } = selection;
-  const commands = withWork.map(
-    ({ name }) =>
-      `  ${commandToType('migrate-queues run', [], { vhost: name, pattern, policy, into, 'skip-federation': selection['skip-federation'], drop: drop?.join(',') })}`,
+  const isBrief = vhosts.length > mostDescribed;
+  const commands = firstLines(isBrief ? largestFirst(withWork) : withWork, ({ name }) =>
+    commandToType('migrate-queues run', [], {
+      vhost: name,
+      pattern,
+      policy,
+      into,
+      'skip-federation': selection['skip-federation'],
+      drop: drop?.join(','),
+    }),
   );
-  const next = withWork.length === 0 ? 'Nothing to convert.' : ['To start:', ...commands].join('\n');
+  const next =
+    withWork.length === 0 ? 'Nothing to convert.' : ['To start:', ...commands.map((line) => `  ${line}`)].join('\n');
   return [
     `Migration to quorum queues on ${survey.cluster}, RabbitMQ ${survey.version}`,
-    ...vhosts.map((vhost) => vhostLines(vhost, survey.version).join('\n')),
+    ...(isBrief ? [vhostTotals(vhosts)] : vhosts.map((vhost) => vhostLines(vhost, survey.version))).map((lines) =>
+      lines.join('\n'),
+    ),
     withWork.length === 0 ? '' : speedText(plan.speed),
-    verdictsText(verdicts),
+    verdictsText(
+      isBrief
+        ? foldWarnings(
+            verdicts,
+            vhosts.map(({ name }) => name),
+          )
+        : verdicts,
+    ),
     isBlocked(plan) ? '' : next,
     leftovers.join('\n'),
   ]
     .filter((part) => part !== '')
     .join('\n\n');
+}
+
+/** With more virtual hosts, each gets only one line. */
+const mostDescribed = 5;
+
+function vhostTotals(vhosts: readonly VhostPlan[]): readonly string[] {
+  const summary = (queues: readonly PlannedQueue[]) => {
+    const converted = convertedQueues({ queues });
+    return `converts ${converted.length} of ${counted(queues.length, 'selected classic queue')} (${backlogText(converted)})`;
+  };
+  const line = (plan: VhostPlan) => `${plan.name}: ${summary(plan.queues)} in ${timeText(plan)}`;
+  return [
+    `${vhosts.length} virtual hosts, in place: ${summary(vhosts.flatMap(({ queues }) => queues))}`,
+    ...firstLines(largestFirst(vhosts), line).map((text) => `  ${text}`),
+    'Clients are kept out for these times. Add --vhost NAME for the details of one virtual host, or -o json for all.',
+  ];
+}
+
+const timeText = ({ bytes, seconds }: VhostPlan): string =>
+  `${bytes === null ? 'at least' : 'about'} ${duration(seconds)}`;
+
+function backlogText(queues: readonly Backlog[]): string {
+  const messages = totalOf(queues, 'messages');
+  return messages === 0 ? 'empty' : `${messagesText(messages)}, ${bytesText(totalOf(queues, 'bytes'))}`;
 }
 
 /** Describes the plan for one virtual host: queues, policies, clients, disk and time. */
@@ -96,11 +139,12 @@ export function vhostLines(plan: VhostPlan, version: string): readonly string[] 
     title,
     ...section('Queues', queueLines(queues)),
     ...section('Policies', [
-      ...plan.switchedOff.map(
+      ...firstLines(
+        plan.switchedOff,
         ({ kind, name, keys }) =>
           `${kindNames[kind]} ${name} does not apply to quorum queues, because of ${keys.join(', ') || 'its apply-to'}`,
       ),
-      ...plan.copies.flatMap(copyLines),
+      ...firstLines(plan.copies, copyLines),
     ]),
     ...section('Clients that declare a converted queue', [
       ...plan.clients.flatMap(clientLines),
@@ -110,7 +154,7 @@ export function vhostLines(plan: VhostPlan, version: string): readonly string[] 
     ...section('Consumers', consumerLines(plan, version)),
     ...section('Needs', [
       `${plan.diskBytes === null ? 'an unknown amount' : sizeText(plan.diskBytes)} of disk on each node, to move ${messagesText(plan.messages)} (${bytesText(plan.bytes)})`,
-      `${plan.bytes === null ? 'at least' : 'about'} ${duration(plan.seconds)}${into === undefined ? ', during which clients are kept out' : ' to move these messages; clients move one by one before that'}`,
+      `${timeText(plan)}${into === undefined ? ', during which clients are kept out' : ' to move these messages; clients move one by one before that'}`,
     ]),
   ];
 }
@@ -142,12 +186,11 @@ const section = (title: string, lines: readonly string[]): readonly string[] =>
 
 /** Queues with the same changes stand together, above one list of these changes. */
 function queueLines(queues: readonly PlannedQueue[]): readonly string[] {
+  if (queues.length > mostListed) return queueTotals(queues);
   const groups = new Map<string, string[]>();
-  for (const { name, mirrored, outcome, staysBecause, messages, bytes, changes } of queues) {
-    const fate = { converted: 'quorum', blocked: 'blocked', stays: `stays classic, because ${staysBecause}` }[outcome];
-    const backlog = messages === 0 ? 'empty' : `${messagesText(messages)}, ${bytesText(bytes)}`;
-    const line = `${name} (${mirrored ? 'mirrored' : 'classic'}, ${backlog}) → ${fate}`;
-    const notes = changes.map((change) => `  ${change.effect}: ${changeSubject(change)}: ${change.reason}`).join('\n');
+  for (const queue of queues) {
+    const line = queueLine(queue);
+    const notes = queue.changes.map((change) => `  ${changeText(change)}`).join('\n');
     if (groups.get(notes)?.push(line) === undefined) groups.set(notes, [line]);
   }
   const changed = [...groups].filter(([notes]) => notes !== '');
@@ -161,10 +204,38 @@ function queueLines(queues: readonly PlannedQueue[]): readonly string[] {
   ];
 }
 
+function queueTotals(queues: readonly PlannedQueue[]): readonly string[] {
+  const groupBy = (textsOf: (queue: PlannedQueue) => readonly string[]) => {
+    const groups = new Map<string, PlannedQueue[]>();
+    for (const queue of queues)
+      for (const text of textsOf(queue)) if (groups.get(text)?.push(queue) === undefined) groups.set(text, [queue]);
+    return [...groups].toSorted(([, one], [, other]) => other.length - one.length);
+  };
+  return [
+    ...groupBy((queue) => [fateOf(queue)]).map(
+      ([fate, group]) => `${counted(group.length, 'queue')} (${backlogText(group)}) → ${fate}`,
+    ),
+    ...firstLines(
+      groupBy(({ changes }) => changes.map(changeText)),
+      ([text, group]) => [text, `  for ${joinNames(group.map(({ name }) => name))}`],
+    ),
+    'The longest queues (migrate-queues plan lists all with -o json):',
+    ...firstLines(largestFirst(queues), queueLine, 10).map((line) => `  ${line}`),
+  ];
+}
+
+const queueLine = (queue: PlannedQueue): string =>
+  `${queue.name} (${queue.mirrored ? 'mirrored' : 'classic'}, ${backlogText([queue])}) → ${fateOf(queue)}`;
+
+const fateOf = ({ outcome, staysBecause }: PlannedQueue): string =>
+  ({ converted: 'quorum', blocked: 'blocked', stays: `stays classic, because ${staysBecause}` })[outcome];
+
+const changeText = (change: Change): string => `${change.effect}: ${changeSubject(change)}: ${change.reason}`;
+
 const kindNames = { policies: 'policy', 'operator-policies': 'operator policy' } as const;
 
 const copyLines = ({ kind, name, pattern, priority, definition, queues }: PolicyCopy): readonly string[] => [
-  `new ${kindNames[kind]} ${name} for ${queues.length === 0 ? 'later queues' : counted(queues.length, 'queue')}: priority ${priority}, pattern ${pattern}`,
+  `new ${kindNames[kind]} ${name} for ${queues.length === 0 ? 'later queues' : counted(queues.length, 'queue')}: priority ${priority}, pattern ${pattern.length > 200 ? `${pattern.slice(0, 200)}…` : pattern}`,
   `  ${printJson(definition)}${definition === noLimit ? ', which only keeps lower policies away' : ''}`,
 ];
 
@@ -185,9 +256,16 @@ function clientLines({ declaration, outcome, advice }: ClientAdvice): readonly s
 }
 
 /** Says which figures the prediction uses. */
-export function speedText({ source, messagesPerSecond, bytesPerSecond, secondsPerQueue }: Speed): string {
+export function speedText({
+  source,
+  messagesPerSecond,
+  bytesPerSecond,
+  secondsPerQueue,
+  roundTripSeconds,
+}: Speed): string {
   const figures = `${messagesPerSecond} messages/s, ${sizeText(bytesPerSecond)}/s, ${secondsPerQueue.toFixed(2)} s a queue`;
+  const distance = `They include the measured round trip of ${Math.round(roundTripSeconds * 1000)} ms.`;
   return source === 'measured'
-    ? `Times use the speed measured on this cluster: ${figures}.`
-    : `Times use the reference speed of a small test machine: ${figures}.\nTo measure this cluster with test messages: ${commandToType('migrate-queues plan', [], { measure: true })}`;
+    ? `Times use the speed measured on this cluster: ${figures}.\n${distance}`
+    : `Times use the reference speed of a small test machine: ${figures}.\n${distance}\nTo measure this cluster with test messages: ${commandToType('migrate-queues plan', [], { measure: true })}`;
 }

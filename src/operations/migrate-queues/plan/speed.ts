@@ -6,27 +6,32 @@ import { putParameter } from '../../../api/parameters.js';
 import { deleteQueue } from '../../../api/queues.js';
 import { isFound } from '../../../api/refusals.js';
 import { bind, declareExchange, declareQueue } from '../../../api/topology.js';
+import { whoAmI } from '../../../api/users.js';
 import { deleteVhost, putVhost } from '../../../api/vhosts.js';
-import { systemClock as clock } from '../../../clock.js';
+import { type Clock, systemClock as clock } from '../../../clock.js';
 import { CheckFailed } from '../../../errors.js';
 import { waitUntil } from '../../../runs/engine/wait-until.js';
+import { requestsAtOnce } from '../../../side-by-side.js';
 
-/** The cost of one move by a shovel into a quorum queue. The three parts add up. */
+/** The cost of one move by a shovel into a quorum queue. The parts add up. */
 export interface Speed {
   /** `measured` on this cluster just now, or the `reference` figures. */
   readonly source: 'measured' | 'reference';
   readonly messagesPerSecond: number;
   readonly bytesPerSecond: number;
-  /** Declaring, binding and deleting a queue. */
+  /** Declaring, binding and deleting a queue, without the round trips. */
   readonly secondsPerQueue: number;
+  /** Of one request from this machine. Every plan measures it. */
+  readonly roundTripSeconds: number;
 }
 
-/** Fitted to `npm run bench:migrate`, on the slow side; see docs/migrate-queues.md. */
+/** Fitted to the benchmarks, on the slow side; see docs/performance.md. */
 export const referenceSpeed: Speed = {
   source: 'reference',
   messagesPerSecond: 8000,
   bytesPerSecond: 60 * 2 ** 20,
-  secondsPerQueue: 0.2,
+  secondsPerQueue: 0.06,
+  roundTripSeconds: 0,
 };
 
 /** Null is unknown: a queue that is down has no count, and only the statistics have sizes. */
@@ -43,13 +48,43 @@ export const knownPart = (backlogs: readonly Backlog[], unit: keyof Backlog): nu
 export const totalOf = (backlogs: readonly Backlog[], unit: keyof Backlog): number | null =>
   backlogs.some((backlog) => backlog[unit] === null) ? null : knownPart(backlogs, unit);
 
-/** Predicts the seconds to convert queues whose messages move `hops` times: twice in place, once into a new virtual host. */
-export function predictSeconds(queues: readonly Backlog[], hops: number, speed: Speed): number {
+export interface Work {
+  readonly queues: readonly Backlog[];
+  readonly bindings: number;
+  readonly connections: number;
+  /** Twice in place, once into a new virtual host. */
+  readonly hops: number;
+}
+
+/** Predicts the seconds to close the connections, convert the queues and move their messages. */
+export function predictSeconds({ queues, bindings, connections, hops }: Work, speed: Speed): number {
+  if (queues.length === 0) return 0;
+  const { secondsPerQueue, roundTripSeconds } = speed;
+  const request = roundTripSeconds / requestsAtOnce;
+  const filled = queues.filter(({ messages }) => messages !== 0).length;
+  // The broker starts and stops shovels one at a time, while the next requests travel.
+  const shovel = 2 * Math.max(secondsPerQueue / 3, request);
   const move =
-    queues.filter(({ messages }) => messages !== 0).length * speed.secondsPerQueue +
+    filled * shovel +
     knownPart(queues, 'messages') / speed.messagesPerSecond +
     knownPart(queues, 'bytes') / speed.bytesPerSecond;
-  return queues.length * speed.secondsPerQueue + hops * move;
+  const replacing = queues.length * (secondsPerQueue + 3 * request) + filled * 2 * request;
+  const smallChanges = (2 * bindings + connections) * Math.max(secondsPerQueue / 10, request);
+  return replacing + smallChanges + hops * (move + roundTripsPerHop * roundTripSeconds + secondsPerHopAtLeast);
+}
+
+/** The requests in a row for the lock, the record and the checks, and the pauses between them. */
+const [roundTripsPerHop, secondsPerHopAtLeast] = [50, 0.75];
+
+/** Returns the seconds of the quickest of three small requests: the first may have to connect. Throws API errors. */
+export async function measureRoundTrip(api: ManagementApi, timer: Clock = clock): Promise<number> {
+  const times: number[] = [];
+  while (times.length < 3) {
+    const started = timer.now();
+    await whoAmI(api);
+    times.push(Math.max(0, timer.now() - started));
+  }
+  return Math.min(...times) / 1000;
 }
 
 export const measuringPrefix = 'rabbitctl-measure-';
@@ -72,6 +107,7 @@ export async function measureSpeed(api: ManagementApi, signal: AbortSignal): Pro
     const largeSeconds = await secondsPerHop(bench, large);
     // On a busy cluster the two samples can contradict each other.
     const bodySeconds = Math.max(largeSeconds - perMessage * large.count, largeSeconds / 2);
+    const roundTripSeconds = await measureRoundTrip(api);
     const started = clock.now();
     await declareTarget(bench, 'empty', 'quorum');
     await deleteQueue(api, vhost, 'empty');
@@ -79,7 +115,8 @@ export async function measureSpeed(api: ManagementApi, signal: AbortSignal): Pro
       source: 'measured',
       messagesPerSecond: Math.round(1 / perMessage),
       bytesPerSecond: Math.round((large.count * large.size) / bodySeconds),
-      secondsPerQueue: (clock.now() - started) / 1000,
+      secondsPerQueue: Math.max(0, (clock.now() - started) / 1000 - 4 * roundTripSeconds),
+      roundTripSeconds,
     };
   } finally {
     await isFound(deleteVhost(api, vhost)).catch((cause: Error) => {

@@ -10,7 +10,7 @@ import { listFeatureFlags } from '../../../api/feature-flags.js';
 import { type LimitValues, listVhostLimits } from '../../../api/limits.js';
 import type { ManagementApi } from '../../../api/management-api.js';
 import { type ClusterNode, listNodes } from '../../../api/nodes.js';
-import { hasStatisticsDisabled } from '../../../api/overview.js';
+import { getOverview, hasStatisticsDisabled } from '../../../api/overview.js';
 import { listParameters } from '../../../api/parameters.js';
 import { listVhostPermissions, type Permission } from '../../../api/permissions.js';
 import { listPolicies } from '../../../api/policies.js';
@@ -43,6 +43,7 @@ export interface MigrationSurvey {
   readonly user: string;
   /** Without statistics, sizes, consumers, alarms and partitions are unknown. */
   readonly hasStatistics: boolean;
+  readonly hasReadOnlyOperatorPolicies?: boolean;
   readonly nodes: readonly ClusterNode[];
   readonly settings: readonly NodeSettings[];
   readonly disabledFlags: readonly string[];
@@ -63,6 +64,9 @@ export interface NodeSettings {
   readonly relaxedCheck?: boolean;
   readonly permitsGlobalQos?: boolean | undefined;
   readonly boot?: BootSettings;
+  /** The policies that a new virtual host gets, as an Erlang term. */
+  readonly defaultPolicies?: string;
+  readonly maxBodyBytes?: number | undefined;
   /** The running applications that have settings. Unlike the statistics, they include a plugin that was just enabled. */
   readonly applications?: readonly string[];
 }
@@ -87,17 +91,19 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
   const { api } = cluster;
   if (only !== undefined) await checkVhost(api, only);
   const hasStatistics = !(await hasStatisticsDisabled(api));
-  const [{ rabbitmq }, user, nodes, flags, all, limits, connections, channels, parameters] = await Promise.all([
-    cluster.version(),
-    whoAmI(api),
-    listNodes(api, hasStatistics ? nodeColumns : ['name', 'running']),
-    listFeatureFlags(api),
-    listVhosts(api),
-    listVhostLimits(api),
-    listClientConnections(api),
-    hasStatistics ? collectItems(channelItems(api, ['name', 'vhost', 'global_prefetch_count'])) : [],
-    listParameters(api),
-  ]);
+  const [{ rabbitmq }, user, nodes, flags, all, limits, connections, channels, parameters, overview] =
+    await Promise.all([
+      cluster.version(),
+      whoAmI(api),
+      listNodes(api, hasStatistics ? nodeColumns : ['name', 'running']),
+      listFeatureFlags(api),
+      listVhosts(api),
+      listVhostLimits(api),
+      listClientConnections(api),
+      hasStatistics ? collectItems(channelItems(api, ['name', 'vhost', 'global_prefetch_count'])) : [],
+      listParameters(api),
+      getOverview(api, ['is_op_policy_updating_enabled']),
+    ]);
   const settings = await readSettings(cluster, nodes);
   const vhosts: VhostSurvey[] = [];
   for (const vhost of all.filter(({ name }) => only === undefined || name === only)) {
@@ -118,6 +124,7 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
   return {
     ...{ cluster: cluster.name, version: rabbitmq, user, hasStatistics, settings, vhosts },
     nodes: hasStatistics ? nodes : await withFigures(cluster, nodes),
+    hasReadOnlyOperatorPolicies: overview.is_op_policy_updating_enabled === false,
     disabledFlags: flags.filter(({ state }) => state !== 'enabled').map(({ name = '' }) => name),
     vhostNames: all.map(({ name = '' }) => name),
   };
@@ -245,6 +252,8 @@ export function parseSettings(node: string, environment: string): NodeSettings {
     relaxedCheck: read('rabbit.quorum_relaxed_checks_on_redeclaration') === 'true',
     permitsGlobalQos: permitOf(settings, 'global_qos'),
     boot: bootSettingsOf(settings),
+    defaultPolicies: read('rabbit.default_policies'),
+    maxBodyBytes: Number(read('rabbitmq_management.max_http_body_size')) || undefined,
     applications: [...new Set(settings.map(({ name }) => name.replace(/\..*/, '')))],
   };
 }

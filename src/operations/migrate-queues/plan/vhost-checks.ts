@@ -17,6 +17,8 @@ import { overflowInMove } from '../../../cluster/queues/room.js';
 import { duration } from '../../../format/time-text.js';
 import { clientFindings } from './client-checks.js';
 import { about, finding } from './findings.js';
+import { operatorPolicyFindings } from './operator-policies.js';
+import { recordSizeFindings } from './record-size.js';
 import { routeFindings } from './route-checks.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
 import { bytesPerEntry, convertedQueues, type VhostPlan } from './vhost-plan.js';
@@ -34,11 +36,16 @@ export function vhostVerdicts(survey: MigrationSurvey, vhost: VhostSurvey, plan:
         ...overflow(survey, vhost, plan),
         ...expiry(survey, vhost, plan),
         ...windowBlockers(vhost, plan, survey.version),
+        ...recordSizeFindings(survey, vhost, plan),
       ],
       'no limit or TTL is in the way',
     ),
     ...toVerdicts('routing', routeFindings(vhost, plan, survey.version), 'messages keep their routes'),
-    ...toVerdicts('access', access(survey, vhost, plan), 'rabbitctl has the access that it needs'),
+    ...toVerdicts(
+      'access',
+      [...access(survey, vhost, plan), ...operatorPolicyFindings(survey, vhost, plan)],
+      'rabbitctl has the access that it needs',
+    ),
     ...toVerdicts('clients', clientFindings(survey, vhost, plan), 'clients need no change', survey.hasStatistics),
   ];
   return verdicts.map((verdict) => ({ ...verdict, message: `in ${vhost.name}, ${verdict.message}` }));

@@ -1,4 +1,5 @@
 import type { Queue } from '../../../api/queues.js';
+import type { Binding } from '../../../api/topology.js';
 import {
   convertVhost,
   type QueueConversion,
@@ -71,6 +72,12 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
   const setsDefaultQueueType =
     converted.length === 0 ? undefined : defaultQueueTypeToSet(now, { isNewVhost, leavesDurableClassic });
   const [messages, bytes] = [totalOf(converted, 'messages'), totalOf(converted, 'bytes')];
+  const work = {
+    queues: converted,
+    bindings: isNewVhost ? 0 : bindingsOf(vhost, converted).length,
+    connections: vhost.connections.length,
+    hops: hopsOf(into),
+  };
   return {
     ...conversion,
     notInherited: (setsDefaultQueueType ?? now.defaultQueueType) === 'quorum' ? notInherited : [],
@@ -78,8 +85,16 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
     clients: adviseClients({ ...now, defaultQueueType: setsDefaultQueueType ?? now.defaultQueueType }),
     federates: isNewVhost && !selection['skip-federation'] && federatesQuorumQueues(version),
     diskBytes: bytes === null ? null : leastDiskBytes({ queues, into }),
-    seconds: predictSeconds(converted, hopsOf(into), speed) + (isNewVhost || messages === 0 ? 0 : countingSeconds),
+    seconds: predictSeconds(work, speed) + (isNewVhost || messages === 0 ? 0 : countingSeconds),
   };
+}
+
+/** Returns the bindings that lead to these queues. */
+export function bindingsOf({ routes }: VhostSurvey, queues: readonly PlannedQueue[]): readonly Binding[] {
+  const names = new Set(queues.map(({ name }) => name));
+  return [...routes.values()]
+    .flatMap(({ bindings }) => bindings)
+    .filter(({ destination = '', destination_type }) => destination_type === 'queue' && names.has(destination));
 }
 
 const hopsOf = (into: string | undefined): number => (into === undefined ? 2 : 1);

@@ -1,0 +1,88 @@
+import {
+  type ClientConnection,
+  closeUserConnections,
+  listClientConnections,
+  listUserConnections,
+} from '../../api/connections.js';
+import { listUserPermissions, type Permission } from '../../api/permissions.js';
+import { emptyIfNotFound, isFound } from '../../api/refusals.js';
+import { joinNames } from '../../checks/finding.js';
+import { connectionCloser } from '../../cluster/connection-closer.js';
+import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
+import { mapSideBySide, requestsAtOnce } from '../../side-by-side.js';
+import type { MigrationRun } from './migration-run.js';
+
+const explanation = 'queues are being migrated';
+
+/** Closes the selected connections, and waits until they are gone. */
+export async function disconnect(run: MigrationRun, vhost: string, selects: (connection: ClientConnection) => boolean) {
+  const permissions = run.record.access?.permissions ?? [];
+  const { clock, signal } = run.engine;
+  const close = connectionCloser(run.api, { rabbitmq: run.version, explanation, clock, signal });
+  const isSelected = (connection: ClientConnection) => connection.vhost === vhost && selects(connection);
+  const [triedUsers, closing] = [new Set<string>(), new Set<string | undefined>()];
+  let before = 0;
+  const closeAll = async () => {
+    const open = (await connectionsIn(run, vhost, permissions)).filter(selects);
+    // A closed connection is listed until its client has answered, so it is closed again only if none has gone.
+    if (open.length >= before) closing.clear();
+    before = open.length;
+    const users = usersWithMany(open).filter((user) => !triedUsers.has(user));
+    await run.each('disconnecting users', users, async (user) => {
+      triedUsers.add(user);
+      for (const { name } of await closeInBulk(run, user, isSelected)) closing.add(name);
+    });
+    const rest = open.filter(({ name }) => !closing.has(name));
+    await run.each('closing connections', rest, ({ name = '' }) => close(name).then(() => closing.add(name)));
+    const reason = `clients are still connected to ${vhost}: ${joinNames(open.map(connectionText))}`;
+    return open.length === 0 || { reason, left: open.length };
+  };
+  // A client that has just passed the access check is listed a moment later.
+  await run.wait(closeAll, { times: 2 });
+}
+
+function usersWithMany(connections: readonly ClientConnection[]): readonly string[] {
+  const counts = new Map<string, number>();
+  for (const { user = '' } of connections) counts.set(user, (counts.get(user) ?? 0) + 1);
+  return [...counts].filter(([, count]) => count > requestsAtOnce).map(([user]) => user);
+}
+
+/**
+ * Closes all connections of a user with one request, and returns them. That request reaches every virtual host, so it
+ * is sent only if the user has no other connection and no permission to open one.
+ */
+async function closeInBulk(
+  run: MigrationRun,
+  user: string,
+  isSelected: (connection: ClientConnection) => boolean,
+): Promise<readonly ClientConnection[]> {
+  const { api } = run;
+  if (!isAtLeast(run.version, '3.10.8')) return [];
+  const permissions = listUserPermissions(api, user);
+  if (!(await isFound(permissions)) || (await permissions).length > 0) return [];
+  const connections = await listUserConnections(api, user);
+  if (!connections.every(isSelected)) return [];
+  run.report(`closing ${connections.length} connections of user ${user}`);
+  await closeUserConnections(api, user, explanation);
+  return connections;
+}
+
+/** Lists the current connections. After 4.0 the list of all lags, but those of single users do not. */
+export async function connectionsIn(
+  { api, version }: Pick<MigrationRun, 'api' | 'version'>,
+  vhost: string,
+  permissions: readonly Permission[],
+): Promise<readonly ClientConnection[]> {
+  const users = isAtLeast(version, '4.1.0') ? [...permissions, { user: 'none' }] : [];
+  const lists = [
+    await listClientConnections(api),
+    ...(await mapSideBySide(users, ({ user = '' }) => emptyIfNotFound(api, listUserConnections(api, user)))),
+  ];
+  const found = lists.flat().filter((connection) => connection.vhost === vhost);
+  return [...new Map(found.map((connection) => [connection.name, connection])).values()];
+}
+
+/** True for a shovel or federation link inside a node. Its name is a process id. */
+export const hasNoUser = ({ user, name = '' }: ClientConnection): boolean => user === 'none' && name.startsWith('<');
+
+export const connectionText = ({ user, name }: ClientConnection): string => `${user} (${name})`;

@@ -1,0 +1,46 @@
+import { getQueue, listQueues, type Queue } from '../../api/queues.js';
+import { isFound } from '../../api/refusals.js';
+import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
+import { mapSideBySide } from '../../side-by-side.js';
+import { type MigrationRun, messagesIn } from './migration-run.js';
+
+/** One request for a single queue costs about as much as this many rows of a list. */
+const rowsPerRequest = 16;
+
+/** The lengths of the queues that a move empties. */
+export class SourceCounts {
+  #queues = new Map<string, Queue>();
+
+  constructor(
+    readonly run: MigrationRun,
+    readonly vhost: string,
+    readonly names: readonly string[],
+  ) {}
+
+  of(name: string): number {
+    return messagesIn(this.#queues, name);
+  }
+
+  /** Counts at least the `moving` queues again, and all if none is moving. Waits for a queue that does not answer. */
+  async refresh(moving: readonly string[]): Promise<void> {
+    const { run, vhost, names } = this;
+    if (moving.length > 0) {
+      const answers = (await this.#ask(moving)).filter(({ messages }) => typeof messages === 'number');
+      const counted = new Map(answers.map((queue) => [queue.name ?? '', queue]));
+      for (const [name, queue] of counted) this.#queues.set(name, queue);
+      if (moving.every((name) => counted.has(name))) return;
+    }
+    this.#queues = new Map(await run.countedQueues(names, vhost));
+  }
+
+  /** Before 4.0, only the list has current counts. */
+  async #ask(names: readonly string[]): Promise<readonly Queue[]> {
+    const { api, version } = this.run;
+    if (!isAtLeast(version, '4.0.0') || names.length * rowsPerRequest > this.#queues.size)
+      return listQueues(api, this.vhost, ['messages']);
+    return mapSideBySide(names, async (name) => {
+      const request = getQueue(api, this.vhost, name);
+      return (await isFound(request)) ? request : {};
+    });
+  }
+}
