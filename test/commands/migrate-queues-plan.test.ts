@@ -209,3 +209,62 @@ it('warns first of clients that will be refused, with the commands', () => {
     /will get error 406.*redeclaration = true' > (\S+)\n.*rolling-restart --put \1$/s,
   );
 });
+
+const manyQueues = (count: number) =>
+  Array.from({ length: count }, (_, index) => ({ ...orders, name: `q${index}`, messages: index }));
+const blockersOf = (...given: Parameters<typeof planned>) =>
+  planned(...given)
+    .verdicts.filter(({ level }) => level === 'blocker')
+    .map(({ message }) => message);
+
+it('the text of a large plan has totals and the longest queues', () => {
+  const { survey, vhosts } = planned({ queues: manyQueues(25) }, { version: '4.0.5' });
+  const textOf = (count: number) => {
+    const copies = Array.from({ length: count }, (_, index) =>
+      survey.vhosts.map((vhost) => ({ ...vhost, name: `v${index}` })),
+    );
+    return migrationText(planFromSurvey({ ...survey, vhosts: copies.flat() }, {}, referenceSpeed));
+  };
+  expect(vhosts[0]?.queues).toHaveLength(25);
+  expect(textOf(1)).toMatch(/25 queues \(300 messages.*delivery-limit.*q24 \(classic.*and 15 more/s);
+  expect(textOf(30)).toMatch(/converts 750 of.*also applies in 29 other virtual hosts/s);
+  for (const count of [1, 30]) expect(textOf(count).split('\n').length).toBeLessThan(80);
+});
+
+it('the prediction grows with queues, connections and the round trip', () => {
+  const seconds = (vhost: Partial<VhostSurvey>, roundTripSeconds = 0) =>
+    Number(planFromSurvey(planned(vhost).survey, {}, { ...referenceSpeed, roundTripSeconds }).vhosts[0]?.seconds);
+  const connections = Array.from({ length: 6000 }, () => ({ user: 'app' }));
+  for (const vhost of [{ queues: manyQueues(200) }, { connections }]) {
+    expect(seconds(vhost)).toBeGreaterThan(2 * seconds({}));
+    expect(seconds(vhost, 0.08)).toBeGreaterThan(seconds(vhost) + 10);
+  }
+});
+
+it('blocks if the bindings would make the record too large for the broker', () => {
+  const bindings = Array(30_000).fill(bound('direct', 'k'.repeat(250), 'orders').bindings[0]);
+  const routes = new Map([['in', { type: 'direct', bindings }]]);
+  expect(blockersOf({ routes })).toEqual([expect.stringContaining('2 or more runs with --pattern')]);
+  const raised =
+    '[{rabbit,[{auth_backends,[rabbit_auth_backend_internal]}]},{rabbitmq_management,[{max_http_body_size,20000000}]}]';
+  expect(blockersOf({ routes }, { settings: [parseSettings(node.name, raised)] })).toEqual([]);
+});
+
+it.each([
+  ['provider', '.*', { 'ha-mode': 'all', 'queue-version': 2 }, undefined, []],
+  ['provider', '.*', { 'max-length': 50 }, 'new', []],
+  ['own', '^orders', { 'max-length': 50 }, undefined, []],
+  ['own', '.*', { 'max-length': 50 }, undefined, ['from the holding queues: own']],
+  ['own', '^orders', { 'ha-mode': 'all', 'max-length': 50 }, undefined, ['need a copy of: own']],
+  ['own', '^orders', { 'max-length': 50 }, 'new', ['does not give these to new: own']],
+])(
+  'the read-only operator policy %s for %s with %j and --into %s blocks: %j',
+  (name, pattern, definition, into, texts) => {
+    const environment =
+      '[{rabbit,[{auth_backends,[rabbit_auth_backend_internal]},{default_policies,[{operator,[{<<"provider">>,[]}]}]}]}]';
+    const cluster = { hasReadOnlyOperatorPolicies: true, settings: [parseSettings(node.name, environment)] };
+    const vhost = { operatorPolicies: [{ name, pattern, definition }] };
+    expect(blockersOf(vhost, cluster, { into })).toEqual(texts.map((text) => expect.stringContaining(text)));
+    expect(blockersOf(vhost, {}, { into })).toEqual([]);
+  },
+);

@@ -15,6 +15,7 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
   const answers: Record<string, unknown> = {
     'vhosts/shop': {},
     'users/app': {},
+    whoami: { name: 'admin' },
     'vhost-limits': [{ vhost: 'shop', value: { 'max-connections': 0 } }],
     'exchanges/shop': [{ name: 'dead', internal: true }, { name: 'amq.topic' }],
   };
@@ -63,7 +64,6 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
 export function clusterOf({ run, answers }: ReturnType<typeof lockedOut>): Cluster {
   Object.assign(answers, {
     overview: {},
-    whoami: { name: 'admin' },
     vhosts: [{ name: 'shop' }],
     'vhosts/new': {},
     nodes: [{ name: 'rabbit@mq1', running: false }],

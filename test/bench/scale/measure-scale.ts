@@ -3,10 +3,12 @@ import { findLab, upLab } from '../../lab/lab.js';
 import { machine } from '../table.js';
 import { addReplicas } from './add-replicas.js';
 import { deleteQueues } from './delete-queues.js';
+import { migrateQueues } from './migrate-queues.js';
 import type { Comparison, ScaleCase } from './scale-case.js';
 
 const cases: Readonly<Record<string, ScaleCase>> = {
   'delete-queues': deleteQueues,
+  'migrate-queues': migrateQueues,
   'add-replicas': addReplicas,
 };
 

@@ -1,0 +1,109 @@
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { mapSideBySide } from '../../src/side-by-side.js';
+import { rabbitVersionAt } from '../lab/management.js';
+import { reportToStderr } from '../lab/report.js';
+import { withLab } from '../lab/with-lab.js';
+import { bodies, enablePlugins, numbers, Scene } from './migration/scene.js';
+import { Meter } from './scale/meter.js';
+import { migrateShortQueues } from './scale/migrate-short-queues.js';
+
+withLab('trixie', 'migrate-queues on large and hosted brokers', (lab) => {
+  beforeAll(() => enablePlugins(lab()));
+
+  async function openScene() {
+    const scene = await new Scene(lab()).open();
+    onTestFinished(() => scene.close());
+    const writes: string[] = [];
+    const ends = async (code: number, argv: readonly string[], killAfter?: RegExp) => {
+      const afterWrite = (write: string) => writes.push(write) > 0 && killAfter?.test(write) === true;
+      const ran = await scene.migrate([...argv, '-p', scene.vhost], { afterWrite });
+      expect(ran.code, ran.output).toBe(code);
+      return ran.output;
+    };
+    return { scene, writes, ends };
+  }
+
+  test('ten times the queues cost no more requests and rows each', async () => {
+    const meter = await Meter.open(lab());
+    onTestFinished(() => meter.close());
+    meter.delayMs = 80;
+    const [small, large] = [await migrateShortQueues(meter, 20), await migrateShortQueues(meter, 200)];
+    reportToStderr(
+      `  ${large.profile}; rows per queue: ${small.rowsPerQueue} → ${large.rowsPerQueue}; predicted ${large.predicted.toFixed(0)} s`,
+    );
+    expect(large.requests.length).toBeLessThan(10 * small.requests.length);
+    // Up to 22 polls wait for the counts of quorum queues, whatever the size.
+    expect(large.rowsPerQueue).toBeLessThan(small.rowsPerQueue + 22 * 4);
+  });
+
+  test.each([
+    ['resume', 0],
+    ['abort', 76],
+  ])('%s ends a killed run of many queues', async (subcommand, code) => {
+    const { scene, writes, ends } = await openScene();
+    const names = numbers(12).map((number) => `q${number}`);
+    for (const name of names) await scene.fill(name, 3);
+    await scene.client((channel) =>
+      Promise.all(names.flatMap((name) => ['a', 'b'].map((key) => channel.bindQueue(name, 'amq.direct', key)))),
+    );
+    const before = await scene.surroundings();
+    await ends(137, ['run'], /^PUT .*exchanges.*\.out /);
+    await ends(137, ['resume'], /^PUT .*parameters\/shovel/);
+    await ends(137, ['resume'], /^DELETE .*\/q\d+\?/);
+    const outage = writes.slice(writes.findIndex((write) => write.includes('"state":"lock-out"')));
+    expect(outage.filter((write) => /^PUT .*\/exchanges\/|^DELETE .*\/exchanges\/.*\.out/.test(write))).toEqual([]);
+    if (subcommand === 'resume') await ends(137, ['resume'], /^PUT .*exchanges.*\.rabbitctl /);
+    await ends(code, [subcommand]);
+    expect(await scene.surroundings()).toEqual(before);
+    for (const name of names) expect(bodies(await scene.drain(name))).toEqual(numbers(3));
+  });
+
+  test.each([false, true])('closes many connections, and none elsewhere (shared user: %s)', async (isShared) => {
+    const { scene, writes, ends } = await openScene();
+    await scene.fill('orders', 0);
+    await scene.in('PUT', 'vhosts/V', {}, scene.into);
+    if (isShared)
+      await scene.in('PUT', `permissions/V/${scene.app}`, { configure: '', write: '', read: '' }, scene.into);
+    const bystander = isShared ? await scene.connect(scene.into) : undefined;
+    await mapSideBySide(numbers(isShared ? 20 : 600), () => scene.connect());
+    await ends(137, ['run', '--state-timeout', 'lock-out=10'], /"state":"move-out"/);
+    const closes = writes.filter((write) => write.includes('/connections/'));
+    expect(closes.filter((write) => write.includes('/username/'))).toHaveLength(isShared ? 0 : 1);
+    if (!isShared) expect(closes.length).toBeLessThan(300);
+    await bystander?.createChannel();
+    await ends(76, ['abort']);
+    await scene.fill('orders', 1);
+  });
+
+  test('read-only operator policies and a limit on shovels', async () => {
+    const everywhere = async (code: string) => {
+      const ran = await lab().hosts[0]?.run([
+        'rabbitmqctl',
+        'eval',
+        `erpc:multicall([node()|nodes()], fun() -> ${code} end).`,
+      ]);
+      expect(ran?.code, ran?.stderr).toBe(0);
+    };
+    onTestFinished(() =>
+      everywhere(
+        'application:unset_env(rabbitmq_management,restrictions), [application:unset_env(rabbit,K) || K <- [default_policies,runtime_parameters]]',
+      ),
+    );
+    const isMirrored = (await rabbitVersionAt(lab().hosts[0]?.address ?? '')).startsWith('3.');
+    const mirrors = isMirrored ? ',{<<"ha_mode">>,<<"all">>},{<<"ha_sync_mode">>,<<"automatic">>}' : '';
+    await everywhere(
+      [
+        `application:set_env(rabbit,default_policies,[{operator,[{<<"provider">>,[{<<"queue_version">>,2}${mirrors}]}]}])`,
+        'application:set_env(rabbitmq_management,restrictions,[{operator_policy_changes,[{disabled,true}]}])',
+        'application:set_env(rabbit,runtime_parameters,[{limits,[{<<"shovel">>,5}]}])',
+      ].join(),
+    );
+    const { scene, ends } = await openScene();
+    expect(await scene.in('GET', 'operator-policies/V')).toMatchObject([{ name: 'provider' }]);
+    for (const name of ['orders', ...numbers(9)]) await scene.fill(name, 2);
+    await ends(0, ['run', '--pattern', '^orders']);
+    await ends(0, ['run', '--into', scene.into, '--skip-federation']);
+    expect(await ends(0, ['finish'])).toContain('moved 20 messages');
+    expect(new Set(Object.values(await scene.types(scene.into)))).toEqual(new Set(['quorum']));
+  });
+});
