@@ -82,6 +82,11 @@ export async function hasStatisticsDisabled(api: ManagementApi): Promise<boolean
   return expectObject<Overview>(api, answer).disable_stats === true;
 }
 
+/** Returns true if the node refuses changes to operator policies over HTTP. Throws like `getOverview`. */
+export async function hasReadOnlyOperatorPolicies(api: ManagementApi): Promise<boolean> {
+  return (await getOverview(api, ['node', 'is_op_policy_updating_enabled'])).is_op_policy_updating_enabled === false;
+}
+
 /** Needs the tag administrator. */
 export async function putClusterName(api: ManagementApi, name: string): Promise<void> {
   await api.request('PUT', path`cluster-name`, { body: { name } });

@@ -9,6 +9,7 @@ import { emptyIfNotFound, isFound } from '../../api/refusals.js';
 import { joinNames } from '../../checks/finding.js';
 import { connectionCloser } from '../../cluster/connection-closer.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
+import { CliError, Interrupted } from '../../errors.js';
 import { mapSideBySide, requestsAtOnce } from '../../side-by-side.js';
 import type { MigrationRun } from './migration-run.js';
 
@@ -63,7 +64,11 @@ async function closeInBulk(
   const connections = await listUserConnections(api, user);
   if (!connections.every(isSelected)) return [];
   run.report(`closing ${connections.length} connections of user ${user}`);
-  await closeUserConnections(api, user, explanation);
+  await closeUserConnections(api, user, explanation).catch((error: unknown) => {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    // The broker may still be closing them. If none goes, they are closed singly.
+    run.engine.emit({ event: 'note', message: `the request to disconnect user ${user} failed: ${error.message}` });
+  });
   return connections;
 }
 

@@ -50,7 +50,7 @@ export async function emptyVhost(run: MigrationRun, into: string): Promise<Closi
   if (exists && !run.record.done.includes('move-out')) await run.always('lock-out', () => lockOut(run, from));
   await run.once('move-out', async () => {
     if (exists || from !== into) await stopFederation(run, into);
-    if (exists) await run.wait(() => moveRest(run, from, to));
+    if (exists) await run.repeatMove(() => moveRest(run, from, to));
     return compareTargets(run, from, to);
   });
   const rest = exists ? [...(await run.queues(from)).values()] : [];

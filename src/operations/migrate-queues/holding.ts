@@ -2,6 +2,7 @@
 // are: only a classic queue has an exact count over HTTP, and only its deletion can demand that it is empty.
 
 import { printJson } from '../../api/json.js';
+import { hasReadOnlyOperatorPolicies } from '../../api/overview.js';
 import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../../api/policies.js';
 import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
@@ -79,8 +80,9 @@ export async function putTemporaryPolicy(
   const present = await listPolicies(run.api, vhost, kind);
   const isOperator = kind === 'operator-policies';
   const rivals = [...present, ...copies.filter((copy) => copy.kind === kind)];
-  // Some brokers refuse every change of an operator policy.
-  if (isOperator && limitingPolicies(rivals, holders, run.version).length === 0) return;
+  if (isOperator && present.length === 0) return;
+  const isReadOnly = isOperator && (await hasReadOnlyOperatorPolicies(run.api));
+  if (isReadOnly && limitingPolicies(rivals, holders, run.version).length === 0) return;
   const policy = {
     ...{ name: `${temporaryPrefix}holding`, pattern: `^${temporaryPrefix.replace('.', '\\.')}` },
     ...{ priority: priorityAbove([...present, ...copies]), 'apply-to': isOperator ? 'queues' : 'all' },

@@ -76,6 +76,16 @@ export class MigrationRun {
     return waitUntil(ask, { clock, signal, helps, report, timeout: this.#timeout, every: 250, ...options });
   }
 
+  /** Like `wait` for a poll that moves messages. The first move has its own limit; only its repetitions count. */
+  repeatMove(move: () => Promise<true | string>): Promise<void> {
+    let rounds = 0;
+    return this.wait(async (progressed) => {
+      const answer = await move();
+      if (++rounds === 1) progressed();
+      return answer;
+    });
+  }
+
   /** Shows the progress, at most once a second. */
   report(reason: string): void {
     const now = this.engine.clock.now();

@@ -48,7 +48,7 @@ export async function moveMessages(
   const startedAt = clock.now();
   let [total, fewest, isDone, pauseMs] = [0, Number.POSITIVE_INFINITY, false, 0];
   const stalls = new Stalls();
-  const [everFilled, everEmptied, refilled] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const [everMoved, everEmptied, refilled] = [new Set<string>(), new Set<string>(), new Set<string>()];
   const advance = async (): Promise<true | string> => {
     const [askedAt, active] = [clock.now(), running()];
     await counts.refresh(sourcesOf(active));
@@ -58,8 +58,8 @@ export async function moveMessages(
     // Only long queues are waited for, and a slow answer earns a longer pause.
     pauseMs = active.length > 0 && emptied.length === 0 ? Math.min(1000, 100 + clock.now() - askedAt) : 0;
     for (const { source } of waiting) if (everEmptied.has(source)) refilled.add(source);
-    const isNewSource = waiting.some(({ source }) => !everFilled.has(source));
-    for (const { source } of waiting) everFilled.add(source);
+    const isNewSource = active.some(({ source }) => !everMoved.has(source));
+    for (const { source } of active) everMoved.add(source);
     for (const { source } of emptied) everEmptied.add(source);
     const stalled = waiting.filter((move) => shovels.has(move) && stalls.isNew(move.name, lengthOf(move), clock.now()));
     for (const { source } of stalled)
@@ -72,7 +72,7 @@ export async function moveMessages(
       await admitOnly(run, moves.length, () => shovels.startAll(moves));
     }
     const left = sum(waiting.map(lengthOf));
-    // Dead letters can fill a queue that was empty when it was last counted, so its first move is progress too.
+    // Dead letters may have filled a queue while it waited, so progress counts from its first move.
     if (isNewSource) fewest = Number.POSITIVE_INFINITY;
     const hasAdvanced = left < fewest;
     [total, fewest] = [Math.max(total, left), Math.min(fewest, left)];

@@ -35,7 +35,7 @@ export async function replaceQueues(run: MigrationRun): Promise<void> {
   const { vhost, queues } = run.record;
   await restoreQueues(run, ({ arguments: args }) => args);
   const old = ofType('classic', queues, await run.queues());
-  await run.wait(async () => {
+  await run.repeatMove(async () => {
     await refuseAllConnections(run, vhost);
     const now = await countAll(run);
     const refilled = old.map(({ name }) => name).filter((name) => messagesIn(now, name) > 0);

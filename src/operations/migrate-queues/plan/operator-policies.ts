@@ -1,4 +1,4 @@
-// Hosted brokers often refuse changes to operator policies, so a migration writes one only where it must.
+// Hosted brokers often refuse changes to operator policies, so a migration does without them where it can.
 
 import type { Policy } from '../../../api/policies.js';
 import type { Queue } from '../../../api/queues.js';
@@ -30,7 +30,19 @@ export function operatorPolicyFindings(
   return [
     ...blocker(copied, 'the quorum queues need a copy of'),
     ...(plan.into === undefined
-      ? holdingBlocker(survey, vhost, holdingQueuesOf(convertedQueues(plan)))
+      ? [
+          ...holdingBlocker(
+            survey,
+            vhost,
+            holdingQueuesOf(convertedQueues(plan)),
+            'A run with --into needs no holding queue for a classic queue.',
+          ),
+          ...about(
+            'warning',
+            vhost.operatorPolicies.filter(({ definition }) => definition?.['ha-sync-mode'] === 'manual'),
+            'read-only operator policies can keep the mirrors of holding queues from synchronising after a restart',
+          ),
+        ]
       : missingDefaults(survey, vhost, plan.into)),
   ];
 }
@@ -43,13 +55,24 @@ export function bufferPolicyFindings(survey: MigrationSurvey, vhost: VhostSurvey
     (queue) =>
       queue.messages !== 0 && deliveryLimitOf(queue, policyDefinitionOf(queue, vhost, version), version) !== undefined,
   );
-  return holdingBlocker(survey, vhost, buffersOf(buffered));
+  return holdingBlocker(
+    survey,
+    vhost,
+    buffersOf(buffered),
+    'Empty quorum queues need no holding queue: let consumers empty them.',
+  );
 }
 
-const holdingBlocker = ({ version }: MigrationSurvey, vhost: VhostSurvey, holders: readonly PolicyUser[]) =>
+const holdingBlocker = (
+  { version }: MigrationSurvey,
+  vhost: VhostSurvey,
+  holders: readonly PolicyUser[],
+  otherWay: string,
+) =>
   blocker(
     limitingPolicies(vhost.operatorPolicies, holders, version),
     'these could drop messages from the holding queues',
+    `${readOnlyAdvice}\n${otherWay}`,
   );
 
 function missingDefaults({ settings }: MigrationSurvey, { operatorPolicies }: VhostSurvey, into: string) {
@@ -67,8 +90,11 @@ function missingDefaults({ settings }: MigrationSurvey, { operatorPolicies }: Vh
 const readOnlyAdvice =
   'Set management.restrictions.operator_policy_changes.disabled = false for the migration, or ask your provider to.';
 
-const blocker = (policies: readonly Pick<Policy, 'name'>[], problem: string): readonly RunFinding[] =>
-  about('blocker', policies, `operator policies are read-only, and ${problem}`, readOnlyAdvice);
+const blocker = (
+  policies: readonly Pick<Policy, 'name'>[],
+  problem: string,
+  advice = readOnlyAdvice,
+): readonly RunFinding[] => about('blocker', policies, `operator policies are read-only, and ${problem}`, advice);
 
 /** Returns the operator policies that could make one of these queues drop or refuse a message. */
 export function limitingPolicies(

@@ -10,7 +10,7 @@ import { listFeatureFlags } from '../../../api/feature-flags.js';
 import { type LimitValues, listVhostLimits } from '../../../api/limits.js';
 import type { ManagementApi } from '../../../api/management-api.js';
 import { type ClusterNode, listNodes } from '../../../api/nodes.js';
-import { getOverview, hasStatisticsDisabled } from '../../../api/overview.js';
+import { hasReadOnlyOperatorPolicies, hasStatisticsDisabled } from '../../../api/overview.js';
 import { listParameters } from '../../../api/parameters.js';
 import { listVhostPermissions, type Permission } from '../../../api/permissions.js';
 import { listPolicies } from '../../../api/policies.js';
@@ -91,7 +91,7 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
   const { api } = cluster;
   if (only !== undefined) await checkVhost(api, only);
   const hasStatistics = !(await hasStatisticsDisabled(api));
-  const [{ rabbitmq }, user, nodes, flags, all, limits, connections, channels, parameters, overview] =
+  const [{ rabbitmq }, user, nodes, flags, all, limits, connections, channels, parameters, isReadOnly] =
     await Promise.all([
       cluster.version(),
       whoAmI(api),
@@ -102,7 +102,7 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
       listClientConnections(api),
       hasStatistics ? collectItems(channelItems(api, ['name', 'vhost', 'global_prefetch_count'])) : [],
       listParameters(api),
-      getOverview(api, ['is_op_policy_updating_enabled']),
+      hasReadOnlyOperatorPolicies(api),
     ]);
   const settings = await readSettings(cluster, nodes);
   const vhosts: VhostSurvey[] = [];
@@ -124,7 +124,7 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
   return {
     ...{ cluster: cluster.name, version: rabbitmq, user, hasStatistics, settings, vhosts },
     nodes: hasStatistics ? nodes : await withFigures(cluster, nodes),
-    hasReadOnlyOperatorPolicies: overview.is_op_policy_updating_enabled === false,
+    hasReadOnlyOperatorPolicies: isReadOnly,
     disabledFlags: flags.filter(({ state }) => state !== 'enabled').map(({ name = '' }) => name),
     vhostNames: all.map(({ name = '' }) => name),
   };
