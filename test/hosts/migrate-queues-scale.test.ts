@@ -1,14 +1,26 @@
-import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { mapSideBySide } from '../../src/side-by-side.js';
+import type { Lab } from '../lab/lab.js';
 import { rabbitVersionAt } from '../lab/management.js';
 import { reportToStderr } from '../lab/report.js';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { bodies, enablePlugins, numbers, Scene } from './migration/scene.js';
 import { Meter } from './scale/meter.js';
 import { migrateShortQueues } from './scale/migrate-short-queues.js';
+import { runningMembers } from './states.js';
 
-withLab('trixie', 'migrate-queues on large and hosted brokers', (lab) => {
-  beforeAll(() => enablePlugins(lab()));
+describe.runIf(runsTier('all'))('migrate-queues', () => withLab('trixie', 'large and hosted brokers', describeRuns));
+
+function describeRuns(lab: () => Lab): void {
+  beforeAll(async () => {
+    const seen = await Promise.all(lab().hosts.map((host) => runningMembers(host)));
+    if (seen.some((members) => members.length !== 3)) {
+      await lab().reset();
+      await lab().formCluster();
+    }
+    return enablePlugins(lab());
+  });
 
   async function openScene() {
     const scene = await new Scene(lab()).open();
@@ -106,4 +118,4 @@ withLab('trixie', 'migrate-queues on large and hosted brokers', (lab) => {
     expect(await ends(0, ['finish'])).toContain('moved 20 messages');
     expect(new Set(Object.values(await scene.types(scene.into)))).toEqual(new Set(['quorum']));
   });
-});
+}
