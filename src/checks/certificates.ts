@@ -22,13 +22,22 @@ export async function checkCertificates({ nodes, limits }: Snapshot): Promise<Ou
 
 async function checkNode(member: AnsweringNode, days: number, limits: Thresholds): Promise<Outcome> {
   const { name } = member;
-  const { reached, gaps } = await reachTlsListeners(member);
+  const { reached, refusing, gaps } = await reachTlsListeners(member);
   const inFiles = await eachNode({ nodes: [member] }, 'certificates', async () => {
     const found = (await expiringInFiles(member, days)).flatMap((stored) => judgeStored(name, stored, reached, limits));
     return [...new Map(found.map((finding) => [finding.message, finding])).values()];
   });
   const unreached = gaps.map((reason) => notChecked(['certificates'], reason, name));
-  return mergeOutcomes([outcome(judgeServed(name, reached, limits)), inFiles, ...unreached]);
+  const refusals = refusing.map(
+    (label): HealthFinding => ({
+      check: 'certificates',
+      level: 'warning',
+      node: name,
+      message: `port ${label} refuses the TLS handshake before it shows a certificate`,
+      advice: `Check its certificate, key and ciphers. To find the cause: ${commandToType('log_tail', [], { node: name })}`,
+    }),
+  );
+  return mergeOutcomes([outcome([...judgeServed(name, reached, limits), ...refusals]), inFiles, ...unreached]);
 }
 
 function judgeServed(node: string, reached: readonly ReachedListener[], limits: Thresholds): readonly HealthFinding[] {
@@ -49,16 +58,19 @@ function judgeStored(
   reached: readonly ReachedListener[],
   limits: Thresholds,
 ): readonly HealthFinding[] {
-  if (typeof end === 'string') return [critical(node, `the certificate in ${file} cannot be used: ${end}`)];
+  if (typeof end === 'string')
+    return [
+      { ...critical(node, `the certificate in ${file} cannot be used: ${end}`), level: isCa ? 'warning' : 'critical' },
+    ];
   const chain = reached.find((listener) => listener.port === port)?.chain;
   if (chain?.some((served) => served.end === end)) return [];
-  // A listener will load its certfile again. Without a handshake, any CA may belong to its chain.
-  if (!isCa || chain === undefined) return [expiryFinding(node, `the certificate in ${file}`, end, limits)];
+  // A listener will load its certfile again.
+  if (!isCa) return [expiryFinding(node, `the certificate in ${file}`, end, limits)];
   const advice = [
     'Renew it if it signs certificates that are still in use, such as those of clients. Otherwise remove it from the file.',
     `Find its name by that date ${commandOnMachine(node, ['openssl', 'storeutl', '-noout', '-text', '-certs', file])}`,
   ].join('\n');
-  const subject = `a CA certificate in ${file}, which the listener does not serve,`;
+  const subject = `a CA certificate in ${file}, ${chain ? 'which the listener does not serve' : 'whose use is unknown without a handshake'},`;
   return [{ ...expiryFinding(node, subject, end, limits), level: 'warning', advice }];
 }
 

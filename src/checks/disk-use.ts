@@ -25,13 +25,16 @@ const question = script('checks/scripts/disk-use.erl').replace(/\n\s*/g, ' ').tr
 
 async function describeDiskUse({ name, node }: NamedNode): Promise<readonly string[]> {
   const { code, stdout } = await node.tool('rabbitmqctl', ['eval', question], { quiet: true, deadline: 45_000 });
-  const [, data, wal, unmeasured] = /^total (\d+) (\d+) (\d+)$/m.exec(stdout) ?? [];
+  const [, data, wal, unmeasured] = /^total (\d+|unknown) (\d+) (\d+)$/m.exec(stdout) ?? [];
   if (data === undefined) throw new CheckFailed(`rabbitmqctl eval gave no sizes (code ${code})`);
   const queues = [...stdout.matchAll(/^queue (.*)$/gm)].flatMap(([, line = '']) => describeQueue(name, line));
   const shared = Number(wal) < 1e6 ? '' : `, including ${megabytes(wal)} in the write-ahead log of all quorum queues`;
   const none = queues.length === 0 && unmeasured === '0' ? ' No single queue takes 1 MB.' : '';
   const gaps = unmeasured === '0' ? '' : ` ${counted(Number(unmeasured), 'queue')} could not be measured.`;
-  return [`The data directory of ${name} takes ${megabytes(data)}${shared}.${none}${gaps}`, ...queues];
+  return [
+    `The data directory of ${name} ${data === 'unknown' ? 'has an unknown size' : `takes ${megabytes(data)}`}${shared}.${none}${gaps}`,
+    ...queues,
+  ];
 }
 
 function describeQueue(node: string, line: string): readonly string[] {
@@ -46,6 +49,8 @@ function describeQueue(node: string, line: string): readonly string[] {
     return isHeld
       ? [summary, `  Find the consumers of ${queue}: ${commandToType('list_consumers', [], { vhost: decode(vhost) })}`]
       : [summary];
+  // Any working consumer holds a message for a moment.
+  if (Number(seconds) < 10) return [summary];
   const holder = `${tag ? `The consumer ${decode(tag)}` : 'A basic.get'} on channel ${decode(channel)}`;
   const effect = type === 'quorum' ? ' That can keep all later messages on disk.' : '';
   // The connections of shovels and federation links inside the broker have no such name.

@@ -17,6 +17,8 @@ export interface ReachedListener {
 
 export interface Handshakes {
   readonly reached: readonly ReachedListener[];
+  /** The labels of the listeners that answered with a TLS alert instead of a certificate. */
+  readonly refusing: readonly string[];
   /** Why the other listeners were not checked. */
   readonly gaps: readonly string[];
 }
@@ -30,6 +32,7 @@ export async function reachTlsListeners(member: AnsweringNode): Promise<Handshak
   ]);
   return {
     reached: found,
+    refusing: unchecked.filter(({ error }) => isAlert(error.cause)).map(({ node }) => labelOf(node)),
     gaps: [
       ...unlisted.map(({ error }) => `its TLS listeners are unknown: ${error.message}`),
       ...unchecked.map(({ node: one, error }) => `no TLS handshake with port ${labelOf(one)}: ${error.message}`),
@@ -37,6 +40,8 @@ export async function reachTlsListeners(member: AnsweringNode): Promise<Handshak
   };
 }
 
+const isAlert = (cause: unknown): boolean =>
+  cause instanceof Error && 'code' in cause && /_ALERT_/.test(String(cause.code));
 const isTls = (protocol: unknown): boolean => /^https|\/ssl$/.test(String(protocol));
 const isLoopback = (host = ''): boolean => /^(localhost|127\.[\d.]+|::1)$/.test(host);
 const labelOf = ({ port, protocol }: Listener): string => `${port} (${protocol})`;

@@ -165,9 +165,17 @@ function treeOf(examined: NodeDiagnosis, paint: Paint): string {
     ...items.flatMap((item) => itemLines(item, paint)),
   ]);
   const first = firstFailure(examined);
+  const unknown = examined.branches
+    .flatMap(({ items }) => items)
+    .filter(({ name, level }) => level === 'skipped' && (name === 'alarms' || name === 'vhosts'))
+    .map(({ name }) => name);
+  const passed =
+    unknown.length === 0
+      ? paint('  No check failed.', 'good')
+      : paint(`  Not checked: ${unknown.join(', ')}. No other check failed.`, 'active');
   const verdict =
     first === undefined
-      ? [paint('  No check failed.', 'good')]
+      ? [passed]
       : [paint(`  Fix first: ${visible(`${first.name}: ${first.message.split('\n')[0]}`)}`, 'bad')];
   return [visible(examined.node), ...lines, ...verdict].join('\n');
 }

@@ -5,7 +5,7 @@ import { type HiddenConfig, hideInSettings } from '../hide-secrets.js';
  * the values that are known to be harmless. Omits comments.
  */
 export function hideInEnvFile(file: string): HiddenConfig {
-  const lines: string[] = [];
+  const statements: string[] = [];
   let statement = '';
   for (const [token] of `${file}\n`.matchAll(tokens)) {
     // The lines of a here-document can look like assignments.
@@ -15,12 +15,14 @@ export function hideInEnvFile(file: string): HiddenConfig {
     }
     if (token !== '\n') statement += /^#./s.test(token) ? '' : token;
     else {
-      if (!/^\s*#?$/.test(statement)) lines.push(shown(statement.trim()));
+      if (!/^\s*#?$/.test(statement)) statements.push(statement.trim());
       statement = '';
     }
   }
+  const lines = statements.map(shown);
+  const secrets = [...new Set([...hideInSettings(file).secrets, ...statements.flatMap(secretsOf)])];
   if (statement !== '') lines.push('*** (the rest of the file)');
-  return { text: lines.map((line) => `${line}\n`).join(''), secrets: hideInSettings(file).secrets };
+  return { text: lines.map((line) => `${line}\n`).join(''), secrets };
 }
 
 /** A comment, a quoted text, an escape, the start of a here-document, or one character. */
@@ -35,6 +37,13 @@ function shown(statement: string): string {
     ? emulatorFlags.test(value)
     : harmless.has(name) && plainValue.test(value);
   return isHarmless ? statement : `${start}***`;
+}
+
+/** A log may quote a hidden value. Under a name that says nothing, only a long one that is no path or number counts. */
+function secretsOf(statement: string): readonly string[] {
+  if (shown(statement) === statement) return [];
+  const value = /^(?:export\s+)?\w+=(["']?)(?![/$]|[\d.]+\1$)([^\s"']{8,})\1$/.exec(statement)?.[2];
+  return value === undefined ? hideInSettings(statement).secrets : [value];
 }
 
 const plainValue = /^(?:[\w@./:,+$-]|\{\w+\})*$/;

@@ -58,7 +58,7 @@ export function runSupportBundle(context: BundleContext, client: string): Result
 
 /** Not for the archive, whose reader could then try its words. */
 const wordWarning =
-  'Warning: a password or cookie is also an ordinary word or a name in the archive. It is hidden only beside its key and in URIs, because other masks would reveal it. It is easy to guess: change it.';
+  'Warning: a password or another hidden value is also an ordinary word or a name in the archive. It is hidden only beside its key and in URIs, because other masks would reveal it. If it is a secret, change it: it is easy to guess.';
 
 async function buildBundle({ cluster, settings, flags }: BundleContext, client: string) {
   const created = new Date();

@@ -82,3 +82,7 @@ test('without a list of listeners, passes only a node that has no TLS', async ()
   expect(await offering('http', 'amqp')).toBe('');
   expect(await offering('https', 'amqp')).toMatch(/^unchecked: its TLS listeners are unknown/);
 });
+
+test('warns of a listener that has no certificate', async () => {
+  expect(await check([await serve({})])).toMatch(/^warning: port \d+ \(https\) refuses the TLS handshake/);
+});

@@ -23,7 +23,9 @@ test('behind one URL, fails only for the virtual hosts that are down on this nod
 });
 
 test('passes nothing without an answer', async () => {
-  expect(await report({ silent: new TimedOut('no answer') })).toMatch(/· alarms: not checked.*· vhosts: not checked/);
+  expect(await report({ silent: new TimedOut('no answer') })).toMatch(
+    /· alarms: not checked.*· vhosts: not checked.*Not checked: alarms, vhosts/,
+  );
 });
 
 test('says what fills the disk, and what is unknown', async () => {

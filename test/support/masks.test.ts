@@ -54,3 +54,8 @@ it.each([
   const masks = chooseMasks([password], files, ['admin1']);
   expect([masks.inFile(log), masks.keepsWord]).toEqual([shown, keepsWord]);
 });
+
+it('returns the hidden values that a log may quote', () => {
+  const { secrets } = hideInEnvFile('LOGIN="long-value1"\nX_PW=abcd # old\nDIR=/var/lib/mq\nNODENAME=rabbit@mq1\n');
+  expect(secrets.filter((one) => !one.includes('#'))).toEqual(['long-value1', 'abcd']);
+});

@@ -61,11 +61,14 @@ Describe = fun({{Bytes, Type}, Q}) ->
   {resource, Vhost, queue, Name} = amqqueue:get_name(Q),
   Unacknowledged = Info(Q, messages_unacknowledged),
   io:format("queue ~s ~s ~s ~b ~p ~p~s~n", [Type, base64:encode(Vhost), base64:encode(Name), Bytes, Info(Q, messages),
-    Unacknowledged, [Within(3000, fun() -> Holder(Q) end, "") || Type =/= stream]])
+    Unacknowledged, [Within(2000, fun() -> Holder(Q) end, "") || Type =/= stream]])
 end,
-All = [{try Measure(Q) catch _:_ -> {unknown, other} end, Q} || Q <- rabbit_amqqueue:list()],
+% Classic queues come last, because they may hang on a full disk.
+End = erlang:monotonic_time(second) + 15,
+{Classic, Replicated} = lists:partition(fun(Q) -> amqqueue:get_type(Q) =:= rabbit_classic_queue end, rabbit_amqqueue:list()),
+All = [{try true = erlang:monotonic_time(second) < End, Measure(Q) catch _:_ -> {unknown, other} end, Q} || Q <- Replicated ++ Classic],
 Measured = [One || {{Bytes, _}, _} = One <- All, is_integer(Bytes)],
 lists:foreach(Describe, lists:sublist(lists:reverse(lists:sort([One || {{Bytes, _}, _} = One <- Measured, Bytes >= 1000000])), 5)),
 Data = try rabbit:data_dir() catch error:undef -> rabbit_mnesia:dir() end,
 Wal = lists:sum([filelib:file_size(filename:join(Data, File)) || File <- filelib:wildcard("quorum/*/*.wal", Data)]),
-io:format("total ~b ~b ~b~n", [Size(Data), Wal, length(All) - length(Measured)]).
+io:format("total ~p ~b ~b~n", [Within(5000, fun() -> Size(Data) end, unknown), Wal, length(All) - length(Measured)]).

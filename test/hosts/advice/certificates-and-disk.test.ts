@@ -111,13 +111,14 @@ withLab('trixie', 'served certificates and a full disk', (lab) => {
     }
     await toolSays(host, 'set_disk_free_limit', '900000GB');
     const advice = await until(
-      'the counts of the quorum queue',
+      'the counts and the consumer of the quorum queue',
       async () => {
         const { advice } = await health('alarms');
         expect(advice).toMatch(/quorum queue quorum ö in full takes 5.* with 50 messages \(2 unacknowledged\)/);
+        expect(advice).toContain('The consumer');
         return advice;
       },
-      { seconds: 20 },
+      { seconds: 40 },
     );
     expect
       .soft(advice)
