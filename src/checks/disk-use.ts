@@ -1,8 +1,5 @@
 import { commandToType } from '../advice.js';
 import { CheckFailed } from '../errors.js';
-import { counted } from '../format/prose.js';
-import { duration } from '../format/time-text.js';
-import { visible } from '../format/visible.js';
 import { script } from '../ssh/script.js';
 import { formatNumber, type HealthFinding, queueName } from './finding.js';
 import { askEach, type NamedNode } from './node-queries.js';
@@ -39,7 +36,7 @@ async function describeDiskUse({ name, node }: NamedNode): Promise<readonly stri
 
 function describeQueue(node: string, line: string): readonly string[] {
   const [type, vhost, name, bytes, messages, unacknowledged, seconds, tag, channel] = line.split(' ');
-  const queue = visible(queueName(decode(vhost), decode(name)));
+  const queue = queueName(decode(vhost), decode(name));
   const count = messages === 'unknown' ? 'an unknown number of messages' : counted(Number(messages), 'message');
   const size = `${queue} takes ${megabytes(bytes)} on ${node}, with ${count}`;
   if (type === 'stream') return [`The stream ${size}. Limit it with max-age or max-length-bytes in a policy.`];
@@ -57,7 +54,7 @@ function describeQueue(node: string, line: string): readonly string[] {
   const connection = /^(\S+ -> \S+) \(\d+\)$/.exec(decode(channel))?.[1];
   return [
     summary,
-    `  ${visible(holder)} has held a message of ${queue} for ${duration(Number(seconds))}.${effect}`,
+    `  ${holder} has held a message of ${queue} for ${formatNumber(Number(seconds))} s.${effect}`,
     ...(connection === undefined
       ? []
       : [
@@ -66,5 +63,7 @@ function describeQueue(node: string, line: string): readonly string[] {
   ];
 }
 
-const decode = (base64 = ''): string => Buffer.from(base64, 'base64').toString();
+/** A line end in a client's name must not begin a line of advice. The reports escape other control characters. */
+const decode = (base64 = ''): string => Buffer.from(base64, 'base64').toString().replaceAll('\n', '\\n');
+const counted = (count: number, noun: string): string => `${formatNumber(count)} ${noun}${count === 1 ? '' : 's'}`;
 const megabytes = (bytes: string | undefined): string => `${formatNumber(Number(bytes) / 1e6)} MB`;

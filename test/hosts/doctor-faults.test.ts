@@ -39,7 +39,9 @@ withLab('trixie', 'doctor with faults in ports, disks and machines', (lab: () =>
     const items = (node?.branches ?? []).flatMap((branch) => branch.items);
     const itemsIn = (wanted: string) =>
       items.filter(({ state }) => state === wanted).map(({ name, says }) => `${name}: ${says}`);
-    return { code, first: node?.first?.name, failed: itemsIn('failed'), warned: itemsIn('warning') };
+    // The broker notices a small disk, and its end, only at its next check.
+    const failed = itemsIn('failed').filter((line) => !line.includes('has a disk alarm'));
+    return { code, first: node?.first?.name, failed, warned: itemsIn('warning') };
   };
 
   test('finds a blocked distribution port and a blocked HTTP port', async () => {

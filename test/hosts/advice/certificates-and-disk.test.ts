@@ -122,7 +122,7 @@ withLab('trixie', 'served certificates and a full disk', (lab) => {
     );
     expect
       .soft(advice)
-      .toMatch(/The consumer stuck on channel .* \(2\) has held a message of quorum ö in full for \d+ (s|min)/);
+      .toMatch(/The consumer stuck on channel .* \(2\) has held a message of quorum ö in full for \d+ s/);
     expect.soft(advice).toMatch(/classic ö in full takes 5 MB.*\n {2}A basic.get on channel .* \(1\)/);
     expect.soft(advice).toContain('The stream stream ö in full takes 5 MB');
     expect
