@@ -1,7 +1,9 @@
+import { stopwatch } from '../clock.js';
 import { NotFound, UsageError } from '../errors.js';
 import type { Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
+import { mapSideBySide } from '../side-by-side.js';
 import { withPartialProgress } from './explain-errors.js';
 import { wildcardAdvice } from './name-pattern.js';
 
@@ -23,6 +25,8 @@ interface Change {
   readonly verb: 'Delete' | 'Purge' | 'Update';
   readonly kind: readonly [one: string, many: string];
   readonly columns: readonly string[];
+  /** How many objects are changed at a time. Default: `requestsAtOnce`. */
+  readonly atOnce?: number;
 }
 
 export interface ChangeContext {
@@ -43,7 +47,7 @@ export interface ChangeContext {
  */
 export async function changeMatches(
   { flags, outputFormat = 'text', note, confirm }: ChangeContext,
-  { verb, kind, columns }: Change,
+  { verb, kind, columns, atOnce }: Change,
   matches: readonly Match[],
 ): Promise<Result> {
   const rows = (changed: readonly Match[]): Result => ({
@@ -52,7 +56,8 @@ export async function changeMatches(
   });
   const advice = flags.pattern && wildcardAdvice(flags.pattern.source);
   if (advice) note(visible(`Warning: --pattern is a regular expression, and matches any part of a name. ${advice}`));
-  if (matches.length === 0 && flags.pattern && outputFormat === 'text' && !flags.quiet && !flags.silent)
+  const isTalkative = outputFormat === 'text' && !flags.quiet && !flags.silent;
+  if (matches.length === 0 && flags.pattern && isTalkative)
     note(`--pattern selects no ${kind[0]} to ${verb.toLowerCase()}.`);
   if (flags['dry-run'] || matches.length === 0) return rows(matches);
   const done = `${verb.toLowerCase()}d`;
@@ -63,21 +68,51 @@ export async function changeMatches(
     note(`Nothing was ${done}.`);
     return rows([]);
   }
-  const changed: Match[] = [];
-  for (const match of matches) {
+  let sinceNote = stopwatch();
+  const onChanged = (soFar: number) => {
+    if (!isTalkative || sinceNote() < progressEveryMs) return;
+    sinceNote = stopwatch();
+    note(`${verb}d ${soFar} of ${count} ...`);
+  };
+  return rows(await changeAll(matches, { done, atOnce, note, onChanged }));
+}
+
+const progressEveryMs = 5000;
+
+interface Changing extends Pick<ChangeContext, 'note'> {
+  /** `deleted`. */
+  readonly done: string;
+  readonly atOnce: number | undefined;
+  onChanged(soFar: number): void;
+}
+
+/** Returns the changed matches in their order. After a failure, the changes that are under way end and are counted. */
+async function changeAll(
+  matches: readonly Match[],
+  { done, atOnce, note, onChanged }: Changing,
+): Promise<readonly Match[]> {
+  const changed = new Set<Match>();
+  const inOrder = () => matches.filter((match) => changed.has(match));
+  const failures = new Map<Match, unknown>();
+  const changeOne = async (match: Match) => {
+    if (failures.size > 0) return;
     try {
       await match.change();
-      changed.push(match);
+      onChanged(changed.add(match).size);
     } catch (error) {
       if (error instanceof Kept) note(skipped(match.shown, error.message));
-      if (error instanceof Kept || error instanceof NotFound) continue;
-      throw withPartialProgress(error, `${changed.length} of ${matches.length} were ${done} before the error.`, {
-        message: `${match.shown} could not be ${done}: ${error instanceof Error ? error.message : error}`,
-        details: { [done]: changed.map(({ shown }) => shown) },
-      });
+      else if (!(error instanceof NotFound)) failures.set(match, error);
     }
-  }
-  return rows(changed);
+  };
+  await mapSideBySide(matches, changeOne, atOnce);
+  const [first, ...others] = matches.filter((match) => failures.has(match));
+  if (first === undefined) return inOrder();
+  const error = failures.get(first);
+  const also = others.length === 0 ? '' : ` These failed too: ${others.map(({ shown }) => shown).join(', ')}.`;
+  throw withPartialProgress(error, `${changed.size} of ${matches.length} were ${done} before the error.${also}`, {
+    message: `${first.shown} could not be ${done}: ${error instanceof Error ? error.message : error}`,
+    details: { [done]: inOrder().map(({ shown }) => shown) },
+  });
 }
 
 /** The note about a match that stays as it is. */

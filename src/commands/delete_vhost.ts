@@ -86,7 +86,7 @@ export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
     });
     const result = await changeMatches(
       this.context,
-      { verb: 'Delete', kind: ['virtual host', 'virtual hosts'], columns: ['name', 'queues', 'messages'] },
+      { verb: 'Delete', kind: ['virtual host', 'virtual hosts'], columns: ['name', 'queues', 'messages'], atOnce: 1 },
       matches,
     );
     if (hasDeleted) await this.#warnOfDownMembers(() => this.#downMembers());

@@ -79,7 +79,7 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
       (interactive && losses.length > 0) || changesReach || flags.pattern !== undefined || flags['all-vhosts'];
     return changeMatches(
       { flags, note, confirm: asks ? confirm : async () => true },
-      { verb: 'Update', kind: ['policy', 'policies'], columns: ['vhost', 'name', 'before', 'after'] },
+      { verb: 'Update', kind: ['policy', 'policies'], columns: ['vhost', 'name', 'before', 'after'], atOnce: 1 },
       matches,
     );
   }
