@@ -77,6 +77,7 @@ export const sweepFiles = [
   'upgrade-hosts/reboot.test.ts',
   'upgrade-hosts/refusals.test.ts',
   'upgrade-hosts/restart-options.test.ts',
+  'upgrade-hosts/scale-',
   'upgrade-hosts/trial',
   'upgrade-hosts/tutorial.test.ts',
   'upgrade-hosts/via.test.ts',

@@ -51,10 +51,22 @@ export async function listQueues(
   const placement = ['node', 'leader', 'members', 'online', ...mirrorColumns].filter((column) =>
     columns.includes(column),
   );
-  const query = { columns: columnList(['vhost', 'name', ...placement]), disable_stats: true };
-  const stored = await collectItems(streamItems<Queue>(api, queuesPath(vhost), query));
+  const stored = await listQueueRecords(api, vhost, placement);
   const storedByKey = new Map(stored.map((queue) => [keyOf(queue), queue]));
   return queues.map((queue) => withCurrentPlacement(queue, storedByKey.get(keyOf(queue))));
+}
+
+/**
+ * Lists queues from their records, which is current and about ten times cheaper than the statistics. `online` may name
+ * running nodes instead of running replicas. Before 3.13 a stream has only `node`, and a quorum queue may have only `leader`.
+ */
+export function listQueueRecords(
+  api: ManagementApi,
+  vhost: string | undefined,
+  columns: readonly string[],
+): Promise<readonly Queue[]> {
+  const query = { columns: columnList(['vhost', 'name', ...columns]), disable_stats: true };
+  return collectItems(streamItems<Queue>(api, queuesPath(vhost), query));
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { ManagementApi } from '../api/management-api.js';
-import { listEveryQueue, type Queue } from '../api/queues.js';
+import { listEveryQueue, listQueues, type Queue } from '../api/queues.js';
 import { CliError, Interrupted } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { askQueues, type ToolNode } from './ask-queues.js';
@@ -9,6 +9,8 @@ export interface CountRequest {
   /** The default is every virtual host that the user can see. */
   readonly vhost?: string;
   readonly only?: (queue: Queue) => boolean;
+  /** How many queues `only` selects, if the caller has just listed them. This saves a list if all of them answer. */
+  readonly expected?: number;
   /** A running node. Its tool asks the quorum queues and streams, which HTTP cannot do. */
   readonly node?: ToolNode | undefined;
   /** If the node tool cannot be used, allows a wait until the quorum queues have published their counts again. */
@@ -31,9 +33,11 @@ export interface CountedQueue extends Pick<Queue, 'type' | 'state' | 'arguments'
  * `sleep`, and a stream needs `node`. Throws API errors.
  */
 export async function countMessages(api: ManagementApi, request: CountRequest): Promise<readonly CountedQueue[]> {
-  const { vhost, only = () => true, node, sleep, withConsumers } = request;
+  const { vhost, only = () => true, expected, node, sleep, withConsumers } = request;
   const list = async () => (await listEveryQueue(api, vhost, columns)).filter(only);
-  const queues = await list();
+  const answering = expected === undefined ? [] : (await listQueues(api, vhost, columns)).filter(only);
+  const isComplete = answering.length === expected && answering.every(({ state }) => isServing(state));
+  const queues = isComplete ? answering : await list();
   const toAsk = queues.filter(({ type }) => withConsumers || type !== 'classic');
   const answers = node && toAsk.length > 0 ? await askQueues(node, toAsk, countQuestion).catch(withoutTool) : undefined;
   if (answers === undefined && sleep && queues.some(({ type, state }) => type === 'quorum' && isServing(state))) {
@@ -51,6 +55,12 @@ export async function countMessages(api: ManagementApi, request: CountRequest): 
 
 /** Two ticks of a quorum queue, which publishes its count on each. No key of rabbitmq.conf changes the tick. */
 export const quorumCountLagMs = 11_000;
+
+/** Undefined unless every queue has a count. */
+export function totalMessages(queues: readonly { readonly messages?: number | undefined }[]): number | undefined {
+  const counts = queues.map(({ messages }) => messages);
+  return counts.every((count) => count !== undefined) ? counts.reduce((sum, count) => sum + count, 0) : undefined;
+}
 
 export const messagesText = (messages: number | undefined): string =>
   messages === undefined ? 'number of messages unknown' : counted(messages, 'message');

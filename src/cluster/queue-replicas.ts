@@ -1,4 +1,4 @@
-import { listQueues, type Queue } from '../api/queues.js';
+import { listQueueRecords, listQueues, type Queue } from '../api/queues.js';
 import { CheckFailed } from '../errors.js';
 import { askQueues, type ToolNode } from './ask-queues.js';
 import type { Node } from './cluster.js';
@@ -32,7 +32,9 @@ export const lacksReplicas = (queue: Queue): boolean =>
 
 /** Lists all queues with their type and placement. Throws API errors and those of `withLiveReplicas`. */
 export async function listPlacements(node: Node): Promise<readonly Queue[]> {
-  const queues = await listQueues(node.api, undefined, ['type', 'node', 'leader', 'members', 'online']);
+  const columns = ['type', 'node', 'leader', 'members', 'online'];
+  const records = await listQueueRecords(node.api, undefined, columns);
+  const queues = records.some(lacksReplicas) ? await listQueues(node.api, undefined, columns) : records;
   return withLiveReplicas(node, queues, ({ members }) => !Array.isArray(members));
 }
 

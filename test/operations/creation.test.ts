@@ -10,7 +10,6 @@ import {
   findMissingDefinitions,
   readDefinitions,
 } from '../../src/operations/create-cluster/users-and-definitions.js';
-import { parseLogPositions } from '../../src/runs/membership/grow-steps.js';
 
 describe('definitions that a cluster lacks', () => {
   const queue = {
@@ -107,40 +106,5 @@ describe('a file of definitions', () => {
     await expect(readDefinitions(file('broken.json', text))).rejects.toThrow(
       /broken.json (is not valid JSON|has no valid definitions)/,
     );
-  });
-});
-
-describe('the replica position', () => {
-  it('of a quorum queue, with the field names of each version', () => {
-    const rows = (log: string) => [
-      { 'Node Name': 'a', 'Raft State': 'leader', [log]: 12, 'Commit Index': 11 },
-      { 'Node Name': 'b', 'Raft State': 'follower', [log]: 7, 'Commit Index': 7 },
-    ];
-    expect(parseLogPositions(rows('Log Index'), 'b')).toEqual({ goal: 11, own: 7 });
-    expect(parseLogPositions(rows('Last Log Index'), 'b')).toEqual({ goal: 11, own: 7 });
-    expect(parseLogPositions(rows('Last Log Index').slice(1), 'b')).toEqual({ own: 7 });
-    expect(parseLogPositions(rows('Log Index'), 'c')).toEqual({ goal: 11 });
-  });
-
-  it.each([null, '', 'undefined'])('skips a column with the value %j', (unknown) => {
-    const writer = { role: 'writer', node: 'a', committed_offset: unknown, committed_chunk_id: 19 };
-    expect(parseLogPositions([writer], 'b')).toEqual({ goal: 19 });
-  });
-
-  it('of a stream, which may be empty', () => {
-    const rows = [
-      { role: 'writer', node: 'a', offset: 20, committed_offset: 19 },
-      { role: 'replica', node: 'b', offset: 'undefined', committed_offset: 'undefined' },
-    ];
-    expect(parseLogPositions(rows, 'b')).toEqual({ goal: 19, own: 0 });
-    expect(
-      parseLogPositions(
-        [
-          { role: 'writer', node: 'a', offset: 'undefined' },
-          { role: 'replica', node: 'b' },
-        ],
-        'b',
-      ),
-    ).toEqual({ goal: 0, own: 0 });
   });
 });

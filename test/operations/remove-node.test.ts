@@ -149,8 +149,8 @@ describe('is refused without changes', () => {
     }
     scene.world.queues.push({ name: 'single', type: 'quorum', members: [mq4], leader: mq4 });
     await expectRefused(scene);
-    const [{ message } = { message: '' }] = verdicts(scene, 'only-copy') as unknown as { message: string }[];
-    for (const name of ['one', 'two', 'three', 'four', 'five', 'six', 'single']) expect(message).toContain(`${name} (`);
+    const queues = ['one', 'two', 'three', 'four', 'five', 'six', 'single'].map((name) => ({ name }));
+    expect(verdicts(scene, 'only-copy')).toMatchObject([{ queues }]);
   });
 
   it('if the remaining replicas of a queue would have no majority', async () => {

@@ -134,7 +134,7 @@ describe('a failure of the trial itself', () => {
     const events = ['booted 4.3.6 29', 'refused 0 0 no'];
     const report = events.map((event) => `${event.split(' ').map(btoa).join(' ')}\n`).join('');
     expect((await tryWith({ limit, console: '', report })).findings).toEqual([
-      { level: 'blocker', message: expect.stringContaining('refuses 1 object') },
+      { level: 'blocker', message: expect.stringContaining('refuses 1 object'), names: ['policy "ha"'] },
       { level: 'warning', message: expect.stringContaining('not tried: the rest of the definitions') },
     ]);
   });

@@ -57,15 +57,18 @@ fi
 
 /** By default, a queue with stale mirrors stops with its leader and loses nothing. */
 export const promotion: Check = ({ queues = [] }) => {
-  const found = queues
+  const atRisk = queues
     .filter((queue) => asRecord(queue.effective_policy_definition)['ha-promote-on-shutdown'] === 'always')
-    .filter(hasStaleMirror)
-    .map(
-      ({ vhost, name = '' }): RunFinding => ({
-        level: 'blocker',
-        message: `${queueName(vhost, name)} would lose messages: its policy promotes an unsynchronised mirror when the leader stops. Synchronise it: ${commandToType('sync_queue', [name], { vhost })}`,
-      }),
-    );
+    .filter(hasStaleMirror);
+  const found = atRisk.slice(0, 5).map(
+    ({ vhost, name = '' }): RunFinding => ({
+      level: 'blocker',
+      message: `${queueName(vhost, name)} would lose messages: its policy promotes an unsynchronised mirror when the leader stops. Synchronise it: ${commandToType('sync_queue', [name], { vhost })}`,
+    }),
+  );
+  const names = atRisk.map(({ vhost, name }) => queueName(vhost, name));
+  if (names.length > 5)
+    found.push({ level: 'blocker', message: `the same applies to ${joinNames(names.slice(5))}`, names });
   return toVerdicts('mirrors', found, '', false);
 };
 

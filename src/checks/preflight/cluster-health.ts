@@ -299,6 +299,7 @@ export const redundancy =
       level: 'warning',
       node,
       message: [message, ...replicaAdvice(without, change.after)].join('\n'),
+      names: without.map(queueTitle),
     };
     return toVerdicts('redundancy', [found], fine);
   };

@@ -11,7 +11,7 @@ export const deadLetters: Check = (survey, options) => {
   const message = `RabbitMQ drops messages that these queues dead-letter while the target queue changes its leader or is down: ${joinNames(names)}
 From 3.10, a quorum queue keeps them if its policy has "dead-letter-strategy":"at-least-once" and "overflow":"reject-publish". When it is full, it then refuses publishers.
 Put these keys only into a policy that matches no classic queue: a classic queue would lose that whole policy.`;
-  return toVerdicts('dead-letters', [{ level: 'warning', message }], '');
+  return toVerdicts('dead-letters', [{ level: 'warning', message, names }], '');
 };
 
 function mayLoseDeadLetters({ type, arguments: args, effective_policy_definition: policy }: Queue): boolean {

@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { messagesText } from '../../cluster/message-counts.js';
+import { messagesText, totalMessages } from '../../cluster/message-counts.js';
 import { errorWithHint, joinNames, queueName } from '../finding.js';
 import { maxAdvisedCommands, replicaCommand } from '../replica-commands.js';
 import type { LeavingNode } from '../survey/joining-and-leaving.js';
@@ -68,18 +68,31 @@ function readinessFindings({ member, runs, probe, problem, ownApplication }: Lea
   return [];
 }
 
-/** Names every queue that exists only on this node: the operator needs to know which would be lost. */
+/** Finds the queues that would be lost with this node. */
 function onlyCopies(leaving: LeavingNode, others: readonly MemberSurvey[]): readonly RunFinding[] {
   const { member, runs, copies, copiesProblem } = leaving;
   if (copies === undefined) return copiesProblem === undefined ? [] : [uncheckedBlocker(copiesProblem)];
   const only = copies.filter((queue) => isOnlyOn(queue, member.name));
   if (only.length === 0) return [];
-  const text = only.map((queue) => `${displayName(queue)} (${queue.type}, ${messagesText(queue.messages)})`);
-  const message = `queues exist only on this node and would be lost: ${text.join(', ')}`;
+  // A queue without a count may be the largest.
+  const sizeOf = ({ messages }: QueueCopies) => messages ?? Number.MAX_SAFE_INTEGER;
+  const isShortened = only.length > 5;
+  const names = (isShortened ? only.toSorted((one, other) => sizeOf(other) - sizeOf(one)) : only).map(
+    (queue) => `${displayName(queue)} (${queue.type}, ${messagesText(queue.messages)})`,
+  );
+  const total = `. In all: ${only.length} queues, ${messagesText(totalMessages(only))} (-o json lists all)`;
+  const message = `queues exist only on this node and would be lost: ${joinNames(names)}${isShortened ? total : ''}`;
   const start = `The node is down, and its disk may still hold their messages. To count and save them, ${startAdvice(leaving)}`;
   const lines = [message, ...(runs ? rescueAdvice(only, others) : [start])];
   return [
-    { level: 'blocker', node: member.name, message: lines.join('\n'), lasting: 'structural', override: 'queue-loss' },
+    {
+      level: 'blocker',
+      node: member.name,
+      message: lines.join('\n'),
+      queues: only.map(({ vhost, name, type, messages = null }) => ({ vhost, name, type, messages })),
+      lasting: 'structural',
+      override: 'queue-loss',
+    },
   ];
 }
 
@@ -119,7 +132,7 @@ function majorities({ member, copies = [] }: LeavingNode): readonly RunFinding[]
   );
   if (without.length === 0) return [];
   const message = `queues would lose their majority: ${joinNames(without.map(displayName))}. Their other replicas are down: wait until they are back`;
-  return [{ level: 'blocker', node: member.name, message, lasting: 'transient' }];
+  return [{ level: 'blocker', node: member.name, message, names: without.map(displayName), lasting: 'transient' }];
 }
 
 const displayName = ({ vhost, name }: QueueCopies): string => queueName(vhost, name);

@@ -86,7 +86,7 @@ export const lasting: Check = (survey) => {
   const lost = queues.filter(({ durable, exclusive }) => durable !== true && exclusive !== true);
   const names = lost.map(({ vhost, name }) => queueName(vhost, name));
   const message = `non-durable queues and their messages are lost when the cluster stops: ${joinNames(names)}`;
-  const found: readonly RunFinding[] = lost.length === 0 ? [] : [{ level: 'warning', message }];
+  const found: readonly RunFinding[] = lost.length === 0 ? [] : [{ level: 'warning', message, names }];
   return toVerdicts(
     'lasting',
     [

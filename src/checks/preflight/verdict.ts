@@ -7,6 +7,10 @@ import type { MemberSurvey, Survey } from '../survey/survey.js';
 
 /** A finding before a run; its message includes the advice. A blocker stops the run before it changes anything. */
 export interface RunFinding extends Omit<Finding<'ok' | 'warning' | 'blocker'>, 'advice' | 'value' | 'names'> {
+  /** The names of all objects; the message may show only a few. */
+  readonly names?: readonly string[];
+  /** All queues that would be lost. `messages` is null if unknown. */
+  readonly queues?: readonly { vhost: string; name: string; type: string; messages: number | null }[];
   /** The option that turns this blocker into a warning. */
   readonly override?: Override;
   /** The check lacked its data, so its result is unknown. */
@@ -58,11 +62,12 @@ export const missingDataBlockers = ({ problems }: Survey, what: 'flags' | 'queue
   problems.filter((problem) => problem.what === what).map(({ error }) => uncheckedBlocker(error));
 
 /** Converts a problem of the running cluster to a blocker. */
-export const asBlocker = ({ node, message, advice, lasting }: HealthFinding): RunFinding => ({
+export const asBlocker = ({ node, message, advice, lasting, names }: HealthFinding): RunFinding => ({
   level: 'blocker',
   ...(node !== undefined && { node }),
   message: `${message}\n${advice}`,
   ...(lasting !== undefined && { lasting }),
+  ...(names !== undefined && { names }),
 });
 
 /** Returns the members that answer over HTTP. The `reach` check reports the others. */

@@ -2,7 +2,7 @@ import { getFullOverview, getOverview, identityColumns } from '../../api/overvie
 import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { countMessages } from '../../cluster/message-counts.js';
+import { countMessages, totalMessages } from '../../cluster/message-counts.js';
 import { listQueuesWithPolicies } from '../../cluster/queue-policies.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown } from '../as-unknown.js';
@@ -27,16 +27,24 @@ export interface Baseline {
   readonly versions: Readonly<Record<string, string>>;
 }
 
-/** Captures the current state of the cluster. API errors propagate. */
-export async function takeBaseline(cluster: Cluster, members: readonly Member[]): Promise<Baseline> {
-  const baseline = await takeBaselineWithoutCount(cluster, members);
+/** Captures the current state of the cluster. The queues of a fresh survey save a list. API errors propagate. */
+export async function takeBaseline(
+  cluster: Cluster,
+  members: readonly Member[],
+  surveyed?: readonly Queue[],
+): Promise<Baseline> {
+  const baseline = await takeBaselineWithoutCount(cluster, members, surveyed);
   return { ...baseline, messages: (await countMessagesOf(baseline, cluster, members).catch(asUnknown)) ?? null };
 }
 
 /** Like `takeBaseline`, but cheap enough to repeat: `messages` is null. */
-export async function takeBaselineWithoutCount(cluster: Cluster, members: readonly Member[]): Promise<Baseline> {
+export async function takeBaselineWithoutCount(
+  cluster: Cluster,
+  members: readonly Member[],
+  surveyed?: readonly Queue[],
+): Promise<Baseline> {
   const [queues, overview, versions] = await Promise.all([
-    listQueuesWithPolicies(cluster.api, columns),
+    surveyed ?? listQueuesWithPolicies(cluster.api, columns),
     getFullOverview(cluster.api),
     Promise.all(
       members.map(async ({ name, node }) => {
@@ -70,9 +78,12 @@ export async function countMessagesOf(
 ): Promise<number | null> {
   if (leaderless.length > 0) return null;
   const wanted = new Set(queues);
-  const found = await countMessages(api, { node: via?.node, only: (queue) => wanted.has(identityOf(queue)) });
-  const counts = found.map(({ messages }) => messages);
-  return counts.every((count) => count !== undefined) ? counts.reduce((sum, count) => sum + count, 0) : null;
+  const found = await countMessages(api, {
+    node: via?.node,
+    expected: wanted.size,
+    only: (queue) => wanted.has(identityOf(queue)),
+  });
+  return totalMessages(found) ?? null;
 }
 
 const columns = [

@@ -1,3 +1,4 @@
+import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import { countMessages } from '../../cluster/message-counts.js';
 import type { Member } from '../../cluster/runs/member.js';
@@ -173,9 +174,15 @@ export interface LeavingNode {
 }
 
 /** Surveys a leaving node through its peers and its machine. Changes nothing and throws no CliError. */
-export async function surveyLeavingNode(member: Member, peers: readonly MemberSurvey[]): Promise<LeavingNode> {
+export async function surveyLeavingNode(
+  member: Member,
+  peers: readonly MemberSurvey[],
+  surveyed?: readonly Queue[],
+): Promise<LeavingNode> {
   const seen = peers.flatMap(({ view = [] }) => view.filter(({ name }) => name === member.name));
-  const [machine, copies] = await Promise.all([surveyMachine(member), replicasFromPeers(member.name, peers)]);
+  // Any node may have answered the survey, so its list counts only if all nodes are working members.
+  const listed = seen.length === peers.length && seen.every(({ running }) => running) ? surveyed : undefined;
+  const [machine, copies] = await Promise.all([surveyMachine(member), replicasFromPeers(member.name, peers, listed)]);
   // A peer that lost its data answers too, but lists only itself.
   const knowsCluster = ({ view = [] }: MemberSurvey) =>
     peers.every((peer) => view.some(({ name }) => name === peer.name));
@@ -198,13 +205,14 @@ async function surveyMachine(member: Member): Promise<Pick<LeavingNode, 'probe' 
 async function replicasFromPeers(
   node: string,
   peers: readonly MemberSurvey[],
+  listed: readonly Queue[] | undefined,
 ): Promise<Pick<LeavingNode, 'copies' | 'copiesProblem'>> {
   let copiesProblem: CliError | undefined;
   for (const { member, view } of peers) {
     if (view === undefined) continue;
     try {
       await requireAllVhosts(member.node.api);
-      return { copies: await withCountsOfSoleCopies(await listLiveCopiesOn(node, member), node, member) };
+      return { copies: await withCountsOfSoleCopies(await listLiveCopiesOn(node, member, listed), node, member) };
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       copiesProblem = error;
@@ -222,7 +230,11 @@ async function withCountsOfSoleCopies(
   const sole = new Set(copies.filter((queue) => isOnlyOn(queue, leaving)).map(queueKey));
   if (sole.size === 0) return copies;
   try {
-    const counted = await countMessages(node.api, { node, only: (queue) => sole.has(queueKey(queue)) });
+    const counted = await countMessages(node.api, {
+      node,
+      expected: sole.size,
+      only: (queue) => sole.has(queueKey(queue)),
+    });
     const counts = new Map(counted.map((queue) => [queueKey(queue), queue.messages]));
     return copies.map((queue) => ({ ...queue, messages: counts.get(queueKey(queue)) }));
   } catch (error) {

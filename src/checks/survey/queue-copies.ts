@@ -1,4 +1,4 @@
-import { listQueues, type Queue } from '../../api/queues.js';
+import { listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
 import { lacksReplicas, withLiveReplicas } from '../../cluster/queue-replicas.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { runsAtLeast } from '../node-queries.js';
@@ -26,20 +26,30 @@ export const queueKey = ({ name, vhost }: Pick<Queue, 'name' | 'vhost'>): string
 export const listCopiesOn = async (node: string, via: QueryableMember): Promise<readonly QueueCopies[]> =>
   (await listAllCopies(via)).filter(({ members }) => members.includes(node));
 
-/** Like `listCopiesOn`, but asks which replicas run now. Use it to decide that a copy can go. */
-export async function listLiveCopiesOn(node: string, via: QueryableMember): Promise<readonly QueueCopies[]> {
-  const copies = await readCopies(via, ({ members }) => members?.includes(node) === true);
+/** Like `listCopiesOn`, but asks which replicas run now. Use it to decide that a copy can go. `listed` saves the list. */
+export async function listLiveCopiesOn(
+  node: string,
+  via: QueryableMember,
+  listed?: readonly Queue[],
+): Promise<readonly QueueCopies[]> {
+  const queues = listed ?? (await listQueueRecords(via.node.api, undefined, columns));
+  const copies = await readCopies(via, queues, ({ members }) => members?.includes(node) === true);
   return copies.filter(({ members }) => members.includes(node));
 }
 
 /** Returns all queues and streams, according to `via`. Throws API errors and those of `withLiveReplicas`. */
-export const listAllCopies = (via: QueryableMember): Promise<readonly QueueCopies[]> => readCopies(via, () => false);
+export const listAllCopies = async (via: QueryableMember): Promise<readonly QueueCopies[]> =>
+  readCopies(via, await listQueues(via.node.api, undefined, columns));
+
+/** Like `listAllCopies`, but cheap enough to repeat. `online` may include stopped replicas on running nodes. */
+export const listRecordedCopies = async (via: QueryableMember): Promise<readonly QueueCopies[]> =>
+  readCopies(via, await listQueueRecords(via.node.api, undefined, columns));
 
 async function readCopies(
   via: QueryableMember,
-  mustBeLive: (queue: Queue) => boolean,
+  queues: readonly Queue[],
+  mustBeLive: (queue: Queue) => boolean = () => false,
 ): Promise<readonly QueueCopies[]> {
-  const queues = await listQueues(via.node.api, undefined, columns);
   const isStream = ({ type }: Queue) => type === 'stream';
   // Before 3.13, HTTP reports a stream's replicas only in the statistics, which can be minutes old (see `listQueues`).
   const asksStreams = queues.some(isStream) && !(await runsAtLeast(via, '3.13.0'));

@@ -50,7 +50,7 @@ export const addNode: Procedure<AddNodePlan> = {
     const [joiningNodes, baseline] = await Promise.all([
       surveyJoiningNodes(options.install ? [] : notJoined, members),
       // If the baseline is unavailable, the checks report the cause.
-      takeBaseline(cluster, members).catch(() => undefined),
+      takeBaseline(cluster, members, survey.queues).catch(() => undefined),
     ]);
     const nodes = outsiders.map(({ name }, index) => joiningNodePlan(name, progressOf(name, index), joiningNodes));
     const nothingToDo = nodes.every(({ standing }) => standing === 'done');

@@ -32,8 +32,9 @@ import { waitUntil, withTimeLimit } from '../../runs/engine/wait-until.js';
 import { makePlan } from '../../runs/preflight/preflight.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
 import { release } from '../../runs/steps/after-nodes.js';
-import { drain, moveLeaders, verifyDrain } from '../../runs/steps/drain.js';
+import { drain, verifyDrain } from '../../runs/steps/drain.js';
 import { awaitMirrors, awaitQuorum } from '../../runs/steps/replicas.js';
+import { moveLeaders } from '../../runs/steps/stream-leaders.js';
 
 interface DrainFacts {
   readonly drained: boolean;

@@ -1,5 +1,5 @@
 import type { ManagementApi } from '../../api/management-api.js';
-import { listQueues, type Queue } from '../../api/queues.js';
+import { type listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
 
 /** A queue or stream that has replicas, and where they are. */
 export interface QueueWithLeader {
@@ -24,14 +24,15 @@ const columns = ['type', 'node', 'leader', 'members', 'messages', 'slave_nodes']
 
 /**
  * Lists the queues that the server's rebalancing covers; up to 3.x it ignores streams. The data is up to 5 s old.
- * Throws API errors.
+ * With `listQueueRecords` it is current, and has no message counts. Throws API errors.
  */
 export async function listQueueLeaders(
   api: ManagementApi,
   filter: RebalanceFilter,
   movesStreams: boolean,
+  list: typeof listQueueRecords = listQueues,
 ): Promise<readonly QueueWithLeader[]> {
-  const queues = (await listQueues(api, undefined, columns)).map(toQueueWithLeader);
+  const queues = (await list(api, undefined, columns)).map(toQueueWithLeader);
   return queues.filter(
     ({ type, vhost, name, replicas }) =>
       (type !== 'classic' || replicas.length > 1) &&

@@ -20,9 +20,10 @@ export interface RebalanceOutcome {
 /** Returns the preview as text, ending with a newline. */
 export function previewText({ cluster, queues, nodes, most, moves, stuck }: RebalancePreview): string {
   const title = `rebalance-leaders of ${cluster}: ${queues.length === 1 ? 'one queue or stream' : `${queues.length} queues and streams`} on ${counted(nodes.length, 'node')}, at most ${counted(most, 'leader')} each`;
+  const targets = new Map(moves.map(({ queue, to }) => [queue, to]));
   const after = queues.map((queue) => ({
     ...queue,
-    leader: moves.find((move) => move.queue === queue)?.to ?? queue.leader,
+    leader: targets.get(queue) ?? queue.leader,
   }));
   const paragraphs = [
     [title],

@@ -1,6 +1,6 @@
 import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
-import { rebalanceLeaders } from '../../api/queues.js';
+import { listQueueRecords, rebalanceLeaders } from '../../api/queues.js';
 import { hiddenVhosts, hiddenVhostsReason } from '../../checks/missing-data.js';
 import { askNodeToolOrThrow } from '../../checks/node-queries.js';
 import { drainedNodes, viewFrom } from '../../checks/views.js';
@@ -137,7 +137,7 @@ async function previewRebalance(cluster: Cluster, options: RebalanceOptions): Pr
 export async function rebalance(
   cluster: Cluster,
   options: RebalanceOptions,
-  { queues: before, nodes, most }: RebalancePreview,
+  { queues: before, nodes, most, moves }: RebalancePreview,
   waiting: { readonly clock: Clock; readonly signal: AbortSignal; readonly report: (reason: string) => void },
 ): Promise<RebalanceOutcome> {
   await startRebalance(cluster, options);
@@ -145,7 +145,7 @@ export async function rebalance(
   let last = '';
   let changedAt = waiting.clock.now();
   const settled = async (): Promise<true | string> => {
-    after = await fetchLeaders(cluster, options);
+    after = await fetchLeaders(cluster, options, listQueueRecords);
     const snapshot = JSON.stringify(after.map(({ vhost, name, leader }) => [vhost, name, leader]));
     if (snapshot !== last) changedAt = waiting.clock.now();
     last = snapshot;
@@ -154,7 +154,7 @@ export async function rebalance(
     return (
       isBalanced ||
       waiting.clock.now() - changedAt >= settleTime ||
-      `leaders are moving: ${movesBetween(before, after).length} so far`
+      `leaders are moving: ${movesBetween(before, after).length} of about ${moves.length}`
     );
   };
   await waitUntil(settled, { ...waiting, timeout: options.wait, every: 1000 }).catch((error: unknown) => {
@@ -179,7 +179,11 @@ async function startRebalance(cluster: Cluster, options: RebalanceOptions): Prom
   await askNodeToolOrThrow({ name: node.name, node }, 'rabbitmq-queues', ...words);
 }
 
-async function fetchLeaders(cluster: Cluster, options: RebalanceOptions): Promise<readonly QueueWithLeader[]> {
+async function fetchLeaders(
+  cluster: Cluster,
+  options: RebalanceOptions,
+  list?: typeof listQueueRecords,
+): Promise<readonly QueueWithLeader[]> {
   const { rabbitmq } = await cluster.version();
   const filter = {
     type: options.type,
@@ -187,7 +191,7 @@ async function fetchLeaders(cluster: Cluster, options: RebalanceOptions): Promis
     queues: parsePattern(options, 'queue-pattern'),
   };
   // rabbit_amqqueue:filter_per_type/2 includes streams since 4.0.
-  return listQueueLeaders(cluster.api, filter, compareVersions(rabbitmq, '4.0.0') >= 0);
+  return listQueueLeaders(cluster.api, filter, compareVersions(rabbitmq, '4.0.0') >= 0, list);
 }
 
 function parsePattern(options: RebalanceOptions, name: 'vhost-pattern' | 'queue-pattern'): RegExp {

@@ -28,9 +28,9 @@ export const removeNode: Procedure = {
     const options: RunOptions = { ...requested, nodes: outsiders.map(({ name }) => name) };
     const survey = await takeSurvey(cluster, members, options);
     const [leavingNodes, baseline] = await Promise.all([
-      Promise.all(outsiders.map((member) => surveyLeavingNode(member, survey.members))),
+      Promise.all(outsiders.map((member) => surveyLeavingNode(member, survey.members, survey.queues))),
       // If the baseline is unavailable, the checks report the cause.
-      takeBaseline(cluster, members).catch(() => undefined),
+      takeBaseline(cluster, members, survey.queues).catch(() => undefined),
     ]);
     const stillMembers = leavingNodes.filter(({ listed }) => listed);
     const [leavingNode] = stillMembers;

@@ -203,10 +203,19 @@ const changesOf =
       ...(isDown(await member.service.probe())
         ? ['Its definitions cannot be compared, because it is stopped.']
         : await definitionChanges(member, cluster)),
-      ...(lost.length === 0 ? [] : [`The messages that it stores for these queues are lost: ${lost.join(', ')}`]),
+      ...(lost.length === 0 ? [] : [`The messages that it stores for these queues are lost: ${joinNames(lost)}`]),
       'Also lost: its transient queues and messages, and what mirrored queues got on its side.',
     ];
-    return [{ check: 'changes', level: 'blocker', node: name, message: lines.join('\n'), override: 'lost-changes' }];
+    return [
+      {
+        check: 'changes',
+        level: 'blocker',
+        node: name,
+        message: lines.join('\n'),
+        ...(lost.length > 0 && { names: lost }),
+        override: 'lost-changes',
+      },
+    ];
   };
 
 async function definitionChanges({ name, node }: Member, cluster: Cluster): Promise<readonly string[]> {
@@ -247,8 +256,8 @@ async function rejoinChecks(
     'own-queues': ({ queues = [] }) => {
       // The queues of a node with another cluster's data only share their names with this cluster's.
       const names = queuesOnlyInData(data.queues, cause !== 'empty' ? copiesIn(queues) : [], member.name);
-      const message = `its data has queues that the cluster will not get, with any messages in them: ${names.join(', ')}`;
-      const found: RunFinding = { level: 'blocker', node: member.name, message, override: 'data-loss' };
+      const message = `its data has queues that the cluster will not get, with any messages in them: ${joinNames(names)}`;
+      const found: RunFinding = { level: 'blocker', node: member.name, message, names, override: 'data-loss' };
       return toVerdicts(
         'own-queues',
         names.length === 0 ? [] : [found],
@@ -264,8 +273,9 @@ function soleCopies({ member: { name }, copies, copiesProblem }: LeavingNode): r
       copiesProblem ? uncheckedBlocker(copiesProblem) : { level: 'blocker', message: 'no member lists the queues' },
     ];
   }
-  const only = copies.filter((queue) => isOnlyOn(queue, name)).map((queue) => `${queueTitle(queue)} (${queue.type})`);
+  const only = copies.filter((queue) => isOnlyOn(queue, name));
+  const titles = only.map((queue) => `${queueTitle(queue)} (${queue.type})`);
   if (only.length === 0) return [];
-  const message = `these queues of the cluster exist only on this node, and would be deleted with their bindings: ${only.join(', ')}\nOnly the node's old disk can have their messages.`;
-  return [{ level: 'blocker', node: name, message, override: 'queue-loss' }];
+  const message = `these queues of the cluster exist only on this node, and would be deleted with their bindings: ${joinNames(titles)}\nOnly the node's old disk can have their messages.`;
+  return [{ level: 'blocker', node: name, message, names: only.map(queueTitle), override: 'queue-loss' }];
 }

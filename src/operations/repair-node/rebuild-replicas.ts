@@ -15,8 +15,8 @@ import { askQueues } from '../../cluster/ask-queues.js';
 import { counted } from '../../format/prose.js';
 import { Paused } from '../../runs/engine/engine.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';
+import { changeReplicas } from '../../runs/membership/change-replicas.js';
 import { needsNodeForMajority } from '../../runs/membership/leave-steps.js';
-import { changeReplicas } from '../../runs/steps/replicas.js';
 import { keepReplicaFiles } from './node-data.js';
 import type { RepairPlan } from './options.js';
 

@@ -122,9 +122,9 @@ export const replaceNode: Procedure = {
     const newNodeProgress = joinProgress(newNode.name, survey);
     const [joiningNodes, leavingNode, baseline] = await Promise.all([
       surveyJoiningNodes(newNodeProgress === 'done' ? [] : [newNode], members),
-      surveyLeavingNode(oldNode, survey.members),
+      surveyLeavingNode(oldNode, survey.members, survey.queues),
       // If the baseline is unavailable, the checks report the cause.
-      takeBaseline(cluster, members).catch(() => undefined),
+      takeBaseline(cluster, members, survey.queues).catch(() => undefined),
     ]);
     if (!leavingNode.listed && newNodeProgress !== 'done') {
       throw new UsageError(`${oldNode.name} is not a member of ${cluster.name}`, {

@@ -8,8 +8,9 @@ import { hookAfter, hookBefore, rolling, rollingTurn } from '../../runs/rolling/
 import { awaitBoot, proveDown, start, stop } from '../../runs/rolling/stop-and-start.js';
 import { enableFlags, releaseUpgradedNode, runFinalSteps } from '../../runs/steps/after-nodes.js';
 import { holdPackages, saveInitialDefinitions, stageAgain, stagePackages } from '../../runs/steps/before-nodes.js';
-import { drain, moveLeaders, verifyDrain } from '../../runs/steps/drain.js';
+import { drain, verifyDrain } from '../../runs/steps/drain.js';
 import { awaitMirrors, awaitQuorum } from '../../runs/steps/replicas.js';
+import { moveLeaders } from '../../runs/steps/stream-leaders.js';
 import { passTrial } from '../../runs/trial/upgrade-trial.js';
 import { install } from './install.js';
 import { leftoverHoldWarnings } from './leftover-holds.js';

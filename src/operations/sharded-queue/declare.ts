@@ -13,9 +13,9 @@ import { hashExchangeType, parseShardName, shardName } from '../../cluster/shard
 import { Defect } from '../../errors.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import type { Abort, ClusterProcedure } from '../../runs/engine/procedure.js';
-import { withTimeLimit } from '../../runs/engine/wait-until.js';
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
 import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.js';
+import { withShardProgress } from './progress.js';
 import {
   awaitEmptyShards,
   createBindings,
@@ -79,7 +79,7 @@ export const declareShardedQueue: ClusterProcedure<ShardingPlan> = {
   },
   async run(engine) {
     for (const [state, perform] of steps)
-      await runClusterState(engine, state, (timeout) => withTimeLimit(engine.clock, timeout, perform(engine)));
+      await runClusterState(engine, state, (timeout) => withShardProgress(engine, state, timeout, perform));
     await warnOfMisplacedShards(engine);
     return undefined;
   },

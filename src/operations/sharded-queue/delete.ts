@@ -10,8 +10,8 @@ import { hashExchangeType } from '../../cluster/shards.js';
 import { CheckFailed, Defect, TimedOut } from '../../errors.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import type { ClusterProcedure } from '../../runs/engine/procedure.js';
-import { withTimeLimit } from '../../runs/engine/wait-until.js';
 import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.js';
+import { type Progress, withShardProgress } from './progress.js';
 import {
   awaitEmptyShards,
   contentOf,
@@ -88,9 +88,7 @@ export const deleteShardedQueue: ClusterProcedure<ShardingPlan> = {
   async run(engine) {
     for (const [state, perform] of steps)
       await runClusterState(engine, state, (timeout) =>
-        state === 'await-empty-shards'
-          ? perform(engine, timeout)
-          : withTimeLimit(engine.clock, timeout, perform(engine)),
+        state === 'await-empty-shards' ? perform(engine, timeout) : withShardProgress(engine, state, timeout, perform),
       );
     return undefined;
   },
@@ -221,11 +219,11 @@ async function awaitConsumers(engine: Engine, timeout: number): Promise<void> {
   });
 }
 
-async function removeShards(engine: Engine): Promise<void> {
+async function removeShards(engine: Engine, progress: Progress): Promise<void> {
   const { exchange } = await readCheckedTopology(engine);
   if (exchange?.type === hashExchangeType)
     throw new CheckFailed(`a client has declared exchange ${exchange.name} again`, {
       hint: 'Stop that client, then resume.',
     });
-  await deleteShards(engine, mayLoseMessages(engine));
+  await deleteShards(engine, mayLoseMessages(engine), progress);
 }

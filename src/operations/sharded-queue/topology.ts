@@ -16,7 +16,7 @@ import {
   listBindings,
   type QueueDefinition,
 } from '../../api/topology.js';
-import { quorumCountLagMs } from '../../cluster/message-counts.js';
+import { quorumCountLagMs, totalMessages } from '../../cluster/message-counts.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { isServing, parseShardName } from '../../cluster/shards.js';
 import { CheckFailed, Defect } from '../../errors.js';
@@ -26,6 +26,7 @@ import type { Engine } from '../../runs/engine/engine.js';
 import type { ClusterProcedure } from '../../runs/engine/procedure.js';
 import { waitUntil } from '../../runs/engine/wait-until.js';
 import type { ShardingPlan, ShardLayout } from './options.js';
+import type { Progress } from './progress.js';
 
 // Reads and changes the objects of a sharded queue. Each change looks at the cluster first, so it can be repeated.
 
@@ -122,10 +123,11 @@ export function layoutOf({ sharded }: ShardingPlan): ShardLayout {
   return sharded;
 }
 
-export async function createShards({ cluster: { api }, plan, signal }: Engine): Promise<void> {
+export async function createShards({ cluster: { api }, plan, signal }: Engine, progress?: Progress): Promise<void> {
   const layout = layoutOf(plan);
   const [existing, nodes] = await Promise.all([readShards(api, layout), nodesInService(api)]);
-  for (const { name, node, definition } of layout.shards) {
+  for (const [done, { name, node, definition }] of layout.shards.entries()) {
+    progress?.(done, layout.shards.length);
     signal.throwIfAborted();
     if (existing.some((shard) => shard.name === name)) continue;
     // The server passes the declaration on to `node`. If that node has failed, the answering node takes the shard.
@@ -141,10 +143,11 @@ export async function createExchange({ cluster, plan }: Engine): Promise<void> {
 }
 
 /** Binds in order and never twice, because both affect which keys a shard gets. */
-export async function createBindings({ cluster: { api }, plan }: Engine): Promise<void> {
+export async function createBindings({ cluster: { api }, plan }: Engine, progress?: Progress): Promise<void> {
   const layout = layoutOf(plan);
   const { bindings } = await readTopology(api, layout);
-  for (const { shard, weight } of layout.bindings) {
+  for (const [done, { shard, weight }] of layout.bindings.entries()) {
+    progress?.(done, layout.bindings.length);
     if (bindings.some(({ destination, routing_key }) => destination === shard && routing_key === weight)) continue;
     const ends = { vhost: layout.vhost, source: layout.name, destination: shard, destination_type: 'queue' } as const;
     await bind(api, ends, { routing_key: weight, arguments: {} });
@@ -178,12 +181,15 @@ export async function awaitEmptyShards(engine: Engine, state: ClusterState, time
     const since = emptySince ?? clock.now();
     emptySince = undefined;
     const shards = await plannedShards(engine);
-    if (!shards.every(isEmpty))
-      return shards
+    if (!shards.every(isEmpty)) {
+      const reason = shards
         .filter((shard) => !isEmpty(shard))
         .slice(0, 5)
         .map(contentOf)
         .join(', ');
+      const left = totalMessages(shards);
+      return left === undefined ? reason : { reason, left };
+    }
     emptySince = since;
     const isCertain = shards.every(({ type }) => type === 'classic') || clock.now() - since >= quorumCountLagMs;
     return isCertain || 'the shards look empty; waiting for quorum queues to update their counts';
@@ -193,10 +199,12 @@ export async function awaitEmptyShards(engine: Engine, state: ClusterState, time
 }
 
 /** Deletes the shards of the plan. Unless `withMessages` is true, throws a CliError at the first that holds a message. */
-export async function deleteShards(engine: Engine, withMessages: boolean): Promise<void> {
+export async function deleteShards(engine: Engine, withMessages: boolean, progress?: Progress): Promise<void> {
   const { api } = engine.cluster;
   const { vhost } = layoutOf(engine.plan);
-  for (const shard of await plannedShards(engine)) {
+  const shards = await plannedShards(engine);
+  for (const [done, shard] of shards.entries()) {
+    progress?.(done, shards.length);
     engine.signal.throwIfAborted();
     if (!withMessages && (!isEmpty(shard) || (await hasUncountedMessage(api, vhost, shard))))
       throw new CheckFailed(`${shard.name} is no longer known to be empty, and was not deleted`);

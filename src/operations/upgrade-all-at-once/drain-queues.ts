@@ -2,11 +2,11 @@ import { commandToType } from '../../advice.js';
 import { askNodeToolOrThrow } from '../../checks/node-queries.js';
 import { filledQueues, queuesWithLengths } from '../../checks/preflight/all-at-once.js';
 import { raisedAlarms } from '../../checks/resources.js';
-import type { CountedQueue } from '../../cluster/message-counts.js';
+import { type CountedQueue, totalMessages } from '../../cluster/message-counts.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
-import { waitUntil } from '../../runs/engine/wait-until.js';
+import { type Poll, waitUntil } from '../../runs/engine/wait-until.js';
 import { machineContext } from './outage.js';
 
 /**
@@ -55,7 +55,11 @@ async function awaitEmpty(engine: Engine, { node }: Member, timeout: number): Pr
   const isEmpty = async () => {
     filled = await filledQueues(cluster.api, { node, sleep: (ms) => clock.sleep(ms, signal) });
     const awaited = filled.filter(({ consumers }) => !mayRemain || consumers !== 0);
-    return awaited.length === 0 || `messages remain in ${queuesWithLengths(awaited)}`;
+    if (awaited.length === 0) return true;
+    const reason = `messages remain in ${queuesWithLengths(awaited)}`;
+    const left = totalMessages(awaited);
+    // With the override, the limit is the time that the operator grants the consumers.
+    return mayRemain || left === undefined ? reason : { reason, left };
   };
   try {
     // One round can miss a message that is on its way to a queue, such as a dead letter.
@@ -77,7 +81,7 @@ function wait(
   { clock, signal, stopwatch, emit }: Engine,
   state: 'block-publish' | 'await-empty',
   timeout: number,
-  ask: () => Promise<true | string>,
+  ask: Poll,
   times = 1,
 ): Promise<void> {
   const report = (reason: string) => emit({ event: 'waiting', state, reason });

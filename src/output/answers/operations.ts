@@ -26,7 +26,12 @@ import { lockOwner } from './reports.js';
 
 const packages = objects(each(text, 'name version'));
 const changes = objects(each(text, 'name from to'));
-const verdict = { ...each(text, 'check level node message lasting override'), unchecked: orElse(boolean, false) };
+const verdict = {
+  ...each(text, 'check level node message lasting override'),
+  names: texts,
+  queues: objects({ ...each(text, 'vhost name type'), messages: integer }),
+  unchecked: orElse(boolean, false),
+};
 const afterwards = object({
   ...each(texts, 'members_before members_after'),
   ...{ needs_majority: boolean, may_fail: integer, no_majority_to_spare: object({ count: integer, names: texts }) },

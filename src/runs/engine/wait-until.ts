@@ -1,6 +1,6 @@
 import { NoTokenNow } from '../../api/errors.js';
 import { type Clock, suspendedMs } from '../../clock.js';
-import { CliError, ConfigError, NotPermitted, TimedOut, UsageError } from '../../errors.js';
+import { CliError, ConfigError, Locked, NotPermitted, TimedOut, UsageError } from '../../errors.js';
 import { Paused } from './engine.js';
 
 export interface PollOptions {
@@ -14,7 +14,7 @@ export interface PollOptions {
   readonly every?: number;
   /** Number of consecutive successes required. */
   readonly times?: number;
-  /** Whether to keep waiting after an error. Default: any CliError except a refused login, wrong settings or Paused. */
+  /** Whether to keep waiting after an error. Default: any CliError except a refused login, wrong settings, Locked or Paused. */
   readonly helps?: (error: CliError) => boolean;
 }
 
@@ -25,6 +25,8 @@ export interface Remaining {
   readonly left: number;
   /** What `left` counts, if one wait counts different things. */
   readonly unit?: string;
+  /** The advice if the wait times out. */
+  readonly hint?: string;
 }
 
 /** True ends a wait; anything else is the reason to keep waiting. */
@@ -59,7 +61,7 @@ export async function waitUntil(ask: Poll, options: PollOptions): Promise<void> 
       report(reasonOf(answer));
       limit.measure(answer);
       // A slow poll describes the past, so only one that began after the limit can end the wait.
-      limit.check(askedAt, reasonOf(answer));
+      limit.check(askedAt, reasonOf(answer), typeof answer === 'string' ? undefined : answer.hint);
     }
     await limit.sleep(pause, signal);
     pause = answer === true ? Math.min(500, every) : Math.min(every, pause * 1.5);
@@ -116,7 +118,8 @@ export const isRetryableAfterStart = (error: CliError): boolean =>
   !(error instanceof UsageError || error instanceof ConfigError || error instanceof Paused);
 
 const isRetryable = (error: CliError): boolean =>
-  error instanceof NoTokenNow || (!(error instanceof NotPermitted) && isRetryableAfterStart(error));
+  error instanceof NoTokenNow ||
+  (!(error instanceof NotPermitted || error instanceof Locked) && isRetryableAfterStart(error));
 
 /** Awaits `work`, and throws TimedOut after `seconds` in which it has not called `progressed`. The work may keep running. */
 export async function withTimeLimit<T>(

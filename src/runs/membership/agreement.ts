@@ -1,4 +1,5 @@
-import { listCopiesOn, queueTitle } from '../../checks/survey/queue-copies.js';
+import { joinNames } from '../../checks/finding.js';
+import { listRecordedCopies, queueTitle } from '../../checks/survey/queue-copies.js';
 import type { Survey } from '../../checks/survey/survey.js';
 import { type NodeView, readLocalView, viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { TimedOut } from '../../errors.js';
@@ -73,7 +74,7 @@ export async function awaitForgotten(context: NodeContext): Promise<void> {
     if (streams.length === 0) throw new Paused('verify', error.message, { node: member.name, cause: error });
     // Observed on 3.10.8: the stream coordinator asks the removed node to stop the replica every 10 s, forever.
     context.warn(
-      `RabbitMQ lists it as a replica of ${streams.join(', ')} until a broker with its name answers; the other replicas are not affected`,
+      `RabbitMQ lists it as a replica of ${joinNames(streams)} until a broker with its name answers; the other replicas are not affected`,
     );
   }
 }
@@ -82,7 +83,8 @@ async function findReferences({ member, peers }: NodeContext): Promise<StaleRefe
   const streams = new Set<string>();
   let text: string | undefined;
   for (const peer of peers) {
-    const [views, copies] = await Promise.all([viewFrom(peer), listCopiesOn(member.name, peer)]);
+    const [views, all] = await Promise.all([viewFrom(peer), listRecordedCopies(peer)]);
+    const copies = all.filter(({ members }) => members.includes(member.name));
     if (views.some(({ name }) => name === member.name))
       return { text: `${peer.name} still lists it as a member`, streams: [] };
     const queue = copies.find(({ type }) => type !== 'stream');

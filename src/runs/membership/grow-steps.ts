@@ -1,13 +1,13 @@
 import { commandToType } from '../../advice.js';
 import { listQueues } from '../../api/queues.js';
-import { asRecord } from '../../api/shapes.js';
+import { joinNames } from '../../checks/finding.js';
 import { isSyncing } from '../../checks/mirrors.js';
 import { runsAtLeast } from '../../checks/node-queries.js';
 import { initialSyncPending } from '../../checks/quorum.js';
 import {
   isReplicated,
-  listAllCopies,
   listLiveCopiesOn,
+  listRecordedCopies,
   type QueueCopies,
   queueKey,
   queueTitle,
@@ -16,11 +16,13 @@ import { viewFrom } from '../../checks/views.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { replacedNode } from '../../cluster/runs/run-options.js';
 import { toolWords } from '../../cluster/tool-words.js';
-import { CheckFailed } from '../../errors.js';
+import { counted } from '../../format/prose.js';
 import { parseToolJson } from '../../ssh/rabbitmqctl.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
-import { changeReplicas, type ReplicaChangeFailure } from '../steps/replicas.js';
+import type { Poll, PollAnswer } from '../engine/wait-until.js';
+import { LagTracker } from '../rolling/await-positions.js';
+import { changeReplicas, type ReplicaChangeFailure, successTracker } from './change-replicas.js';
 import type { JoinFacts } from './join-steps.js';
 import { isDeferredUntilForget, needsNodeForMajority } from './leave-steps.js';
 import { leavingNodeContext } from './rollback.js';
@@ -38,17 +40,21 @@ export const growSteps = (wanted: (engine: Engine) => ReplicaFilter): readonly S
 export async function addReplicas(context: NodeContext, wanted: ReplicaFilter): Promise<void> {
   const { engine } = context;
   let lastError = '';
+  const hasNewSuccess = successTracker();
   // Streams whose outdated replica was deleted still need a new one; those that cannot grow are skipped.
   const overruled = new Map<string, boolean>();
   await engine.lock.check();
-  const poll = async (): Promise<true | string> => {
-    const missing = await findMissingReplicas(context, (queue) => overruled.get(queueKey(queue)) ?? wanted(queue));
+  const findMissing = () => findMissingReplicas(context, (queue) => overruled.get(queueKey(queue)) ?? wanted(queue));
+  const poll: Poll = async (progressed) => {
+    const missing = await findMissing();
     if (missing.length === 0) return true;
     const failures = await changeReplicas(context, 'add', missing);
+    if (hasNewSuccess(missing, failures)) progressed();
     lastError = failures[0]?.message ?? lastError;
     const { deleted = [], stuck = [] } = await deleteStaleReplicas(context, failures);
     for (const stream of [...deleted, ...stuck]) overruled.set(queueKey(stream), deleted.includes(stream));
-    return `${missing.length} replica${missing.length === 1 ? '' : 's'} to add${lastError === '' ? '' : `: ${lastError}`}`;
+    const { length: left } = await findMissing();
+    return left === 0 || `${counted(left, 'replica')} to add${lastError === '' ? '' : `: ${lastError}`}`;
   };
   // A peer may learn of a new queue a moment later.
   await context.wait(poll, { every: 3000, times: 2 });
@@ -59,24 +65,23 @@ export async function findMissingReplicas(
   { member, engine }: NodeContext,
   wanted: ReplicaFilter,
 ): Promise<readonly QueueCopies[]> {
-  const copies = await engine.fromPeers(member, listAllCopies);
+  const copies = await engine.fromPeers(member, listRecordedCopies);
   return copies.filter((queue) => isReplicated(queue) && wanted(queue) && !queue.members.includes(member.name));
 }
 
 /** Waits until all replicas on the node are up and have reached the position that their leaders had at the first check. */
 export async function awaitSync(context: NodeContext): Promise<void> {
   const { member, engine } = context;
-  const lag = new ReplicaLag(member);
-  const poll = async (): Promise<true | string> => {
-    const copies = (await engine.fromPeers(member, (peer) => listLiveCopiesOn(member.name, peer))).filter(isReplicated);
-    const offline = copies.filter(({ online }) => !online.includes(member.name));
-    if (offline.length > 0) return `the replica of ${offline[0]?.name} is not online yet`;
-    const behind = await engine.fromPeers(member, (peer) => lag.describe(copies, peer));
-    if (behind !== undefined) return behind;
-    const unreadable = await describeUnreadableStreams(copies, member);
-    if (unreadable !== undefined) return unreadable;
+  const lag = new LagTracker(member.node);
+  const poll: Poll = async (progressed) => {
+    // Copying may take hours, and needs no list of queues meanwhile.
+    const copying = lag.isBehind ? await lag.measure(progressed) : undefined;
+    const replicas = copying ?? (await checkReplicas(context, lag, progressed));
+    if (replicas !== true) return replicas;
+    if (await runsAtLeast(member, '4.0.0')) return true;
     const { syncing, manual } = await engine.fromPeers(member, (peer) => listUnsyncedMirrors(member.name, peer));
-    if (syncing.length > 0) return `mirrors of ${syncing.join(', ')} are synchronising`;
+    if (syncing.length > 0)
+      return { reason: `mirrors of ${joinNames(syncing)} are synchronising`, left: syncing.length, unit: 'mirrors' };
     if (manual.length > 0) unsynchronised = manual;
     return true;
   };
@@ -84,8 +89,26 @@ export async function awaitSync(context: NodeContext): Promise<void> {
   await context.wait(poll, { every: 2000, times: 2 });
   if (unsynchronised.length === 0) return;
   context.warn(
-    `these mirrors on the node need manual synchronisation: ${unsynchronised.join(', ')}. For each: ${commandToType('sync_queue', ['NAME'], { vhost: 'VHOST' })}`,
+    `these mirrors on the node need manual synchronisation: ${joinNames(unsynchronised)}. For each: ${commandToType('sync_queue', ['NAME'], { vhost: 'VHOST' })}`,
   );
+}
+
+async function checkReplicas(
+  { member, engine }: NodeContext,
+  lag: LagTracker,
+  progressed: () => void,
+): Promise<PollAnswer> {
+  const copies = (await engine.fromPeers(member, (peer) => listLiveCopiesOn(member.name, peer))).filter(isReplicated);
+  if (copies.length === 0) return true;
+  const offline = copies.filter(({ online }) => !online.includes(member.name));
+  if (offline.length > 0) {
+    const reason = `the replica of ${offline[0]?.name} is not online yet; ${copies.length - offline.length} of ${copies.length} are`;
+    return { reason, left: offline.length, unit: 'offline' };
+  }
+  // The node may learn of its replicas later than its peers.
+  const expected = copies.filter(({ members }) => members.length > 1).length;
+  const obstacle = (await describeUnreadableStreams(copies, member)) ?? (await lag.measure(progressed, expected));
+  return obstacle ?? (!(await initialSyncPending(member)) || 'quorum queue replicas are still synchronising');
 }
 
 /**
@@ -96,79 +119,10 @@ export async function awaitSync(context: NodeContext): Promise<void> {
 async function describeUnreadableStreams(copies: readonly QueueCopies[], member: Member): Promise<string | undefined> {
   const stream = copies.find(({ type }) => type === 'stream');
   if (stream === undefined) return undefined;
-  try {
-    await fetchReplicaStatus(stream, member);
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof CheckFailed)) throw error;
-    return `the node does not serve streams yet: ${error.message}`;
-  }
-}
-
-/**
- * Tracks whether a node's replicas have caught up with their leaders. Since 3.13 the node reports this for quorum
- * queues. For streams and older versions, compares log positions with the leader's position at the first query, because
- * followers of a busy queue always lag.
- */
-class ReplicaLag {
-  readonly #member: Member;
-  readonly #goals = new Map<string, number>();
-  readonly #reached = new Set<string>();
-
-  constructor(member: Member) {
-    this.#member = member;
-  }
-
-  /** Describes a lagging replica; undefined if none lags. Throws the node tool's errors. */
-  async describe(copies: readonly QueueCopies[], via: QueryableMember): Promise<string | undefined> {
-    if (await initialSyncPending(this.#member)) return 'quorum queue replicas are still synchronising';
-    const reportsInitialSync = await runsAtLeast(this.#member, '3.13.0');
-    for (const queue of copies.filter(({ type }) => type === 'stream' || !reportsInitialSync)) {
-      const key = queueKey(queue);
-      if (this.#reached.has(key)) continue;
-      const { goal, own } = parseLogPositions(await fetchReplicaStatus(queue, via), this.#member.name);
-      if (goal === undefined) return `${queue.name} has no leader`;
-      const wanted = this.#goals.get(key) ?? goal;
-      this.#goals.set(key, wanted);
-      if (own === undefined || own < wanted)
-        return `the replica of ${queue.name} is at position ${own ?? '?'} of ${wanted}`;
-      this.#reached.add(key);
-    }
-    return undefined;
-  }
-}
-
-async function fetchReplicaStatus({ name, vhost, type }: QueueCopies, { name: peer, node }: QueryableMember) {
-  const [tool, command] =
-    type === 'stream' ? ['rabbitmq-streams', 'stream_status'] : ['rabbitmq-queues', 'quorum_status'];
-  const args = toolWords(command, [name], { vhost, formatter: 'json' });
-  const { code, stdout, stderr } = await node.tool(tool, args, { quiet: true, deadline: 120_000 });
-  const rows = parseToolJson(stdout);
-  if (code === 0 && Array.isArray(rows)) return rows.map(asRecord);
-  throw new CheckFailed(`${tool} ${command} ${name} failed on ${peer} with code ${code}`, {
-    node: peer,
-    hint: stderr.trim() || stdout.trim(),
-  });
-}
-
-type ReplicaStatusRow = Readonly<Record<string, unknown>>;
-
-/** Returns the positions of the leader and the node: the log index for quorum queues, the offset for streams. */
-export function parseLogPositions(
-  rows: readonly ReplicaStatusRow[],
-  node: string,
-): { readonly goal?: number; readonly own?: number } {
-  const leader = rows.find((row) => ['leader', 'writer'].includes(String(row['Raft State'] ?? row.role)));
-  const nodeRow = rows.find((row) => String(row['Node Name'] ?? row.node) === node);
-  const goal = leader && numberIn(leader, ['Commit Index', 'committed_offset', 'committed_chunk_id']);
-  const position =
-    nodeRow && numberIn(nodeRow, ['Last Written', 'Last Log Index', 'Log Index', 'offset', 'committed_offset']);
-  // An empty stream has no offset yet.
-  return { ...(leader && { goal: goal ?? 0 }), ...(nodeRow && { own: position ?? 0 }) };
-}
-
-function numberIn(row: ReplicaStatusRow, keys: readonly string[]): number | undefined {
-  return keys.map((key) => Number.parseInt(String(row[key]), 10)).find(Number.isFinite);
+  const args = toolWords('stream_status', [stream.name], { vhost: stream.vhost, formatter: 'json' });
+  const { code, stdout } = await member.node.tool('rabbitmq-streams', args, { quiet: true, deadline: 120_000 });
+  if (code === 0 && Array.isArray(parseToolJson(stdout))) return undefined;
+  return `the node does not serve streams yet: rabbitmq-streams stream_status ${stream.name} failed on ${member.name} with code ${code}`;
 }
 
 /** Names of the classic queues with an unsynchronised mirror on a node (before 4.0). */

@@ -14,13 +14,15 @@ import { isDrained, viewFrom } from '../../checks/views.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
+import { counted } from '../../format/prose.js';
 import { maySkipNode, Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
+import type { Poll } from '../engine/wait-until.js';
 import { isUnreachable } from '../nodes/unreachable.js';
 import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.js';
 import { runStepTool } from '../steps/node-tool.js';
-import { changeReplicas, type ReplicaChangeFailure } from '../steps/replicas.js';
+import { changeReplicas, type ReplicaChangeFailure, successTracker } from './change-replicas.js';
 
 /** A leaving node's progress, as its peers see it. */
 export interface LeaveFacts {
@@ -38,17 +40,22 @@ export interface LeaveFacts {
 /** Asks a peer about the leaving node. Throws if none answers. */
 export async function readLeaveFacts(context: NodeContext): Promise<LeaveFacts> {
   const { member, engine, peers } = context;
-  const [views, copies] = await Promise.all([
-    engine.fromPeers(member, viewFrom),
+  const [{ isMember, runs }, copies] = await Promise.all([
+    readMembership(context),
     engine.fromPeers(member, (peer) => listCopiesOn(member.name, peer)),
   ]);
-  const view = views.find(({ name }) => name === member.name);
-  const runs = view?.running === true;
   return {
-    ...{ isMember: view !== undefined, runs, drained: runs && (await isDrained(member, peers)) },
+    isMember,
+    runs,
+    drained: runs && (await isDrained(member, peers)),
     replicas: copies.filter(isReplicated).length,
     criticalReplicas: copies.filter((queue) => isReplicated(queue) && needsNodeForMajority(queue, member.name)).length,
   };
+}
+
+async function readMembership({ member, engine }: NodeContext): Promise<Pick<LeaveFacts, 'isMember' | 'runs'>> {
+  const view = (await engine.fromPeers(member, viewFrom)).find(({ name }) => name === member.name);
+  return { isMember: view !== undefined, runs: view?.running === true };
 }
 
 const gate: Step<LeaveFacts> = {
@@ -87,9 +94,10 @@ async function removeReplicas(
 ): Promise<void> {
   const { engine, member } = context;
   let toolError = '';
+  const hasNewSuccess = successTracker();
   const deferred = new Set<string>();
   await engine.lock.check();
-  const poll = async (): Promise<true | string> => {
+  const poll: Poll = async (progressed) => {
     const copies = await engine.fromPeers(member, (peer) => listLiveCopiesOn(member.name, peer));
     const remaining = copies.filter(
       (queue) => isReplicated(queue) && shouldRemove(queue, member.name) && !deferred.has(queueTitle(queue)),
@@ -99,15 +107,17 @@ async function removeReplicas(
     if (needed.length > 0)
       return `queues would lose their majority, because their other replicas are down: ${joinNames(needed.map(queueTitle))}`;
     const failures = await changeReplicas(context, 'delete', remaining);
+    if (hasNewSuccess(remaining, failures)) progressed();
     for (const { queue: of } of failures.filter(isDeferredUntilForget)) deferred.add(queueTitle(of));
     toolError = failures.find((failure) => !isDeferredUntilForget(failure))?.message ?? toolError;
-    return `${remaining.length} replica${remaining.length === 1 ? '' : 's'} to remove${toolError === '' ? '' : `: ${toolError}`}`;
+    if (failures.length === 0) return `checking the removal of ${counted(remaining.length, 'replica')}`;
+    return `${counted(failures.length, 'replica')} to remove${toolError === '' ? '' : `: ${toolError}`}`;
   };
   // A peer may learn of a new queue a moment later.
   await context.wait(poll, { every: 3000, times: 2 });
   if (deferred.size > 0)
     context.warn(
-      `the node is down, so its stream replicas cannot be removed until it is forgotten: ${[...deferred].join(', ')}`,
+      `the node is down, so its stream replicas cannot be removed until it is forgotten: ${joinNames([...deferred])}`,
     );
 }
 
@@ -158,7 +168,7 @@ const stopApp: Step<LeaveFacts> = {
     await context.wait(() => checkPeersHealthy(context));
     await assertNoSoleCopies(context, ({ online }, node) => online.every((name) => name === node));
     await runStepTool(context, member, 'rabbitmqctl', 'stop_app');
-    await context.wait(async () => !(await readLeaveFacts(context)).runs || 'the other nodes still see it running');
+    await context.wait(async () => !(await readMembership(context)).runs || 'the other nodes still see it running');
   },
 };
 
@@ -170,7 +180,7 @@ const leave: Step<LeaveFacts> = {
   perform: async (context) => {
     const { engine, member } = context;
     await engine.lock.check();
-    if ((await readLeaveFacts(context)).runs) {
+    if ((await readMembership(context)).runs) {
       throw new Paused('leave', `${member.name} is running again`, { node: member.name });
     }
     await assertNoSoleCopies(context, isOnlyOn);
@@ -196,7 +206,7 @@ const forget: Step<LeaveFacts> = {
     }
     // With Khepri, the tool asks a reachable node to remove itself. If that node has already lost its data, the tool
     // succeeds and nothing changes. The peers remove a node themselves only while it is unreachable.
-    if ((await readLeaveFacts(context)).runs) {
+    if ((await readMembership(context)).runs) {
       throw new Paused('forget', `${context.member.name} is running again`, { node: context.member.name });
     }
     await stop.perform(context);
@@ -207,7 +217,7 @@ const forget: Step<LeaveFacts> = {
 
 async function forgetIfListed(context: NodeContext): Promise<void> {
   const { engine, member } = context;
-  if (!(await readLeaveFacts(context)).isMember) return;
+  if (!(await readMembership(context)).isMember) return;
   await assertNoSoleCopies(context, isOnlyOn);
   await engine.lock.check();
   await engine.fromPeers(member, (peer) =>

@@ -71,7 +71,7 @@ export async function makePlan(
   const [verdicts, baseline, standings] = await Promise.all([
     preflight(survey, options, checks),
     // If the baseline is unavailable, the checks report the cause.
-    takeBaseline(cluster, members).catch(() => undefined),
+    takeBaseline(cluster, members, survey.queues).catch(() => undefined),
     Promise.all(turns.map((surveyed) => standing(surveyed, options, survey))),
   ]);
   const leaders = leadersByNode(survey);

@@ -1,9 +1,10 @@
 import { commandToType } from '../../advice.js';
 import { queueName } from '../../checks/finding.js';
-import { CheckFailed, NotPermitted, TimedOut } from '../../errors.js';
+import type { ToolNode } from '../../cluster/ask-queues.js';
+import { CheckFailed, NotPermitted } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import type { NodeContext } from '../engine/node-turn.js';
-import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { isRetryableAfterStart, type Remaining } from '../engine/wait-until.js';
 import { type LaggingReplica, listLaggingReplicas } from './replica-lag.js';
 
 /**
@@ -12,8 +13,7 @@ import { type LaggingReplica, listLaggingReplicas } from './replica-lag.js';
  * progress, and CheckFailed if the node keeps failing to compare them.
  */
 export async function awaitPositions({ engine, member, wait, warn }: NodeContext): Promise<void> {
-  let pending: readonly LaggingReplica[] | undefined;
-  let hasAdvanced = false;
+  const lag = new LagTracker(member.node);
   let blindPolls = 0;
   let isHopeless = false;
   /** The override ends a wait only if nothing is left that can be measured. */
@@ -25,32 +25,51 @@ export async function awaitPositions({ engine, member, wait, warn }: NodeContext
     warn(`not checked whether all replicas have caught up: ${reason} (overridden by --allow-unavailable-queues)`);
     return true;
   };
-  const ask = async (): Promise<true> => {
-    const before = pending;
+  const ask = async (progressed: () => void): Promise<true | Remaining> => {
+    let rest: Remaining | undefined;
     try {
-      const now = await listLaggingReplicas(member.node);
-      pending = before === undefined ? now : stillBehind(before, now);
+      rest = await lag.measure(progressed);
     } catch (error) {
       if (!(error instanceof CheckFailed || error instanceof NotPermitted)) throw error;
       // Waiting repairs neither a sudoers line nor an expression that this version cannot evaluate.
       isHopeless = blindPolls + 1 >= maxBlindPolls;
       return unmeasured(error.message, error.hint);
     }
-    hasAdvanced ||= before !== undefined && isProgress(before, pending);
-    const [worst] = pending.toSorted((one, other) => (lagOf(other) ?? unknownLag) - (lagOf(one) ?? unknownLag));
-    if (worst === undefined) return true;
-    const rest = describeRest(pending, worst);
-    if (pending.every((replica) => lagOf(replica) === undefined)) return unmeasured(rest, adviceFor(worst));
+    if (rest === undefined) return true;
+    if (lag.isUnmeasured) return unmeasured(rest.reason, rest.hint);
     blindPolls = 0;
-    throw new CheckFailed(rest, { node: member.name, hint: adviceFor(worst) });
+    return rest;
   };
-  for (;;) {
-    try {
-      return await wait(ask, { every: 5000, helps: (error) => !isHopeless && isRetryableAfterStart(error) });
-    } catch (error) {
-      if (!(error instanceof TimedOut && hasAdvanced)) throw error;
-      hasAdvanced = false;
-    }
+  await wait(ask, { every: 5000, helps: (error) => !isHopeless && isRetryableAfterStart(error) });
+}
+
+/** Follows the replicas of a node that were behind at the first measurement. */
+export class LagTracker {
+  #pending: readonly LaggingReplica[] | undefined;
+
+  constructor(readonly node: ToolNode) {}
+
+  get isBehind(): boolean {
+    return Boolean(this.#pending?.length);
+  }
+
+  /** True if none of the remaining replicas has a known lag. */
+  get isUnmeasured(): boolean {
+    return (this.#pending ?? []).every((replica) => lagOf(replica) === undefined);
+  }
+
+  /** Returns undefined once all have caught up. Throws the errors of `listLaggingReplicas`. */
+  async measure(progressed: () => void, expected = 0): Promise<Remaining | undefined> {
+    const before = this.#pending;
+    if (before?.length === 0) return undefined;
+    const now = await listLaggingReplicas(this.node, expected);
+    const pending = before === undefined ? now : stillBehind(before, now);
+    this.#pending = pending;
+    if (before !== undefined && isProgress(before, pending)) progressed();
+    const [worst] = pending.toSorted((one, other) => (lagOf(other) ?? unknownLag) - (lagOf(one) ?? unknownLag));
+    return (
+      worst && { reason: describeRest(pending, worst), left: pending.length, unit: 'behind', hint: adviceFor(worst) }
+    );
   }
 }
 

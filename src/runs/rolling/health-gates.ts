@@ -5,7 +5,7 @@ import { type CriticalQueue, findUnderReplicated, initialSyncPending, quorumCrit
 import { raisedAlarms } from '../../checks/resources.js';
 import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import { type Member, memberNamed } from '../../cluster/runs/member.js';
+import { memberNamed } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { isSameInstance } from '../../ssh/broker-service.js';
 import { erlangRuntime } from '../../ssh/packages/erlang-packages.js';
@@ -13,7 +13,7 @@ import { comparePackageVersions, rabbitVersion } from '../../ssh/packages/packag
 import type { Engine } from '../engine/engine.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { isRetryableAfterStart, type PollAnswer, type Remaining } from '../engine/wait-until.js';
 import { revive } from '../steps/drain.js';
 import { mirrorSynchroniser } from '../steps/replicas.js';
 import { awaitPositions } from './await-positions.js';
@@ -205,7 +205,7 @@ export const awaitCatchup: Step = {
   perform: async (context) => {
     const whyBehind = mirrorSynchroniser(context);
     let passed = 0;
-    const ask = async (): Promise<true | string> => {
+    const ask = async (): Promise<PollAnswer> => {
       const before = passed;
       passed = 0; // also if the poll throws
       const answer = await hasCaughtUp(context, whyBehind);
@@ -229,34 +229,35 @@ const isFullStop = ({ plan }: Engine): boolean => plan.options.kind === 'upgrade
 async function hasCaughtUp(
   context: NodeContext,
   whyBehind: ReturnType<typeof mirrorSynchroniser>,
-): Promise<true | string> {
+): Promise<PollAnswer> {
   const { member, engine } = context;
   const needsMirrors = !isFullStop(engine) || engine.plan.options.syncMirrors === true;
-  const [critical, mirrors, alarms, withoutLeader] = await Promise.all([
-    Promise.all(engine.members.map((reporter) => laggingQueues(reporter, engine))),
+  const [critical, mirrors, alarms] = await Promise.all([
+    laggingQueues(context),
     Promise.all(engine.members.map((reporter) => (needsMirrors ? mirrorCritical(reporter) : []))),
     raisedAlarms(member),
-    listLeaderlessQueues(member),
   ]);
   const names = [...new Set(critical.flat().map(({ name }) => name))];
-  if (names.length > 0) throw replicasBehindError(engine, critical, names);
+  if (names.length > 0) return replicasBehind(engine, critical, names);
   const behind = await whyBehind(mirrors.flat());
   if (behind !== true) return behind;
   if (alarms.length > 0) return alarms.join(', ');
-  if (withoutLeader.length > 0)
-    return `${abbreviateNames(withoutLeader)} ${withoutLeader.length === 1 ? 'has' : 'have'} no leader`;
-  return true;
+  // Last, because it reads the statistics of all queues.
+  const withoutLeader = await listLeaderlessQueues(member);
+  const { length: left } = withoutLeader;
+  const reason = `${abbreviateNames(withoutLeader)} ${left === 1 ? 'has' : 'have'} no leader`;
+  return left === 0 || { reason, left, unit: 'leaders' };
 }
 
 /**
- * Returns an error that names the reporting node and a command to check with. A node may keep reporting a stream whose
+ * Names the reporting node and a command to check with. A node may keep reporting a stream whose
  * replicas all run.
  */
-function replicasBehindError(
+function replicasBehind(
   { members }: Engine,
   critical: readonly (readonly CriticalQueue[])[],
   names: readonly string[],
-) {
+): Remaining {
   const at = critical.findIndex((queues) => queues.length > 0);
   const reporter = members[at]?.name ?? '';
   const stream = critical.flat().find(({ type }) => type === 'stream');
@@ -264,18 +265,20 @@ function replicasBehindError(
     stream === undefined
       ? `Check again: ${commandToType('check_if_node_is_quorum_critical', [], { node: reporter })}`
       : `Check its replicas: ${commandToType('stream_status', [stream.name], { vhost: stream.vhost })}\nIf they are all running and ${reporter} still reports this: ${commandToType('restart_stream', [stream.name], { vhost: stream.vhost })}`;
-  return new CheckFailed(`replicas of ${abbreviateNames(names)} are not back yet, according to ${reporter}`, {
-    node: reporter,
-    hint,
-  });
+  const reason = `replicas of ${abbreviateNames(names)} are not back yet, according to ${reporter}`;
+  return { reason, left: critical.flat().length, unit: 'replicas', hint };
 }
 
-/** Returns the member's critical queues, except those with too few replicas, which waiting cannot help. */
-async function laggingQueues(reporter: Member, { members }: Engine): Promise<readonly CriticalQueue[]> {
-  const critical = await quorumCritical(reporter);
+/** Returns each member's critical queues, except those with too few replicas, which waiting cannot help. */
+async function laggingQueues({
+  member,
+  engine: { members },
+}: NodeContext): Promise<readonly (readonly CriticalQueue[])[]> {
+  const critical = await Promise.all(members.map(quorumCritical));
   const names = members.map(({ name }) => name);
-  const structural = new Set(await findUnderReplicated(critical, reporter, names));
-  return critical.filter((queue) => !structural.has(queue));
+  const reporter = members[critical.findIndex((queues) => queues.length > 0)] ?? member;
+  const structural = new Set(await findUnderReplicated(critical.flat(), reporter, names));
+  return critical.map((queues) => queues.filter((queue) => !structural.has(queue)));
 }
 
 /** Lists the first three names and counts the rest. */

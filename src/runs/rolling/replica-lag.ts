@@ -16,10 +16,10 @@ export interface LaggingReplica {
 }
 
 /**
- * Compares all replicas on a node with their leaders, in one call of the node tool. Throws CheckFailed and the errors
- * of `Node.tool`.
+ * Compares all replicas on a node with their leaders, in one call of the node tool. Throws the errors of `Node.tool`,
+ * and CheckFailed, also if the node knows of fewer replicas than `expected`.
  */
-export async function listLaggingReplicas(node: ToolNode): Promise<readonly LaggingReplica[]> {
+export async function listLaggingReplicas(node: ToolNode, expected = 0): Promise<readonly LaggingReplica[]> {
   const expression = script('runs/rolling/scripts/replica-lag.erl').replace(/\n\s*/g, ' ').trim();
   const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', expression], {
     quiet: true,
@@ -31,6 +31,9 @@ export async function listLaggingReplicas(node: ToolNode): Promise<readonly Lagg
       hint: stderr.trim(),
     });
   }
+  const compared = Number(/^compared (\d+)$/m.exec(stdout)?.[1] ?? 0);
+  if (compared < expected)
+    throw new CheckFailed(`${node.name} knows only ${compared} of its ${expected} replicas`, { node: node.name });
   return [...stdout.matchAll(/^behind (\S+) (\S+) (\S+) (\S+)$/gm)].map(([, module, key = '', position, target]) => {
     const [vhost = '', name = ''] = Buffer.from(key, 'base64')
       .toString()

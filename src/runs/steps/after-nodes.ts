@@ -2,7 +2,7 @@ import { commandToType } from '../../advice.js';
 import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
 import { path } from '../../api/management-api.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
-import { listQueues } from '../../api/queues.js';
+import { listQueueRecords } from '../../api/queues.js';
 import { enableFlagsText } from '../../checks/features.js';
 import { khepriObstacle, retainedLoss } from '../../checks/preflight/khepri.js';
 import { computeFaultTolerance, listAllCopies, replicasMissingOn } from '../../checks/survey/queue-copies.js';
@@ -39,10 +39,11 @@ async function rebalance(engine: Engine, timeout: number): Promise<void> {
   await cluster.api.request('POST', path`rebalance/queues`, { body: {} });
   let last = '';
   const settled = async () => {
-    const now = JSON.stringify([...(await leadersByNode(engine))].toSorted());
+    const leaders = await leadersByNode(engine);
+    const now = JSON.stringify([...leaders].toSorted());
     const same = now === last;
     last = now;
-    return same || 'leaders are moving';
+    return same || { reason: 'leaders are moving', left: Math.max(...leaders.values()) };
   };
   const report = (reason: string) => engine.emit({ event: 'waiting', state: 'rebalance', reason });
   try {
@@ -55,8 +56,12 @@ async function rebalance(engine: Engine, timeout: number): Promise<void> {
 
 async function leadersByNode({ cluster }: Engine): Promise<ReadonlyMap<string, number>> {
   const leaders = new Map<string, number>();
-  for (const { type, node } of await listQueues(cluster.api, undefined, ['type', 'node'])) {
-    if (type === 'classic' || node === undefined) continue;
+  for (const { type, leader, node = leader } of await listQueueRecords(cluster.api, undefined, [
+    'type',
+    'node',
+    'leader',
+  ])) {
+    if (type === 'classic' || !node) continue;
     leaders.set(node, (leaders.get(node) ?? 0) + 1);
   }
   return leaders;

@@ -1,18 +1,19 @@
+import { listClientConnections } from '../../api/connections.js';
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import { path } from '../../api/management-api.js';
-import { listQueues, type Queue } from '../../api/queues.js';
+import { listQueueRecords } from '../../api/queues.js';
 import { expectList } from '../../api/shapes.js';
-import { askNodeTool, runningVersion, runsAtLeast } from '../../checks/node-queries.js';
+import { runningVersion } from '../../checks/node-queries.js';
 import { drainedNodes, isDrained } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import { listPlacements } from '../../cluster/queue-replicas.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { toolWords } from '../../cluster/tool-words.js';
 import { TimedOut, Unavailable } from '../../errors.js';
+import { counted } from '../../format/prose.js';
 import { Paused } from '../engine/engine.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import { checkQuorumSafe } from './replicas.js';
+import type { PollAnswer } from '../engine/wait-until.js';
+import { awaitQuorumSafe } from './replicas.js';
 
 /**
  * Puts the node into maintenance mode: clients and leaders move to other nodes. The state that its peers see decides
@@ -25,7 +26,7 @@ export const drain: Step = {
   perform: async (context) => {
     for (const attempt of [1, 2]) {
       // Check again, because moving leaders takes time. Not on the retry: a half-drained node no longer answers.
-      if (attempt === 1) await context.wait(() => checkQuorumSafe(context));
+      if (attempt === 1) await awaitQuorumSafe(context);
       await context.engine.lock.check();
       const others = await checkPeersHealthy(context);
       if (others !== true) throw new Paused('drain', `not drained, because ${others}`, { node: context.member.name });
@@ -99,8 +100,17 @@ export const verifyDrain: Step = {
   state: 'verify-drain',
   applies: canDrain,
   isDone: (facts) => hasReachedPhase(facts, 'stopping'),
-  perform: (context) =>
-    context.wait(() => context.engine.fromPeers(context.member, (peer) => checkDrainFromPeer(peer, context))),
+  perform: (context) => {
+    const { engine, member } = context;
+    let clients = Number.POSITIVE_INFINITY;
+    const ask = async (peer: Member): Promise<PollAnswer> => {
+      if (!(await drainedNodes(peer)).has(member.name)) return `${peer.name} does not see it drained`;
+      clients = await countClients(peer, member.name, clients);
+      if (clients > 0) return { reason: `${counted(clients, 'connection')} to close`, left: clients, unit: 'clients' };
+      return checkLeadersMoved(peer, context);
+    };
+    return context.wait(() => engine.fromPeers(member, ask));
+  },
 };
 
 interface Connection {
@@ -117,60 +127,23 @@ interface Connection {
 const isClosedByDrain = ({ name, type, client_properties }: Connection): boolean =>
   type !== 'direct' && !name?.startsWith('<') && client_properties?.['ignore-maintenance'] !== true;
 
-async function checkDrainFromPeer(peer: Member, { member, engine }: NodeContext): Promise<true | string> {
-  const [drained, connections, queues] = await Promise.all([
-    drainedNodes(peer),
-    peer.node.api.request('GET', path`connections`, { query: { columns: 'name,node,type,client_properties' } }),
-    listQueues(peer.node.api, undefined, ['type', 'node', 'members']),
-  ]);
-  if (!drained.has(member.name)) return `${peer.name} does not see it drained`;
-  const left = expectList<Connection>(peer.node.api, connections).filter(
-    (connection) => connection.node === member.name && isClosedByDrain(connection),
-  );
-  if (left.length > 0) return `${left.length} connection${left.length === 1 ? '' : 's'} to close`;
-  // The drain stops the node's replicas, and one of two replicas cannot elect itself.
-  const fewest = engine.plan.options.overrides.includes('unavailable-queues') ? 3 : 2;
-  const led = queues.filter(
-    ({ type, node, members = [] }) => type === 'quorum' && node === member.name && members.length >= fewest,
-  );
-  return led.length === 0
-    ? true
-    : `${led.length} quorum queue${led.length === 1 ? ' is' : 's are'} still led by this node`;
+/** Only the statistics show which connections a drain keeps. They are costly, so they wait until the count stops falling. */
+async function countClients({ node: { api } }: Member, node: string, before: number): Promise<number> {
+  const countIn = (all: readonly Connection[]) => all.filter((one) => one.node === node && isClosedByDrain(one)).length;
+  const tracked = countIn(await listClientConnections(api));
+  if (tracked === 0 || tracked < before) return tracked;
+  const query = { columns: 'name,node,type,client_properties' };
+  return countIn(expectList(api, await api.request('GET', path`connections`, { query })));
 }
 
-/**
- * Moves stream leaders to other nodes: in all releases, drain moves quorum queue leaders but not these. A
- * leader that stays interrupts its clients only briefly, so it only causes a warning.
- */
-export const moveLeaders: Step = {
-  state: 'move-leaders',
-  isDone: (facts) => hasReachedPhase(facts, 'drained'),
-  perform: async (context) => {
-    const { member, engine } = context;
-    const queues = await engine.fromPeers(member, (peer) => listPlacements(peer.node));
-    const streams = queues.filter(({ type, leader, node }) => type === 'stream' && (leader ?? node) === member.name);
-    // restart_stream came with 3.12.
-    if (streams.length === 0 || !(await runsAtLeast(member, '3.12.0'))) return;
-    const end = engine.clock.now() + context.timeout * 1000;
-    for (const stream of streams) {
-      engine.signal.throwIfAborted();
-      if (engine.clock.now() >= end) {
-        context.warn(
-          `not all stream leaders were moved within ${context.timeout} s: the rest move when the node stops`,
-        );
-        return;
-      }
-      await moveStreamLeader(context, stream);
-    }
-  },
-};
-
-async function moveStreamLeader(context: NodeContext, { name = '', vhost = '/', members = [] }: Queue): Promise<void> {
-  const target = members.find((other) => other !== context.member.name);
-  if (target === undefined) return;
-  const words = toolWords('restart_stream', [name], { vhost, 'preferred-leader-node': target });
-  const { code, stderr } = await context.engine.stopwatch.waiting(() =>
-    askNodeTool(context.member, 'rabbitmq-streams', ...words),
+async function checkLeadersMoved(peer: Member, { member, engine }: NodeContext): Promise<PollAnswer> {
+  const queues = await listQueueRecords(peer.node.api, undefined, ['type', 'node', 'leader', 'members']);
+  // The drain stops the node's replicas, and one of two replicas cannot elect itself.
+  const fewest = engine.plan.options.overrides.includes('unavailable-queues') ? 3 : 2;
+  const { length: left } = queues.filter(
+    ({ type, node, leader, members = [] }) =>
+      type === 'quorum' && (node ?? leader) === member.name && members.length >= fewest,
   );
-  if (code !== 0) context.warn(`the leader of stream ${name} could not be moved: ${stderr.split('\n').at(-1)}`);
+  const reason = `${left} quorum queue${left === 1 ? ' is' : 's are'} still led by this node`;
+  return left === 0 || { reason, left, unit: 'leaders' };
 }

@@ -3,26 +3,23 @@ import { synchroniseQueue } from '../../api/queues.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import { listSyncingQueues, mirrorCritical } from '../../checks/mirrors.js';
 import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/quorum.js';
-import type { QueueCopies } from '../../checks/survey/queue-copies.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { toolWords } from '../../cluster/tool-words.js';
-import { CliError } from '../../errors.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
-import { runStepTool } from './node-tool.js';
+import type { Remaining } from '../engine/wait-until.js';
 
 /** Waits until nothing would lose its majority without this node. */
 export const awaitQuorum: Step = {
   state: 'await-quorum',
   // A drained node is always reported as critical. The check ran before the drain.
   isDone: (facts) => hasReachedPhase(facts, 'drained'),
-  perform: (context) => context.wait(() => checkQuorumSafe(context)),
+  perform: awaitQuorumSafe,
 };
 
-/** Returns true if no queue would lose its majority, otherwise a message that names the queues. Request errors propagate. */
-export async function checkQuorumSafe(context: NodeContext): Promise<true | string> {
-  return describeCritical(await blockingQueues(context, context.member));
+/** Waits until no queue would lose its majority without the node. */
+export function awaitQuorumSafe(context: NodeContext): Promise<void> {
+  return context.wait(async () => describeCritical(await blockingQueues(context, context.member)));
 }
 
 /**
@@ -37,12 +34,13 @@ async function blockingQueues(context: NodeContext, member: Member): Promise<rea
   return critical.filter((queue) => !accepted.has(queue));
 }
 
-function describeCritical(queues: readonly CriticalQueue[]): true | string {
+function describeCritical(queues: readonly CriticalQueue[]): true | Remaining {
   if (queues.length === 0) return true;
   const names = queues.map(({ name, vhost, type }) =>
     vhost === '' ? name : `${typeName(type)} ${queueName(vhost, name)}`,
   );
-  return `${joinNames(names)} would lose ${names.length === 1 ? 'its' : 'their'} majority`;
+  const reason = `${joinNames(names)} would lose ${names.length === 1 ? 'its' : 'their'} majority`;
+  return { reason, left: queues.length };
 }
 
 /** The server names a type or its module. */
@@ -71,7 +69,9 @@ const queueStateLagMs = 10_000;
  * blocks a queue, so it happens only with `syncMirrors`, and once per queue: a user who cancels it needs the queue
  * back.
  */
-export function mirrorSynchroniser(context: NodeContext): (behind: readonly CriticalQueue[]) => Promise<true | string> {
+export function mirrorSynchroniser(
+  context: NodeContext,
+): (behind: readonly CriticalQueue[]) => Promise<true | Remaining> {
   const { engine, member } = context;
   const startedAt = new Map<string, number>();
   return async (behind) => {
@@ -90,9 +90,11 @@ export function mirrorSynchroniser(context: NodeContext): (behind: readonly Crit
       await synchroniseQueue(member.node.api, queue.vhost, queue.name);
     }
     const syncing = behind.filter(isSyncing);
-    return syncing.length > 0
-      ? `mirrors of ${namesOf(syncing)} are synchronising: clients cannot use ${syncing.length === 1 ? 'it' : 'them'} meanwhile`
-      : `no mirror of ${namesOf(behind)} is synchronised. Wait until consumers have taken the existing messages, or synchronise each queue, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'], { vhost: 'VHOST' })}`;
+    const reason =
+      syncing.length > 0
+        ? `mirrors of ${namesOf(syncing)} are synchronising: clients cannot use ${syncing.length === 1 ? 'it' : 'them'} meanwhile`
+        : `no mirror of ${namesOf(behind)} is synchronised. Wait until consumers have taken the existing messages, or synchronise each queue, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'], { vhost: 'VHOST' })}`;
+    return { reason, left: behind.length, unit: 'mirrors' };
   };
 }
 
@@ -100,45 +102,3 @@ const keyOf = ({ vhost, name }: CriticalQueue): string => `${vhost}\0${name}`;
 
 const namesOf = (queues: readonly CriticalQueue[]): string =>
   joinNames(queues.map(({ vhost, name }) => queueName(vhost, name)));
-
-/** A failed replica change, with the node tool's message. */
-export interface ReplicaChangeFailure {
-  readonly queue: QueueCopies;
-  readonly message: string;
-}
-
-/**
- * Adds or deletes the node's replicas of these queues through a peer, and returns the failures. Only the queues' state
- * confirms success. Runs one command per queue, because `grow` and `shrink` would change all at once. Throws if no
- * machine is reachable.
- */
-export async function changeReplicas(
-  context: NodeContext,
-  change: 'add' | 'delete',
-  copies: readonly QueueCopies[],
-): Promise<readonly ReplicaChangeFailure[]> {
-  const { engine, member } = context;
-  const tryOnPeer = (work: (peer: Member) => Promise<void>): Promise<string> =>
-    engine.fromPeers(member, async (peer) => {
-      try {
-        await work(peer);
-        return '';
-      } catch (error) {
-        // If the peer is unreachable, try the next one. A refusal says nothing about the others.
-        if (error instanceof CliError && error.node === peer.name)
-          return error.hint?.split('\n').at(-1) || error.message;
-        throw error;
-      }
-    });
-  const failures: ReplicaChangeFailure[] = [];
-  for (const queue of copies) {
-    engine.signal.throwIfAborted();
-    const { name, vhost, type } = queue;
-    const [tool, noun] = type === 'stream' ? ['rabbitmq-streams', 'replica'] : ['rabbitmq-queues', 'member'];
-    const message = await tryOnPeer((peer) =>
-      runStepTool(context, peer, tool, ...toolWords(`${change}_${noun}`, [name, member.name], { vhost })),
-    );
-    if (message !== '') failures.push({ queue, message });
-  }
-  return failures;
-}

@@ -40,7 +40,8 @@ export async function verify(engine: Engine, timeout: number): Promise<void> {
     if (gone.length > 0 && clock.now() - since >= graceMs && (await isAccepted(engine, gone))) {
       before = withoutQueues(before, gone);
     }
-    return compareBaseline(before, now).find(({ level }) => level === 'blocker')?.message ?? true;
+    const blocker = compareBaseline(before, now).find(({ level }) => level === 'blocker');
+    return blocker === undefined || { reason: blocker.message, left: gone.length + now.leaderless.length };
   };
   let reason = '';
   const report = (why: string) => {

@@ -147,13 +147,20 @@ function refusals(record: TrialRecord, broker: string, hide: Hide): readonly Run
       // A warning about the import must not hide that a client is refused too.
       if (!record.isPatch || step.action === 'declare') listed.add(object);
       if (!namesByHeadline.has(headline)) namesByHeadline.set(headline, []);
-      namesByHeadline.get(headline)?.push(`  ${describeObject(step.section, object)}`);
+      namesByHeadline.get(headline)?.push(describeObject(step.section, object));
     }
   }
   return [...namesByHeadline].map(([headline, names]) => ({
     level: record.isPatch && headline.startsWith('in an import') ? 'warning' : 'blocker',
-    message: `${broker} refuses ${counted(names.length, 'object')} ${headline}\n${names.join('\n')}\nChange or delete each object, and update the applications that declare it.`,
+    message: `${broker} refuses ${counted(names.length, 'object')} ${headline}\n${firstObjects(names)}\nChange or delete each object, and update the applications that declare it.`,
+    names,
   }));
+}
+
+function firstObjects(names: readonly string[]): string {
+  const shown = names.slice(0, 20);
+  if (names.length > shown.length) shown.push(`and ${names.length - shown.length} more (-o json lists all)`);
+  return shown.map((name) => `  ${name}`).join('\n');
 }
 
 /**

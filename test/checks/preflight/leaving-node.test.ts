@@ -91,3 +91,14 @@ test('reports only the peer discovery settings that name the node', async () => 
   expect(await check('discovery', leaver(), node)).toMatchObject([{ level: 'warning' }]);
   expect(await check('discovery', leaver(), '# mq4 is gone\nlog.file = mq4.log')).toMatchObject([{ level: 'ok' }]);
 });
+
+test('shows the total and the largest of many queues, and keeps all for JSON', async () => {
+  const all = Array.from({ length: 2000 }, (_, messages) => ({
+    ...copies(`q${messages}`, 'classic', ['mq4']),
+    messages,
+  }));
+  const [found] = await check('only-copy', leaver({ copies: all }));
+  expect(found?.message).toMatch(/lost: q1999 .* and 1995 more\. In all: 2000 queues, 1999000 messages/);
+  expect(found?.message.length).toBeLessThan(1000);
+  expect(found?.queues).toHaveLength(2000);
+});

@@ -1,6 +1,7 @@
 import { asRecord } from '../../../src/api/shapes.js';
 import { compareVersions } from '../../../src/cluster/capabilities.js';
 import { healthCheck } from './health-checks.js';
+import { changeReplica } from './membership-tools.js';
 import { fillMirrors } from './queues.js';
 import { majorityOf } from './replicas.js';
 import { type SimulatedNode, serves, versionOf, type World } from './world.js';
@@ -30,6 +31,7 @@ export function answerOf(world: World, node: SimulatedNode, method: string, path
     case 'nodes':
       return ok(nodesSeenBy(world, node));
     case 'queues':
+      if (rest[3] === 'replicas') return since('3.12.1') ? replicaAction(world, rest, asRecord(body)) : notFound;
       if (method === 'POST') return queueAction(world, rest, asRecord(body));
       return ok(world.nonMembers.has(node.name) ? [] : queues(world));
     case 'policies':
@@ -133,6 +135,16 @@ function queueAction(world: World, [, name]: readonly string[], { action }: Read
   if (queue === undefined || action !== 'sync') return notFound;
   fillMirrors(world, queue);
   return { status: 204 };
+}
+
+/** `queues/quorum/VHOST/NAME/replicas/add` or `delete`. */
+function replicaAction(
+  world: World,
+  [, , name = '', , change]: readonly string[],
+  { node }: Readonly<Record<string, unknown>>,
+): Answer {
+  const reason = changeReplica(world, `${change}_member`, name, String(node));
+  return reason === 'ok' ? { status: 204 } : { status: 503, body: { error: 'service_unavailable', reason } };
 }
 
 function queues(world: World) {

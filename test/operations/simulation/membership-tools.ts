@@ -5,8 +5,11 @@ import { type SimulatedNode, serves, type World } from './world.js';
 
 /** The commands that join or remove a node. */
 export const membershipCommands: ReadonlySet<string> = new Set([
-  ...['stop_app', 'start_app', 'reset', 'join_cluster', 'forget_cluster_node', 'delete_member', 'delete_replica'],
-  ...['add_member', 'add_replica'],
+  'stop_app',
+  'start_app',
+  'reset',
+  'join_cluster',
+  'forget_cluster_node',
 ]);
 
 /** Behaves like the node tool, and records a violation for anything that rabbitctl must never do. */
@@ -35,21 +38,6 @@ export function changeMembership(world: World, node: SimulatedNode, words: reado
       return reset(world, node, isMember);
     case 'forget_cluster_node':
       return after(1000, () => forget(world, world.node(words.at(-1) ?? '')));
-    case 'add_member':
-    case 'add_replica': {
-      const at = words.indexOf(command);
-      return after(500, () => grow(world, words[at + 2] ?? '', words[at + 1]));
-    }
-    case 'delete_member':
-    case 'delete_replica': {
-      const at = words.indexOf(command);
-      const kind = command === 'delete_member' ? 'quorum' : 'stream';
-      const from = words[at + 2] ?? '';
-      // RabbitMQ 3.10.8 cannot delete a stream replica on a stopped node.
-      if (kind === 'stream' && !serves(world.node(from)) && world.shape.old.startsWith('3.'))
-        return { code: 69, stderr: 'Error:\nnode_not_running' };
-      return after(500, () => shrink(world, kind, from, words[at + 1]));
-    }
     default:
       return join(world, node, isMember, after);
   }
@@ -110,11 +98,20 @@ function forget(world: World, node: SimulatedNode): Partial<Output> {
   return {};
 }
 
+/** Behaves like the broker's function of that name, and returns `ok` or its reason. */
+export function changeReplica(world: World, call: string, queue: string, node: string): string {
+  if (call.startsWith('add_')) return grow(world, node, queue);
+  const kind = call === 'delete_member' ? 'quorum' : 'stream';
+  // RabbitMQ 3.10.8 cannot delete a stream replica on a stopped node.
+  if (kind === 'stream' && !serves(world.node(node)) && world.shape.old.startsWith('3.')) return 'node_not_running';
+  return shrink(world, kind, node, queue);
+}
+
 /** Removes the node's replicas, but only from queues that have a majority. */
-function shrink(world: World, kind: 'quorum' | 'stream', from: string, name?: string): Partial<Output> {
+function shrink(world: World, kind: 'quorum' | 'stream', from: string, name: string): string {
   for (const queue of world.queues) {
     const { type, members } = queue;
-    if (type !== kind || !members.includes(from) || (name !== undefined && queue.name !== name)) continue;
+    if (type !== kind || !members.includes(from) || queue.name !== name) continue;
     if (members.length === 1) world.violated(`the only replica of ${queue.name} is removed`);
     const up = members.filter((member) => world.node(member).outSince === undefined).length;
     if (up < majorityOf(members.length)) continue;
@@ -123,21 +120,19 @@ function shrink(world: World, kind: 'quorum' | 'stream', from: string, name?: st
     world.log(`${queue.name} has no replica on ${from} any more`);
   }
   world.changed();
-  return {};
+  return 'ok';
 }
 
 /** Adds a replica. This needs a majority of the current replicas. */
-function grow(world: World, on: string, name: string | undefined): Partial<Output> {
+function grow(world: World, on: string, name: string): string {
   const queue = world.queues.find((one) => one.name === name);
-  if (queue === undefined || !serves(world.node(on)) || world.nonMembers.has(on))
-    return { code: 69, stderr: 'Error: no' };
+  if (queue === undefined || !serves(world.node(on)) || world.nonMembers.has(on)) return 'node_not_running';
   const up = queue.members.filter((member) => world.node(member).outSince === undefined).length;
-  if (up < majorityOf(queue.members.length)) return { code: 69, stderr: 'Error: timeout' };
-  if (queue.isInUse && up < queue.members.length)
-    return { code: 69, stderr: 'Error:\n{:disallowed, :out_of_sync_replica}' };
+  if (up < majorityOf(queue.members.length)) return 'timeout';
+  if (queue.isInUse && up < queue.members.length) return '{disallowed,out_of_sync_replica}';
   if (!queue.members.includes(on)) queue.members = [...queue.members, on];
   world.node(on).caughtUpAt = world.timeline.now() + 7000;
   world.log(`${name} has a replica on ${on}`);
   world.changed();
-  return {};
+  return 'ok';
 }

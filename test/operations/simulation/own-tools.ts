@@ -1,6 +1,6 @@
 import type { Output } from '../../../src/ssh/host.js';
 import { toolTakesOut } from './invariants.js';
-import { changeMembership, membershipCommands } from './membership-tools.js';
+import { changeMembership, changeReplica, membershipCommands } from './membership-tools.js';
 import { mirrorCriticalOn, quorumCriticalOn } from './queues.js';
 import type { Begun } from './simulated-host.js';
 import { type SimulatedNode, serves, versionOf, type World } from './world.js';
@@ -34,6 +34,7 @@ export function runOwnTool(
     case 'check_running':
       return json({ result: 'ok' });
     case 'eval':
+      if (words.some((word) => word.includes('calls_made'))) return makeCalls(world, words.join(' '));
       if (words.some((word) => word.includes('replicas_compared'))) return { stdout: laggingReplicas(world, node) };
       if (words.some((word) => word.includes('names.dets'))) return { stdout: 'true\n' };
       if (words.some((word) => word.includes('[Members, Online]'))) return { stdout: replicaAnswers(world) };
@@ -65,8 +66,6 @@ export function runOwnTool(
       return { stdout: JSON.stringify(placesOf(world, words[words.indexOf(command) + 1])) };
     case 'stream_status':
       return { stdout: JSON.stringify(placesOf(world, words[words.indexOf(command) + 1])) };
-    case 'restart_stream':
-      return restartStream(world, words);
     default:
       throw new Error(`the simulation has no ${tool} ${words.join(' ')}`);
   }
@@ -84,7 +83,8 @@ function laggingReplicas(world: World, node: SimulatedNode): string {
   const lines = world.queues
     .filter(({ members }) => members.includes(node.name) && node.caughtUpAt > world.timeline.now())
     .map(({ name }) => `behind rabbit_quorum_queue ${btoa(`/\0${name}`)} 5 10\n`);
-  return `${lines.join('')}replicas_compared\n`;
+  const { length } = world.queues.filter(({ members }) => members.includes(node.name));
+  return `${lines.join('')}compared ${length}\nreplicas_compared\n`;
 }
 
 /** The status rows of a queue's replicas. A replica that has not caught up has half of the log. */
@@ -99,7 +99,7 @@ function placesOf(world: World, name: string | undefined) {
 const raft = (index: number) => (index === 0 ? 'leader' : 'follower');
 
 const commands = new Set([
-  ...['metadata_store_status', 'drain', 'revive', 'cluster_status', 'restart_stream'],
+  ...['metadata_store_status', 'drain', 'revive', 'cluster_status'],
   ...['check_if_node_is_quorum_critical', 'check_if_node_is_mirror_sync_critical'],
   'check_if_new_quorum_queue_replicas_have_finished_initial_sync',
   ...['list_users', 'authenticate_user', 'delete_user', 'change_password'],
@@ -153,10 +153,22 @@ function revive(world: World, node: SimulatedNode): Begun {
   return { ms, output: () => ({}) };
 }
 
-function restartStream(world: World, words: readonly string[]): Begun | Partial<Output> {
-  const queue = world.queues.find(({ name, type }) => type === 'stream' && words.includes(name));
-  const target = words.at(words.indexOf('--preferred-leader-node') + 1) ?? '';
-  if (queue === undefined || !serves(world.node(target))) return { code: 70, stderr: 'Error: no such replica' };
+/** Each call takes half a second, so a batch ends after twenty. */
+function makeCalls(world: World, expression: string): Begun {
+  const calls = [...expression.matchAll(/_queue:(\w+)\(.*?".*?".*?"(.*?)".*?"(.*?)"/g)].slice(0, 20);
+  const outcomeOf = ([, call = '', queue = '', node = '']: readonly string[]) =>
+    call === 'restart_stream'
+      ? restartStream(world, atob(queue), atob(node))
+      : changeReplica(world, call, atob(queue), atob(node));
+  return {
+    ms: calls.length * 500,
+    output: () => ({ stdout: calls.map((call) => `outcome ${outcomeOf(call)}\n`).join('') }),
+  };
+}
+
+function restartStream(world: World, stream: string, target: string): string {
+  const queue = world.queues.find(({ name }) => name === stream);
+  if (queue === undefined || !serves(world.node(target))) return 'not_found';
   queue.leader = target;
-  return { ms: 800, output: () => ({}) };
+  return 'ok';
 }

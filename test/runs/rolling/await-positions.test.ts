@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../../src/clock.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import { waitUntil } from '../../../src/runs/engine/wait-until.js';
-import { awaitPositions } from '../../../src/runs/rolling/await-positions.js';
+import { awaitPositions, LagTracker } from '../../../src/runs/rolling/await-positions.js';
 import { listLaggingReplicas } from '../../../src/runs/rolling/replica-lag.js';
 import { seeded } from '../../properties.js';
 
@@ -101,4 +101,11 @@ test('reads any queue name', async () => {
     expect(found).toMatchObject([{ vhost: 'shop', name, position, target: undefined }]);
   });
   await fc.assert(property, seeded(200));
+});
+
+test('does not take a replica that the node does not know yet for one that has caught up', async () => {
+  const tool = async () => ({ code: 0, stdout: 'compared 2\nreplicas_compared\n', stderr: '', seconds: 0 });
+  const lag = new LagTracker({ name: 'rabbit@mq4', tool });
+  await expect(lag.measure(() => {}, 3)).rejects.toThrow('knows only 2 of its 3 replicas');
+  expect(await lag.measure(() => {}, 2)).toBeUndefined();
 });

@@ -30,12 +30,17 @@ ReadStreams = fun(Node) ->
     {{Role, Name}, #{offset := Offset}} <- maps:to_list(Call(Node, osiris_counters, overview, [])),
     lists:member(Role, [osiris_writer, osiris_replica])]
 end,
-Peers = [Node || Node <- lists:usort(lists:append([Members || {_, _, _, Members} <- Queues])), lists:member(Node, nodes())],
+Peers = [Node || Node <- lists:usort(lists:append([Members || {_, _, _, Members} <- Queues])), lists:member(Node, nodes()),
+  % After stop_app, a node is connected but has no counters.
+  is_pid(Call(Node, erlang, whereis, [rabbit_sup]))],
 % This node comes last, so that a replica that keeps up with a busy leader does not appear to be behind.
 Figures = maps:from_list(lists:append([ReadQuorum(Node) ++ ReadStreams(Node) || Node <- Peers ++ [node()]])),
-TargetOf = fun(Name, Members) ->
+% Without a peer, the commit index of an empty replica would be its own target.
+TargetOf = fun(Type, Name, Members) ->
+  IsAlone = not lists:any(fun(Node) -> maps:is_key({Name, Node}, Figures) end, Members -- [node()]),
   case [Target || Node <- Members, {ok, {_, Target}} <- [maps:find({Name, Node}, Figures)], is_integer(Target)] of
     [] -> unknown;
+    _ when IsAlone, Type =:= rabbit_quorum_queue -> unknown;
     Targets -> lists:max(Targets)
   end
 end,
@@ -55,7 +60,8 @@ PositionOf = fun(Name, Pid, Target) ->
 end,
 io:put_chars([io_lib:format("behind ~s ~s ~p ~p~n", [Type, base64:encode(<<Vhost/binary, 0, Queue/binary>>), Position, Target]) ||
   {Type, {resource, Vhost, queue, Queue} = Name, Pid, Members} <- Queues,
-  Target <- [TargetOf(Name, Members)],
+  Target <- [TargetOf(Type, Name, Members)],
   Position <- [PositionOf(Name, Pid, Target)],
   Position =:= unknown orelse Target =:= unknown orelse Position < Target]),
+io:format("compared ~b~n", [length(Queues)]),
 replicas_compared.

@@ -1,0 +1,24 @@
+import type { ClusterState } from '../../cluster/runs/state-name.js';
+import type { Engine } from '../../runs/engine/engine.js';
+import { withTimeLimit } from '../../runs/engine/wait-until.js';
+
+export type Progress = (done: number, total: number) => void;
+
+/** Renews the state's time limit with each shard, and shows the count once a second. */
+export function withShardProgress(
+  engine: Engine,
+  state: ClusterState,
+  timeout: number,
+  perform: (engine: Engine, progress: Progress) => Promise<void>,
+): Promise<void> {
+  const { clock } = engine;
+  let shownAt = clock.now();
+  return withTimeLimit(clock, timeout, (progressed) =>
+    perform(engine, (done, total) => {
+      if (done > 0) progressed();
+      if (clock.now() - shownAt < 1000) return;
+      shownAt = clock.now();
+      engine.emit({ event: 'waiting', state, reason: `${done} of ${total} shards are done` });
+    }),
+  );
+}
