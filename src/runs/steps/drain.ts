@@ -139,10 +139,13 @@ async function countClients({ node: { api } }: Member, node: string, before: num
 async function checkLeadersMoved(peer: Member, { member, engine }: NodeContext): Promise<PollAnswer> {
   const queues = await listQueueRecords(peer.node.api, undefined, ['type', 'node', 'leader', 'members']);
   // The drain stops the node's replicas, and one of two replicas cannot elect itself.
-  const fewest = engine.plan.options.overrides.includes('unavailable-queues') ? 3 : 2;
+  const mayBeUnavailable = engine.plan.options.overrides.includes('unavailable-queues');
+  const fewest = mayBeUnavailable ? 3 : 2;
+  // Before 3.13, a queue whose leader has stopped names none until the election ends.
+  const isLed = (by: string | undefined) => by === member.name || (by === '' && !mayBeUnavailable);
   const { length: left } = queues.filter(
     ({ type, node, leader, members = [] }) =>
-      type === 'quorum' && (node ?? leader) === member.name && members.length >= fewest,
+      type === 'quorum' && isLed(node ?? leader) && members.includes(member.name) && members.length >= fewest,
   );
   const reason = `${left} quorum queue${left === 1 ? ' is' : 's are'} still led by this node`;
   return left === 0 || { reason, left, unit: 'leaders' };
