@@ -106,6 +106,6 @@ export async function countQueues(
   await whoAmI(cluster.api);
   return countMessages(cluster.api, {
     ...request,
-    node: settings.apiOnly.value ? undefined : await cluster.answering(),
+    node: settings.apiOnly.value ? undefined : () => cluster.answering(),
   });
 }

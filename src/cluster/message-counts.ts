@@ -11,8 +11,8 @@ export interface CountRequest {
   readonly only?: (queue: Queue) => boolean;
   /** How many queues `only` selects, if the caller has just listed them. This saves a list if all of them answer. */
   readonly expected?: number;
-  /** A running node. Its tool asks the quorum queues and streams, which HTTP cannot do. */
-  readonly node?: ToolNode | undefined;
+  /** A running node. Its tool asks the quorum queues and streams, which HTTP cannot do. A function is called only then. */
+  readonly node?: ToolNode | (() => Promise<ToolNode>) | undefined;
   /** If the node tool cannot be used, allows a wait until the quorum queues have published their counts again. */
   readonly sleep?: (ms: number) => Promise<void>;
   /** Also counts the consumers of classic and quorum queues. Needs the node tool. */
@@ -39,7 +39,8 @@ export async function countMessages(api: ManagementApi, request: CountRequest): 
   const isComplete = answering.length === expected && answering.every(({ state }) => isServing(state));
   const queues = isComplete ? answering : await list();
   const toAsk = queues.filter(({ type }) => withConsumers || type !== 'classic');
-  const answers = node && toAsk.length > 0 ? await askQueues(node, toAsk, countQuestion).catch(withoutTool) : undefined;
+  const via = toAsk.length > 0 && (typeof node === 'function' ? await node() : node);
+  const answers = via ? await askQueues(via, toAsk, countQuestion).catch(withoutTool) : undefined;
   if (answers === undefined && sleep && queues.some(({ type, state }) => type === 'quorum' && isServing(state))) {
     await sleep(quorumCountLagMs);
     return (await list()).map((queue) => fromTotals(queue, ['classic', 'quorum']));
