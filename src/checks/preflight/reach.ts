@@ -28,7 +28,10 @@ export const reach: Check = (survey, options) =>
 /** Points to the check that needs no SSH, if the upgrade can reach no machine. */
 export const withoutSsh: Check = ({ members }, { kind, target = '' }) => {
   const [to] = /^\d+\.\d+(\.\d+)?/.exec(rabbitVersion(target)) ?? [];
-  const lacksSsh = members.every(({ problems }) => problems.some(({ what }) => what === 'ssh'));
+  // The survey files a refused login under sudo.
+  const lacksSsh = members.every(({ problems, probe }) =>
+    problems.some(({ what }) => what === 'ssh' || (what === 'sudo' && probe === undefined)),
+  );
   if (!isUpgrade(kind) || to === undefined || !lacksSsh) return [];
   const message = `an upgrade needs SSH. If a provider or Kubernetes replaces the nodes, see what that would break: ${commandToType('check-upgrade', [], { to })}`;
   return [{ check: 'reach', level: 'warning', message }];

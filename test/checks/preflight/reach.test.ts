@@ -127,5 +127,7 @@ test('points to check-upgrade only if an upgrade reaches no machine', async () =
     expect.stringMatching(/rabbitctl check-upgrade --to 4\.3\.6$/),
   ]);
   expect(await withoutSsh(survey([closed, member('rabbit@mq2')]), options)).toEqual([]);
+  const refused = member('rabbit@mq2', { ...problem('sudo', new NotPermitted('no key fits')), probe: undefined });
+  expect(await withoutSsh(survey([closed, refused]), options)).toHaveLength(1);
   expect(await withoutSsh(survey([closed]), restart())).toEqual([]);
 });
