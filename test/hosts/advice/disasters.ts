@@ -147,6 +147,8 @@ async function publishMark(scene: IncidentScene, queue: string): Promise<void> {
 
 async function damage({ hosts, sh }: IncidentScene, files: string): Promise<void> {
   const [, , last] = hosts();
+  // Ra saves the name of a new group only after half a second. A kill before that would be a second fault.
+  await last.ctl('eval', '[dets:sync(Table) || Table <- dets:all()].');
   await last.killBroker();
   await sh(last, `LC_ALL=C sed -i s/intact-mark/broken-mark/ ${data}/${last.node}/quorum/*/${files}`);
 }

@@ -96,11 +96,16 @@ Perform = fun
     end),
     try
       rabbit_stream_coordinator:recover(),
-      whereis(rabbit_stream_coordinator) =:= undefined orelse ShrinkStreams(),
-      [{ok, _} = rabbit_stream_coordinator:delete_stream(Q, <<"rabbitctl">>) || MayDelete, Q <- Lost(), amqqueue:get_type(Q) =:= rabbit_stream_queue]
+      whereis(rabbit_stream_coordinator) =:= undefined orelse ShrinkStreams()
     catch _:_ -> Say(down, "~s", [base64:encode(<<"/", 0, "the stream coordinator">>)])
     end,
-    [Report(down, Q) || Q <- Lost()],
+    %% The coordinator may never answer for a stream that has no replica, so the deletion does not wait for it.
+    Each(Lost(), fun(Q) ->
+      true = MayDelete,
+      #{name := Id} = amqqueue:get_type_state(Q),
+      ra:pipeline_command({rabbit_stream_coordinator, node()}, {delete_stream, Id, #{}}),
+      ok = rabbit_amqqueue:internal_delete(Q, <<"rabbitctl">>)
+    end),
     Each(Own(rabbit_stream_queue), fun(Q) -> [_] = Homes(Q), true = is_process_alive(amqqueue:get_pid(Q)) end)
 end,
 case lists:filter(Answers, Gone) of
