@@ -83,3 +83,18 @@ it('waits for the copy of a killed run, and leaves it complete', async ({ onTest
   expect(readFileSync(join(aside, 'rabbit@mq1/file'), 'utf8')).toBe('old');
   expect(ends.map(([code]) => code)).toEqual([0, 0]);
 });
+
+it('keeps the files of a replica through a repeated attempt, and after RabbitMQ has deleted them', ({
+  onTestFinished,
+}) => {
+  const base = mkdtempSync(join(tmpdir(), 'rabbitctl-aside-'));
+  onTestFinished(() => rmSync(base, { recursive: true }));
+  mkdirSync(join(base, 'quorum/2F_ORD'), { recursive: true });
+  writeFileSync(join(base, 'quorum/2F_ORD/1.segment'), 'old');
+  const text = `sync() { :; }${script('operations/repair-node/scripts/keep-replicas.sh')}`;
+  const keep = () =>
+    spawnSync('sh', ['-c', text, 'sh', join(base, 'quorum'), join(base, 'aside')], { input: '\n2F_ORD\n' }).status;
+  expect([keep(), keep()]).toEqual([0, 0]);
+  rmSync(join(base, 'quorum/2F_ORD'), { recursive: true });
+  expect([keep(), readFileSync(join(base, 'aside/replicas/2F_ORD/1.segment'), 'utf8')]).toEqual([0, 'old']);
+});

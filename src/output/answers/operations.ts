@@ -108,6 +108,7 @@ const options = object({
     shards: integer,
   }),
   repair: object({ ...each(text, 'cause remedy message'), evidence: texts }),
+  gone: texts,
   commands: object({ ...each(texts, 'install stop start version stage'), where: text }),
 });
 
