@@ -31,7 +31,6 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'hoc' }, 'check-upgrade behind HAP
       const script = `rabbitctl() { ${quoteWords(programArgv([]))} "$@"; }\n${line}`;
       const env = { ...localEnvironment(operator.home), ...login, RABBITCTL_API_ONLY: `${!line.startsWith(check)}` };
       const { code, stdout, stderr } = await tryRun(['sh', '-c', script], { env, deadline: 300 });
-      if (expectedCode !== undefined) process.stdout.write(`$ ${line}\n${stdout}${stderr}`);
       if (expectedCode !== undefined) expect.soft(code, `${line}\n${stdout}${stderr}`).toBe(expectedCode);
       return stdout;
     };

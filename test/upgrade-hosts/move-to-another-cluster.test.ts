@@ -50,7 +50,6 @@ withOwnLab({ suite: '3.13', hosts: 2, prefix: 'hom' }, 'docs/move-to-another-clu
         env,
         deadline: 300,
       });
-      process.stdout.write(stdout);
       expect(code, `${commands}\n${stdout}`).toBe(0);
       return stdout;
     };
