@@ -1,8 +1,8 @@
+import { LoginRefused } from '../../api/errors.js';
 import { getGlobalParameter } from '../../api/parameters.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { memberNames } from '../../cluster/discovery.js';
 import { lockParameter, lockRecordOf } from '../../cluster/runs/lock-record.js';
-import { LoginRefused } from '../../api/errors.js';
 import type { Result } from '../../format/result.js';
 import { namesNodeOf, readManifest } from '../../runs/backup-files/backup-directory.js';
 import { readOutageLock } from '../../runs/lock/outage-lock.js';
@@ -31,8 +31,11 @@ export async function runRestore(
 }
 
 /** Configuration alone goes without HTTP only if the cluster does not answer. Throws Locked and API errors. */
-async function worksOffline(context: Pick<OperationInput, 'cluster' | 'note'>, options: RestoreOptions): Promise<boolean> {
-const { cluster } = context;
+async function worksOffline(
+  context: Pick<OperationInput, 'cluster' | 'note'>,
+  options: RestoreOptions,
+): Promise<boolean> {
+  const { cluster } = context;
   if (hasPart(options, 'data')) return true;
   if (hasPart(options, 'definitions')) return false;
   const { nodes } = await readManifest(options.backupDir ?? '');
