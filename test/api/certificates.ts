@@ -15,7 +15,7 @@ export class Authority {
     );
   }
 
-  /** A certificate for these names (`DNS:localhost,IP:127.0.0.1`); with days = -1 it has expired. */
+  /** A certificate for these names (`DNS:localhost,IP:127.0.0.1`); with days = 0 it expires within a second. */
   issue(name: string, alternatives: string, days = 2): Issued {
     this.#openssl(`req -newkey rsa:2048 -nodes -keyout ${name}.key -out ${name}.csr -subj`, `/CN=${name}`);
     writeFileSync(this.file(`${name}.ext`), alternatives === '' ? '' : `subjectAltName=${alternatives}\n`);

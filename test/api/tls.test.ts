@@ -1,4 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
+import { setTimeout } from 'node:timers/promises';
 import { afterAll, describe, expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { ConfigError } from '../../src/errors.js';
@@ -77,7 +78,9 @@ describe('TLS', () => {
   });
 
   test('an expired certificate', async () => {
-    const old = authority.issue('old', 'DNS:localhost', -1);
+    const old = authority.issue('old', 'DNS:localhost', 0);
+    // It is valid through the second in which it was issued. Newer versions of OpenSSL refuse negative days.
+    await setTimeout(1100);
     const { port } = await serveSecurely(old, (_request, response) => json(response, {}));
     const error = await failure(ask({ url: `https://localhost:${port}`, ca: authority.ca }));
     expect(error).toMatchObject({ why: 'tls', reached: false });
