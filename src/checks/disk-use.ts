@@ -23,7 +23,7 @@ const question = script('checks/scripts/disk-use.erl').replace(/\n\s*/g, ' ').tr
 async function describeDiskUse({ name, node }: NamedNode): Promise<readonly string[]> {
   const { code, stdout } = await node.tool('rabbitmqctl', ['eval', question], { quiet: true, deadline: 45_000 });
   const [, data, wal, unmeasured] = /^total (\d+|unknown) (\d+) (\d+)$/m.exec(stdout) ?? [];
-  if (data === undefined) throw new CheckFailed(`rabbitmqctl eval gave no sizes (code ${code})`);
+  if (data === undefined) throw new CheckFailed(`the node gave no sizes (code ${code})`);
   const queues = [...stdout.matchAll(/^queue (.*)$/gm)].flatMap(([, line = '']) => describeQueue(name, line));
   const shared = Number(wal) < 1e6 ? '' : `, including ${megabytes(wal)} in the write-ahead log of all quorum queues`;
   const none = queues.length === 0 && unmeasured === '0' ? ' No single queue takes 1 MB.' : '';

@@ -122,7 +122,7 @@ async function describeUnreadableStreams(copies: readonly QueueCopies[], member:
   const args = toolWords('stream_status', [stream.name], { vhost: stream.vhost, formatter: 'json' });
   const { code, stdout } = await member.node.tool('rabbitmq-streams', args, { quiet: true, deadline: 120_000 });
   if (code === 0 && Array.isArray(parseToolJson(stdout))) return undefined;
-  return `the node does not serve streams yet: rabbitmq-streams stream_status ${stream.name} failed on ${member.name} with code ${code}`;
+  return `the node does not serve streams yet: rabbitmq-streams stream_status failed for ${stream.name} on ${member.name} with code ${code}`;
 }
 
 /** Names of the classic queues with an unsynchronised mirror on a node (before 4.0). */
