@@ -50,6 +50,7 @@ export const sweepFiles = [
   'hosts/many-nodes.test.ts',
   'hosts/message-files-faults.test.ts',
   'hosts/migrate-queues-crash.test.ts',
+  'hosts/migrate-queues-scale.test.ts',
   'hosts/moved-messages.test.ts',
   'hosts/operator-pods.test.ts',
   'hosts/plugin-clients.test.ts',

@@ -4,13 +4,12 @@ import type { Lab } from '../lab/lab.js';
 import { rabbitVersionAt } from '../lab/management.js';
 import { reportToStderr } from '../lab/report.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
 import { bodies, enablePlugins, numbers, Scene } from './migration/scene.js';
 import { Meter } from './scale/meter.js';
 import { migrateShortQueues } from './scale/migrate-short-queues.js';
 import { runningMembers } from './states.js';
 
-describe.runIf(runsTier('all'))('migrate-queues', () => withLab('trixie', 'large and hosted brokers', describeRuns));
+describe('migrate-queues', () => withLab('trixie', 'large and hosted brokers', describeRuns));
 
 function describeRuns(lab: () => Lab): void {
   beforeAll(async () => {
