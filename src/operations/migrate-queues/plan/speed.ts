@@ -25,7 +25,7 @@ export interface Speed {
   readonly roundTripSeconds: number;
 }
 
-/** Fitted to the benchmarks, on the slow side; see docs/performance.md. */
+/** docs/performance.md compares the predictions with measured outages. */
 export const referenceSpeed: Speed = {
   source: 'reference',
   messagesPerSecond: 8000,
