@@ -17,6 +17,7 @@ export default class CheckUpgrade extends BaseCommand<typeof CheckUpgrade> {
     permitted: someOf('deprecated features that the upgraded cluster will permit', [
       'transient_nonexcl_queues',
       'queue_master_locator',
+      'amqp_address_v1',
     ]),
   };
   static override examples = [

@@ -113,6 +113,17 @@ describe('transient queues', () => {
   });
 });
 
+it.each([
+  ['3.13.7', '4.3', [], 'blocker'],
+  ['3.13.7', '4.3', ['amqp_address_v1'], 'warning'],
+  ['3.13.7', '4.2', [], undefined],
+  ['4.0.5', '4.3', [], undefined],
+])('judges the addresses of an AMQP 1.0 client from %s to %s, permitting %j', async (from, to, permitted, level) => {
+  const answers = broker(from, { 'GET connections': [{ protocol: 'AMQP 1-0', user: 'app', peer_host: 'web1' }] });
+  const found = (await check(answers, to, permitted)).findings.find(({ check }) => check === 'amqp_address_v1');
+  expect([found?.level, found?.objects[0]?.name]).toEqual([level, level && 'app from web1']);
+});
+
 describe('a mirroring operator policy', () => {
   const policy = { vhost: 'shop', name: 'ha', pattern: '.*', 'apply-to': 'queues', definition: { 'ha-mode': 'all' } };
   it.each([
@@ -136,7 +147,7 @@ it('advises no deletion of an exclusive queue', async () => {
 it.each([
   ['own', { 'max-length': 5 }, 'blocker', 'update_policy --unset queue-master-locator own'],
   ['bare', {}, 'blocker', 'clear_policy bare'],
-  ['AWS-DEFAULT-POLICY', {}, 'warning', 'whoever runs the nodes'],
+  ['AWS-DEFAULT-POLICY', {}, 'warning', 'the provider of the cluster'],
 ])('judges queue-master-locator in the policy %s', async (name, keys, level, advice) => {
   const policy = { vhost: '/', name, pattern: '.*', definition: { 'queue-master-locator': 'random', ...keys } };
   const { findings } = await check(broker('3.13.7', { 'GET policies': [policy] }));

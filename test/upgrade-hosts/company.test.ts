@@ -63,7 +63,8 @@ describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
     const plan = await type(`rolling-upgrade plan ${way}`, 69);
     expect(plan).toMatch(/warnings\n +! clients: clients have used global prefetch/);
     expect(plan).not.toMatch(/global_qos = true|--allow-no-way-back/);
-    for (const setting of [/90-global_qos/, /90-transient_nonexcl_queues/]) await typeAdvice(lab, plan, setting);
+    expect(plan).toContain("transient_nonexcl_queues is in use: Debian's package of 4.3.6 permits it");
+    await typeAdvice(lab, plan, /90-global_qos/);
   });
 
   test('stage 3: the plan corrects the boot file, and asks for consent to lose the retained message', async () => {

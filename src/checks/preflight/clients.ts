@@ -78,11 +78,24 @@ const clientChanges: readonly ClientChange[] = [
       'clients with a frame_max below 8192, the default of amqplib before 0.10.7, cannot connect any more: upgrade them or raise their frame_max (release notes 4.1.0)',
   },
   {
-    ...{ since: '4.2.0', affects: ({ protocol = '' }) => /AMQP 1[-.]0/.test(protocol) },
+    ...{ since: '4.2.0', affects: speaksAmqp10 },
     problem:
       'AMQP 1.0 messages without a header section are not durable any more: make sure that publishers set durable (release notes 4.2.0)',
   },
 ];
+
+function speaksAmqp10({ protocol = '' }: Connection): boolean {
+  return /AMQP 1[-.]0/.test(protocol);
+}
+
+export const oldAddressesText = 'RabbitMQ 3 has only the old AMQP 1.0 addresses, such as /queue/NAME';
+
+/** Names the clients that certainly use amqp_address_v1. From 4.0 on, only the logs show its use. Throws API errors. */
+export async function oldAddressClients(api: ManagementApi, version: string): Promise<readonly string[]> {
+  if (compareVersions(version, '4.0.0') >= 0) return [];
+  const { groups } = await findAffectedClients(api, [{ affects: speaksAmqp10 }]);
+  return groups.flatMap(({ names }) => [...names]);
+}
 
 /** An old amqplib keeps working if the application has raised its frame_max. */
 function hasSmallFrames({ protocol = '', frame_max: size, client_properties: properties }: Connection): boolean {
@@ -108,7 +121,10 @@ async function affectedClients(
 }
 
 /** Returns each change with the names of its clients, and counts the connections without details. Throws API errors. */
-export async function findAffectedClients(api: ManagementApi, changes: readonly ClientChange[]) {
+export async function findAffectedClients<Change extends Pick<ClientChange, 'affects'>>(
+  api: ManagementApi,
+  changes: readonly Change[],
+) {
   const groups = changes.map((change) => ({ ...change, names: new Set<string>() }));
   let undescribed = 0;
   for await (const connections of connectionItems(api, columns)) {

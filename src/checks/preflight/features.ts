@@ -26,6 +26,7 @@ import {
 import { permitKey, permitOf, settingsOf } from '../tables/config-settings.js';
 import { entersSpan } from '../tables/upgrade-path.js';
 import { deniedSince, flagsRequiredBefore, unreportedFeatures } from '../tables/version-requirements.js';
+import { oldAddressClients, oldAddressesText } from './clients.js';
 import {
   answeringMembers,
   asBlocker,
@@ -126,27 +127,28 @@ async function reportedFinding(
     };
   }
   if (name === 'global_qos') return prefetchWarning(to, 'global_qos is in use');
-  if (denial.debianPermitsSince !== undefined && (await allGetDebianPackage(survey, denial.debianPermitsSince))) {
-    return {
-      level: 'warning',
-      message: `${name} is in use: Debian's package of ${to} permits it, other builds deny it`,
-    };
-  }
   if (name === 'classic_queue_mirroring') {
     const inOneRun = commandToType('rolling-upgrade', ['plan'], { to, via: 'auto', 'migrate-queues': true });
-    return denied(name, to, `${await mirroringRemedy(via)}\nOr let the upgrade do this: ${inOneRun}`);
+    return denied(name, to, survey, `${await mirroringRemedy(via)}\nOr let the upgrade do this: ${inOneRun}`);
   }
   return denied(
     name,
     to,
+    survey,
     `${remedy(name)}\nList the features in use: ${commandToType('list_deprecated_features', [], { used: true })}`,
   );
 }
 
-const denied = (name: string, to: string, detail: string): RunFinding => ({
-  ...{ level: 'blocker', override: 'deprecated-features' },
-  message: `${name} is in use, and ${to} denies it (${deniedSince[name]?.source}). ${detail}`,
-});
+/** Judges a feature that is in use and that RabbitMQ denies, whatever the evidence of its use. */
+async function denied(name: string, to: string, survey: Survey, detail: string): Promise<RunFinding> {
+  const { debianPermitsSince, source } = deniedSince[name] ?? {};
+  if (debianPermitsSince !== undefined && (await allGetDebianPackage(survey, debianPermitsSince)))
+    return warning(`${name} is in use: Debian's package of ${to} permits it, other builds deny it`);
+  return {
+    ...{ level: 'blocker', override: 'deprecated-features' },
+    message: `${name} is in use, and ${to} denies it (${source}). ${detail}`,
+  };
+}
 
 const remedy = (name: string): string =>
   name === 'classic_queue_mirroring'
@@ -165,23 +167,27 @@ async function mirroringRemedy({ member, overview }: MemberSurvey): Promise<stri
   return lines.join('\n') || migrationAdvice();
 }
 
-/** Looks in the definitions and logs for features that the broker does not report, and names those that stay unknown. */
+/** Looks in the definitions, connections and logs for features that the broker does not report, and names those that stay unknown. */
 async function searchFor(
   features: readonly string[],
   to: string,
   via: MemberSurvey,
   survey: Survey,
 ): Promise<readonly RunFinding[]> {
-  const [defined, logs] = await Promise.all([
+  const [defined, logs, oldClients] = await Promise.all([
     featuresInDefinitions(via.member, to, features, survey.isGoneByThen),
     askEach(answeringMembers(survey.members), searchLog),
+    features.includes('amqp_address_v1') ? oldAddressClients(via.member.node.api, sourceVersion(survey) ?? to) : [],
   ]);
   const found: RunFinding[] = [];
   const unknown: string[] = [];
   for (const feature of features) {
     const logged = logs.found.filter(({ name }) => name === feature);
     const where = logged.map(({ node, day }) => (day === undefined ? node : `${node} on ${day}`)).join(', ');
-    const users = defined.get(feature);
+    const users =
+      feature === 'amqp_address_v1' && oldClients.length > 0
+        ? `${oldAddressesText}. Connected now: ${joinNames(oldClients)}`
+        : defined.get(feature);
     if (feature === 'global_qos')
       found.push(
         prefetchWarning(
@@ -192,9 +198,11 @@ async function searchFor(
         ),
       );
     else if (users !== undefined)
-      found.push(denied(feature, to, `${users}\nTo permit it:\n${settingCommands(permitKey(feature), 'true')}`));
+      found.push(
+        await denied(feature, to, survey, `${users}\nTo permit it:\n${settingCommands(permitKey(feature), 'true')}`),
+      );
     else if (logged.some(({ isRecent }) => isRecent))
-      found.push(denied(feature, to, `Logged by ${where}. ${remedy(feature)}`));
+      found.push(await denied(feature, to, survey, `Logged by ${where}. ${remedy(feature)}`));
     else if (logged.length === 0) unknown.push(feature);
     else {
       const message = `${feature} was logged by ${where}, and ${to} denies it. If clients still use it, set ${permitKey(feature)} = true on every node first`;

@@ -1,7 +1,7 @@
 import type { ManagementApi } from '../../api/management-api.js';
 import { entersSpan } from '../../checks/tables/upgrade-path.js';
 import { deniedSince } from '../../checks/tables/version-requirements.js';
-import { clients, globalPrefetch } from './clients.js';
+import { clients, globalPrefetch, oldAddresses, onlyLogged } from './clients.js';
 import { flags, khepri, nodes, path, ramNodes } from './cluster.js';
 import { definitions } from './definitions.js';
 import { type Facts, readFacts } from './facts.js';
@@ -25,17 +25,26 @@ export async function checkUpgrade(api: ManagementApi, target: string, permitted
 }
 
 /** In the order of the report: the changes to applications come first. */
-const checks = [definitions, clients, globalPrefetch, mirroring, path, flags, khepri, ramNodes, nodes, beyondHttp];
+const checks = [
+  definitions,
+  clients,
+  oldAddresses,
+  globalPrefetch,
+  mirroring,
+  path,
+  flags,
+  khepri,
+  ramNodes,
+  nodes,
+  beyondHttp,
+];
 
 function beyondHttp({ from, to }: Facts): readonly Outcome[] {
-  const onlyLogged = ['amqp_address_v1', 'amqp_filter_set_bug'].filter((name) => {
-    const denial = deniedSince[name];
-    return denial !== undefined && entersSpan(denial, from, to);
-  });
+  const filterBug = deniedSince.amqp_filter_set_bug;
   const size =
     'the default max_message_size falls from 128 MiB to 16 MiB in 4.0, and HTTP does not show the largest message';
   return [
-    ...onlyLogged.map((name) => unknown(name, `${to} denies this feature of AMQP 1.0, and only the logs show its use`)),
+    ...(filterBug !== undefined && entersSpan(filterBug, from, to) ? [onlyLogged('amqp_filter_set_bug', to)] : []),
     ...(entersSpan({ since: '4.0.0' }, from, to) ? [unknown('message-size', size)] : []),
     unknown('absent-clients', 'clients that are not connected now, such as nightly jobs, and their temporary queues'),
     unknown('config', 'the configuration files, boot definitions and third-party plugins of the nodes'),

@@ -1,7 +1,13 @@
 import { channelItems } from '../../api/connections.js';
 import { asRecord } from '../../api/shapes.js';
 import { statisticsOff } from '../../checks/missing-data.js';
-import { clientChangesBetween, findAffectedClients } from '../../checks/preflight/clients.js';
+import {
+  clientChangesBetween,
+  findAffectedClients,
+  oldAddressClients,
+  oldAddressesText,
+} from '../../checks/preflight/clients.js';
+import { permitKey } from '../../checks/tables/config-settings.js';
 import { entersSpan } from '../../checks/tables/upgrade-path.js';
 import { deniedSince } from '../../checks/tables/version-requirements.js';
 import { hasFeature } from '../../cluster/capabilities.js';
@@ -46,6 +52,27 @@ export async function globalPrefetch({ api, from, to, hasStatistics }: Facts): P
   const advice = 'These clients keep working, but can hold more messages. Set the prefetch for each consumer.';
   return [{ check: 'global_qos', level: 'warning', message, objects: clientSubjects(names), advice }];
 }
+
+/** Never passes: a client that is absent, or connected to RabbitMQ 4, shows its addresses only in the logs. */
+export async function oldAddresses({ api, from, to, permitted }: Facts): Promise<readonly Outcome[]> {
+  const check = 'amqp_address_v1';
+  const denial = deniedSince[check];
+  if (denial === undefined || !entersSpan(denial, from, to)) return [];
+  const objects = clientSubjects(await oldAddressClients(api, from));
+  if (objects.length === 0) return [onlyLogged(check, to)];
+  if (permitted.includes(check)) {
+    const message = `${oldAddressesText}, which work in ${to} only while ${permitKey(check)} is true`;
+    return [{ check, level: 'warning', message, objects }];
+  }
+  const advice = `Change the applications on 4.2, which also has /queues/NAME.\n${permitAdvice(check)}`;
+  return [{ check, level: 'blocker', message: `${oldAddressesText}, which ${to} denies`, objects, advice }];
+}
+
+export const onlyLogged = (feature: string, to: string): Outcome =>
+  unknown(feature, `${to} denies this feature of AMQP 1.0, and only the logs show its use`);
+
+export const permitAdvice = (feature: string): string =>
+  `Or have ${permitKey(feature)} = true set on every node, and add --permitted ${feature} to this check.`;
 
 export const clientSubjects = (names: readonly string[]): readonly Subject[] =>
   [...new Set(names)].map((name) => ({ kind: 'client', name }));

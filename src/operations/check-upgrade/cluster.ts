@@ -107,7 +107,7 @@ export function ramNodes({ from, to, nodes }: Facts): readonly Outcome[] {
   if (!entersSpan({ since: '4.3.0' }, from, to)) return [];
   const objects = nodes.filter(({ type }) => type === 'ram').map(toSubject);
   if (objects.length === 0) return orPassed('ram-nodes', []);
-  const advice = 'Whoever runs the nodes must make them disc nodes, with change_cluster_node_type.';
+  const advice = 'Make them disc nodes with change_cluster_node_type, or ask the provider of the cluster to do so.';
   return [{ check: 'ram-nodes', level: 'blocker', message: `${to} has no RAM nodes`, objects, advice }];
 }
 

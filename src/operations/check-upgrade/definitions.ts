@@ -5,7 +5,7 @@ import { asRecord } from '../../api/shapes.js';
 import { type RefusedObject, refusedDefinitions } from '../../checks/features.js';
 import { permitKey } from '../../checks/tables/config-settings.js';
 import { findNewRefusals, type Refusal } from '../../cluster/definitions/refusals.js';
-import { clientSubjects } from './clients.js';
+import { clientSubjects, permitAdvice } from './clients.js';
 import { type Facts, isProviderPolicy } from './facts.js';
 import { type Finding, type Outcome, orPassed, type Subject } from './report.js';
 
@@ -60,9 +60,7 @@ function ownFinding(
     advice: [
       changes[rule] ?? `Change the application or script that declares them. ${remedy}`,
       ...(rule === 'master-locator-policy' ? members.slice(0, 1).map(locatorAdvice) : deletionAdvice(members)),
-      ...(feature === undefined || isPermitted
-        ? []
-        : [`Or have ${permitKey(feature)} = true set on every node, and add --permitted ${feature} to this check.`]),
+      ...(feature === undefined || isPermitted ? [] : [permitAdvice(feature)]),
     ].join('\n'),
   };
 }
@@ -72,7 +70,7 @@ const providerFinding = ({ problem }: Refusal, members: readonly RefusedObject[]
   level: 'warning',
   message: problem,
   objects: members.map(toSubject),
-  advice: 'These policies belong to whoever runs the nodes. Make sure that their upgrade corrects them.',
+  advice: 'These policies belong to the provider of the cluster. Make sure that its upgrade corrects them.',
 });
 
 /** The plugin declares these queues, and makes them exclusive from 4.3 on (release notes 4.3.0). */
@@ -91,8 +89,8 @@ const changes: Readonly<Record<string, string>> = {
 function locatorAdvice({ kind, vhost, name, fields }: RefusedObject): string {
   const operator = kind === 'operator_policies';
   if (Object.keys(asRecord(fields.definition)).length > 1)
-    return `For the first: ${commandToType('update_policy', [name], { vhost, operator, unset: 'queue-master-locator' })}`;
-  return `The first has no other key. Check that no lower policy would take over, then: ${commandToType(operator ? 'clear_operator_policy' : 'clear_policy', [name], { vhost })}`;
+    return `For the policy ${name}: ${commandToType('update_policy', [name], { vhost, operator, unset: 'queue-master-locator' })}`;
+  return `The policy ${name} sets nothing else. Check that no policy of lower priority would take over, then delete it: ${commandToType(operator ? 'clear_operator_policy' : 'clear_policy', [name], { vhost })}`;
 }
 
 /** An exclusive queue ends with its connection, and only a classic queue can be deleted on conditions. */

@@ -54,7 +54,7 @@ function adviceFor(one: MirroringPolicy, facts: Facts): readonly string[] {
     ...(one.staying.length > 0
       ? ['Change the application: use exclusive queues or durable quorum queues instead, and delete these.']
       : []),
-    'The policy belongs to whoever runs the nodes. Make sure that their upgrade removes its ha-* keys.',
+    'The policy belongs to the provider of the cluster. Make sure that its upgrade removes its ha-* keys.',
   ];
 }
 

@@ -50,6 +50,21 @@ test.each([
 ])('transient queues with %s of %s', async (candidate, maintainer, verdict) => {
   const tools = { 'apt-cache': { code: 0, stdout: `Package: rabbitmq-server\nMaintainer: ${maintainer}\n` } };
   expect((await linesOf({ ...uses('transient_nonexcl_queues'), candidate, tools }))[0]).toMatch(verdict);
+  // 3.13 does not report them.
+  const answers = { queues: [{ vhost: '/', name: 'replies', durable: false }] };
+  expect((await linesOf({ version: '3.13.7', answers, candidate, tools }))[0]).toMatch(verdict);
+});
+
+test('an AMQP 1.0 client of RabbitMQ 3 blocks the way to 4.3, until the old addresses are permitted', async () => {
+  const facts = { ...logs(''), answers: { connections: [{ protocol: 'AMQP 1-0', user: 'app', peer_host: 'web1' }] } };
+  const blockers = async (more: Facts, target?: string) =>
+    (await linesOf({ ...facts, version: '3.13.7', ...more }, target)).filter((line) => line.startsWith('blocker'));
+  expect(await blockers({})).toEqual([
+    expect.stringMatching(/amqp_address_v1 is in use.*app from web1.*permit\.amqp_address_v1 = true.*--put/s),
+  ]);
+  expect(await blockers(permits('deprecated_features.permit.amqp_address_v1 = true'))).toEqual([]);
+  expect(await blockers({}, '4.2.9')).toEqual([]);
+  expect(await blockers({ version: '4.2.5' })).toEqual([]);
 });
 
 test.each(Object.entries(deniedSince))('%s: denied from its version on, deprecated before', async (name, { since }) => {
