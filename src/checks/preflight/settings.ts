@@ -3,10 +3,17 @@ import { compareVersions } from '../../cluster/capabilities.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsRabbitmq } from '../../ssh/sudo.js';
 import type { NamedNode } from '../node-queries.js';
-import { hasKhepri, type MemberSurvey, pendingMembers, sourceVersion, targetVersion } from '../survey/survey.js';
+import {
+  hasKhepri,
+  type MemberSurvey,
+  pendingMembers,
+  settingsDuringRun,
+  sourceVersion,
+  targetVersion,
+} from '../survey/survey.js';
 import { fileRules } from '../tables/config-keys.js';
 import { type ConfigFinding, configFindings, pluginFindings, pluginsOf } from '../tables/config-rules.js';
-import { isInterpolated, partitionHandlingOf, settingsOf, settingsOfConf } from '../tables/config-settings.js';
+import { isInterpolated, partitionHandlingOf, type Setting, settingsOfConf } from '../tables/config-settings.js';
 import { entersSpan } from '../tables/upgrade-path.js';
 import { type Check, eachMember, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
 
@@ -41,11 +48,11 @@ const overridable = (finding: RunFinding): RunFinding =>
 
 /** Checks that peer discovery will not remove nodes that are down during the run. */
 export const nodeCleanup: Check = ({ members }) => {
-  const found = members.flatMap(({ name, files }): readonly RunFinding[] => {
-    if (files === undefined || !settingsOf(files).some(removesNodes)) return [];
+  const found = members.flatMap((surveyed): readonly RunFinding[] => {
+    if (!settingsDuringRun(surveyed).flat().some(removesNodes)) return [];
     const message =
       'peer discovery removes nodes that are down: it may remove a node that the run has stopped. For this run, set cluster_formation.node_cleanup.only_log_warning = true';
-    return [{ level: 'blocker', node: name, message, override: 'node-cleanup' }];
+    return [{ level: 'blocker', node: surveyed.name, message, override: 'node-cleanup' }];
   });
   return toVerdicts('node-cleanup', found, 'peer discovery does not remove nodes', areKnown(members));
 };
@@ -91,7 +98,9 @@ export const partitionHandling: Check = (survey, options) => {
   const { members } = survey;
   return pendingMembers(survey, options).flatMap(({ name }): readonly Verdict[] => {
     const others = members.filter((other) => other.name !== name);
-    const stopping = others.filter((other) => stopsWithout(name, other, members));
+    const stopping = others.filter((other) =>
+      settingsDuringRun(other).some((settings) => stopsWithout(name, settings, members)),
+    );
     if (stopping.length === 0) return [];
     const message = `${stopping.map((other) => other.name).join(', ')} ${pauseText(stopping.length)}`;
     return [{ check: 'partition-handling', level: 'blocker', node: name, message, override: 'unavailable-queues' }];
@@ -101,9 +110,7 @@ export const partitionHandling: Check = (survey, options) => {
 const pauseText = (count: number): string =>
   `${count === 1 ? 'stops' : 'stop'} RabbitMQ when this node is stopped (cluster_partition_handling): the cluster is unavailable until the node is back. For this run, set it to ignore in the configuration of all nodes, and at runtime: ${commandToType('eval', ['application:set_env(rabbit, cluster_partition_handling, ignore).'], { 'all-nodes': true })}`;
 
-function stopsWithout(name: string, { files }: MemberSurvey, members: readonly MemberSurvey[]): boolean {
-  if (files === undefined) return false;
-  const settings = settingsOf(files);
+function stopsWithout(name: string, settings: readonly Setting[], members: readonly MemberSurvey[]): boolean {
   const { mode, term } = partitionHandlingOf(settings);
   if (mode === 'pause_minority') return members.length === 2;
   if (!mode.includes('pause_if_all_down')) return false;

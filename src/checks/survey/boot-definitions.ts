@@ -55,7 +55,7 @@ export async function surveyBootDefinitions(nodes: readonly BootingNode[]): Prom
   return { files: [...files.values()], unread };
 }
 
-/** Takes the settings of a node's files or of its environment. */
+/** Takes the settings of a node's next boot. */
 export function bootSettingsOf(settings: readonly Setting[]): BootSettings {
   const read = (...names: readonly string[]) =>
     settings.findLast(({ name }) => names.includes(name))?.value.replace(/^(?:<<)?"(.*)"(?:\/utf8)?(?:>>)?$/, '$1');

@@ -18,8 +18,9 @@ import {
   rabbitVersion,
 } from '../../ssh/packages/package-manager.js';
 import type { ObjectFilter } from '../features.js';
-import { partitionHandlingOf, settingsOf } from '../tables/config-settings.js';
+import { partitionHandlingOf, type Setting, settingsOf } from '../tables/config-settings.js';
 import { distinctVersions } from '../versions.js';
+import { joinFiles, nextBootFiles, type SettingsOnNode } from './next-boot.js';
 
 /** The facts about one member before any change. A field is undefined if it could not be fetched; `problems` says why. */
 export interface MemberSurvey {
@@ -39,7 +40,9 @@ export interface MemberSurvey {
   readonly pinned?: readonly Package[] | undefined;
   /** The package changes that installing the candidate would make. */
   readonly changes: readonly PackageChange[] | undefined;
-  /** Contents of the node's configuration files. Never shown, because they may hold secrets. */
+  /** The node's configuration files on disk. `nextBootFiles` lists them in boot order. */
+  readonly settings?: SettingsOnNode;
+  /** What the next boot reads, joined by format. Never shown, because it may hold secrets. */
   readonly files: Readonly<Record<'rabbitmq.conf' | 'advanced.config' | 'enabled_plugins', string>> | undefined;
   readonly disk: Disk | undefined;
   readonly problems: readonly SurveyProblem<MemberTopic>[];
@@ -129,9 +132,18 @@ export const hasKhepri = (survey: Survey): boolean =>
 /** True if the cluster serves only while a majority of its nodes runs: with Khepri or pause_minority. */
 export const needsMajority = (survey: Survey): boolean =>
   hasKhepri(survey) ||
-  survey.members.some(
-    ({ files }) => files !== undefined && partitionHandlingOf(settingsOf(files)).mode === 'pause_minority',
-  );
+  survey.members.flatMap(settingsDuringRun).some((settings) => partitionHandlingOf(settings).mode === 'pause_minority');
+
+/**
+ * Returns the settings of the next boot, and those of the files that the running broker has read. A setting that reacts
+ * to a stopped peer matters in both, because a node keeps the old files' settings until its own turn.
+ */
+export function settingsDuringRun({ name, view, files, settings }: MemberSurvey): readonly (readonly Setting[])[] {
+  if (files === undefined) return [];
+  const loaded = view?.find((node) => node.name === name)?.config_files;
+  const running = loaded && settings && nextBootFiles(settings).filter(({ path }) => loaded.includes(path));
+  return [files, ...(running ? [joinFiles(running)] : [])].map(settingsOf);
+}
 
 /** A node's progress in a run. */
 export type NodeProgress = 'to-do' | 'half-way' | 'done';

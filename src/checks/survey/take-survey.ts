@@ -15,6 +15,7 @@ import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 import { withPartitions } from '../views.js';
 import { chooseErlang } from './erlang-choice.js';
+import { joinFiles, nextBootFiles, readSettingsOnNode } from './next-boot.js';
 import { surveyQueues } from './queue-survey.js';
 import {
   type ClusterTopic,
@@ -67,7 +68,7 @@ async function surveyOf(member: Member, options: RunOptions): Promise<MemberSurv
       : await attempts.attempt('packages', planPackages(member, installed, candidate, options));
   return {
     ...{ member, name, overview, view, probe, installed, candidate, changes: undefined, ...planned },
-    ...{ files: machine?.files, disk: machine?.disk, problems: distinctProblems(attempts.problems) },
+    ...{ files: undefined, disk: undefined, ...machine, problems: distinctProblems(attempts.problems) },
   };
 }
 
@@ -138,32 +139,25 @@ function classifyProblem({ what, error }: SurveyProblem<MemberTopic>): SurveyPro
   return { what: error instanceof NotPermitted && (what === 'ssh' || what === 'files') ? 'sudo' : what, error };
 }
 
-type MachineFacts = Required<Pick<MemberSurvey, 'files' | 'disk'>>;
+type MachineFacts = Required<Pick<MemberSurvey, 'files' | 'settings' | 'disk'>>;
 
 /**
- * Reads the broker's settings and disk space in one round trip. Uses the paths that the node reports, or those of its
- * settings. Throws the errors of `runAsOwner`.
+ * Reads the settings of the broker's next boot, and its disk space. Uses the data directory that the node reports, or
+ * that of its settings. Throws the errors of `readSettingsOnNode`.
  */
-export async function machineFacts({ node, name }: Member, nodeInfo: ClusterNode = {}): Promise<MachineFacts> {
-  const directory = nodeInfo.db_dir ?? '';
-  const argv = [
-    'sh',
-    '-c',
-    withBrokerPaths(name) + factsScript,
-    'rabbitctl',
-    directory,
-    ...(nodeInfo.config_files ?? []),
-  ];
+export async function machineFacts(member: Member, nodeInfo: ClusterNode = {}): Promise<MachineFacts> {
+  const { node, name } = member;
+  const settings = await readSettingsOnNode(member, nodeInfo.config_files);
+  const files = nextBootFiles(settings);
+  const paths = [nodeInfo.db_dir ?? '', ...files.map(({ path }) => path)];
+  const argv = ['sh', '-c', withBrokerPaths(name) + factsScript, 'rabbitctl', ...paths];
   const { stdout, stderr, code } = await runAsOwner(node.host, argv, { deadline: 60_000 });
   if (code !== 0) throw new CheckFailed(`the settings of ${name} cannot be read`, { node: name, hint: stderr.trim() });
-  const [, conf = '', terms = '', plugins = '', data = '', free = '', freeForPackages = '', place, layout = ''] =
-    stdout.split(mark);
+  const [, plugins = '', data = '', free = '', freeForPackages = '', place, layout = ''] = stdout.split(mark);
   const [kind, realDirectory = '', flagsFile = ''] = layout.trim().split('\n');
   return {
-    files: {
-      ...{ 'rabbitmq.conf': conf, 'advanced.config': terms },
-      enabled_plugins: nodeInfo.enabled_plugins?.join('\n') ?? plugins,
-    },
+    settings,
+    files: { ...joinFiles(files), enabled_plugins: nodeInfo.enabled_plugins?.join('\n') ?? plugins },
     disk: {
       data: data.trim() === '' ? undefined : bytes(data),
       ...{ free: bytes(free), freeForPackages: bytes(freeForPackages) },
@@ -181,13 +175,10 @@ const bytes = (text: string): number => Number(text.trim()) * 1024;
 /** A separator that cannot occur in a config file. */
 const mark = '\u0001rabbitctl\u0001\n';
 
-// $1 is the data directory. The rest are the config files in load order, if the broker reports them.
+// $1 is the data directory. The rest are the config files of the next boot.
 const factsScript = `
 mark() { printf '\\001rabbitctl\\001\\n'; }
 data=\${1:-$data_base} data_dir=\${1:-$data_dir}; shift
-[ $# -gt 0 ] || set -- "$conf_dir/rabbitmq.conf" "$conf_dir"/conf.d/*.conf "$conf_dir/advanced.config"
-mark; for file; do case $file in *.conf) cat -- "$file" 2>/dev/null && echo;; esac; done
-mark; for file; do case $file in *.conf) ;; *) cat -- "$file" 2>/dev/null && echo;; esac; done
 mark; cat -- "$plugins_file" 2>/dev/null
 near=$data; while [ ! -d "$near" ]; do near=$(dirname -- "$near"); done
 mark; [ ! -d "$data" ] || timeout 30 du -sk -- "$data" 2>/dev/null | cut -f1

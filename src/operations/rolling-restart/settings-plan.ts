@@ -1,13 +1,18 @@
-import { posix } from 'node:path';
 import { joinNames } from '../../checks/finding.js';
 import { type RunFinding, uncheckedBlocker } from '../../checks/preflight/verdict.js';
+import {
+  hasOldFormat,
+  isInDirectory,
+  mainFile,
+  nextBootFiles,
+  placeOf,
+  readSettingsOnNode,
+  type SettingsOnNode,
+  withFile,
+} from '../../checks/survey/next-boot.js';
 import type { MemberSurvey } from '../../checks/survey/survey.js';
-import { CheckFailed, CliError } from '../../errors.js';
+import { CliError } from '../../errors.js';
 import type { NodePlan, SettingChange } from '../../runs/records/plan.js';
-import { parseSections } from '../../runs/trial/broker-setup.js';
-import type { ConfigFile } from '../../runs/trial/config-files.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
 import { loadedFiles } from './restart-reasons.js';
 import { overriddenSettings, settingChanges } from './settings-difference.js';
 
@@ -21,22 +26,10 @@ export interface SettingsPlan {
   readonly findings: readonly RunFinding[];
 }
 
-/** Where a broker looks for its settings, and what is there. */
-export interface SettingsOnNode {
-  /** RABBITMQ_CONFIG_FILE, with or without its extension. */
-  readonly main: string;
-  /** The pattern of RABBITMQ_CONFIG_FILES. */
-  readonly more: string;
-  readonly advanced: string;
-  /** Contents by path. They may hold secrets. */
-  readonly files: ReadonlyMap<string, string>;
-  readonly links: readonly string[];
-}
-
 /** Compares a file called `name` with a node's settings. Changes nothing. */
 export async function planSettings(surveyed: MemberSurvey, name: string, content: string): Promise<SettingsPlan> {
   try {
-    const plan = compareSettings(await readSettings(surveyed), name, content);
+    const plan = compareSettings(await readSettingsOnNode(surveyed.member, loadedFiles(surveyed)), name, content);
     const others = surveyed.probe?.others ?? [];
     const shared: RunFinding = {
       level: 'warning',
@@ -50,20 +43,6 @@ export async function planSettings(surveyed: MemberSurvey, name: string, content
   }
 }
 
-async function readSettings(surveyed: MemberSurvey): Promise<SettingsOnNode> {
-  const { member, name } = surveyed;
-  const argv = ['sh', '-c', settingsScript, 'rabbitctl', name, ...loadedFiles(surveyed)];
-  const { code, stdout, stderr } = await runAsOwner(member.node.host, argv, { deadline: 60_000 });
-  if (code !== 0) throw new CheckFailed(`the settings of ${name} cannot be read`, { node: name, hint: stderr.trim() });
-  const sections = parseSections(stdout);
-  const entriesOf = (kind: string) =>
-    [...sections].flatMap(([key, content]) =>
-      key.startsWith(kind) ? [[Buffer.from(key.slice(kind.length), 'base64').toString(), content] as const] : [],
-    );
-  const [main = '', more = '', advanced = ''] = ['main', 'more', 'advanced'].map((key) => sections.get(key));
-  return { main, more, advanced, files: new Map(entriesOf('file:')), links: entriesOf('link:').map(([path]) => path) };
-}
-
 /** The part of `planSettings` that needs no machine. */
 export function compareSettings(node: SettingsOnNode, name: string, content: string): SettingsPlan {
   const path = placeOf(node, name);
@@ -72,7 +51,11 @@ export function compareSettings(node: SettingsOnNode, name: string, content: str
   const before = node.files.get(path);
   const isSame = before === content;
   const changes = settingChanges(name === 'advanced.config', before ?? '', content);
-  const overridden = overriddenSettings(...inReadingOrder({ ...node, files: new Map(node.files).set(path, content) }));
+  const after = nextBootFiles(withFile(node, name, content));
+  const overridden = overriddenSettings(
+    after.filter(({ format }) => format === 'rabbitmq.conf'),
+    after.find(({ format }) => format === 'advanced.config'),
+  );
   const state = before === undefined ? 'is new' : isSame ? 'is already in place' : 'is replaced';
   const lines = [
     `${path} ${state}${changes.length === 0 && !isSame ? '; rabbitctl sees no changed setting in it' : ''}`,
@@ -93,22 +76,6 @@ function changeText({ name, from, to }: SettingChange): string {
   return to === undefined ? `- ${name} = ${from}` : `~ ${name} = ${from} → ${to}`;
 }
 
-/** As in rabbit_prelaunch_conf, a file in the old format hides one in the new format. */
-function mainFile({ main, files }: SettingsOnNode): string {
-  const existing = [main, `${main}.config`, `${main}.conf`].find((path) => files.has(path));
-  return existing ?? (main.endsWith('.conf') ? main : `${main}.conf`);
-}
-
-function hasOldFormat(node: SettingsOnNode): boolean {
-  const path = mainFile(node);
-  return path.endsWith('.config') || /^(\s|%.*\n)*\[/.test(node.files.get(path) ?? '');
-}
-
-function placeOf(node: SettingsOnNode, name: string): string {
-  if (name === 'rabbitmq.conf') return mainFile(node);
-  return name === 'advanced.config' ? node.advanced : posix.join(posix.dirname(node.more), name);
-}
-
 function obstacleTo(node: SettingsOnNode, name: string, path: string): string | undefined {
   const { main, more, advanced, files, links } = node;
   const unresolved = [main, more, advanced].find((one) => !/^\/[^$`]*$/.test(one));
@@ -127,17 +94,3 @@ function obstacleTo(node: SettingsOnNode, name: string, path: string): string | 
   }
   return links.includes(path) ? `${path} is a symlink. Change its target, or replace it with a file` : undefined;
 }
-
-const isInDirectory = ({ more }: SettingsOnNode, path: string): boolean => posix.dirname(path) === posix.dirname(more);
-
-/** The main file, then conf.d in the order of the names as text, and last the file of Erlang terms. */
-function inReadingOrder(node: SettingsOnNode): readonly [readonly ConfigFile[], ConfigFile | undefined] {
-  const { files, main, advanced } = node;
-  const fileAt = (path: string) => (files.has(path) ? [{ path, content: files.get(path) ?? '' }] : []);
-  const fixed = [main, `${main}.config`, `${main}.conf`, advanced];
-  const more = [...files.keys()].filter((path) => !fixed.includes(path)).toSorted();
-  const [first, terms] = hasOldFormat(node) ? [[], mainFile(node)] : [[mainFile(node)], advanced];
-  return [[...first, ...more].flatMap(fileAt), fileAt(terms)[0]];
-}
-
-export const settingsScript = script('operations/rolling-restart/scripts/read-settings.sh');

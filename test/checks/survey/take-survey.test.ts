@@ -6,7 +6,8 @@ import { CheckFailed, DataError, NotFound, NotPermitted, Unavailable } from '../
 import { type Answers, api, restart, upgradeTo } from '../preflight/surveys.js';
 
 const mark = '\u0001rabbitctl\u0001\n';
-const facts = ['', 'log.console = true\n', '', '', '1000\n', '2000\n', '3000\n', 'here\n'].join(mark);
+const settings = `main ${btoa('/e/rabbitmq')}\nfile:${btoa('/e/rabbitmq.conf')} ${btoa('log.console = true')}\n`;
+const facts = [settings, '', '1000\n', '2000\n', '3000\n', 'here\n'].join(mark);
 
 const healthy: Answers = {
   ...{ nodes: [{ name: 'rabbit@mq1', db_dir: '/data' }], 'feature-flags': [{ name: 'a' }], queues: [{ name: 'q' }] },

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
+import type { SettingsOnNode } from '../../../src/checks/survey/next-boot.js';
 import { restartOptionsOf } from '../../../src/operations/rolling-restart/options.js';
-import { compareSettings, type SettingsOnNode } from '../../../src/operations/rolling-restart/settings-plan.js';
+import { compareSettings } from '../../../src/operations/rolling-restart/settings-plan.js';
 
 const nodeWith = (files: Readonly<Record<string, string>>, more: Partial<SettingsOnNode> = {}): SettingsOnNode => ({
   ...{ main: '/e/rabbitmq', more: '/e/conf.d/*.conf', advanced: '/e/advanced.config', links: [] },

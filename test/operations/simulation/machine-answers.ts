@@ -1,12 +1,23 @@
 // What the engine's scripts print about a simulated machine.
+import { printSections } from '../../../src/runs/trial/broker-setup.js';
 import type { SimulatedNode, World } from './world.js';
 
-export const pauseMinority = 'cluster_partition_handling = pause_minority\n';
+const pauseMinority = 'cluster_partition_handling = pause_minority\n';
 
-export const machineFacts = (conf: string) =>
-  ['', conf, '', '[rabbitmq_management].\n', '1000\n', '9000000\n', '9000000\n', '', 'usual\n'].join(
-    '\u0001rabbitctl\u0001\n',
-  );
+export const machineFacts = ['', '[rabbitmq_management].\n', '1000\n', '9000000\n', '9000000\n', '', 'usual\n'].join(
+  '\u0001rabbitctl\u0001\n',
+);
+
+export const settingsOnDisk = ({ pausesMinority }: World, more: Readonly<Record<string, string>> = {}) =>
+  printSections({
+    ...{
+      main: '/etc/rabbitmq/rabbitmq',
+      more: '/etc/rabbitmq/conf.d/*.conf',
+      advanced: '/etc/rabbitmq/advanced.config',
+    },
+    ...(pausesMinority && { [`file:${btoa('/etc/rabbitmq/rabbitmq.conf')}`]: pauseMinority }),
+    ...more,
+  });
 
 /** The cluster membership that is stored in a node's own data directory. */
 export function dataOf(world: World, node: SimulatedNode): string {

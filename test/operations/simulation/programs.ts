@@ -10,7 +10,7 @@ import { pluginChangeScript, toolScript } from '../../../src/ssh/tool-script.js'
 import { toolStops } from './invariants.js';
 import { beginJob, installer } from './jobs.js';
 import { stopBroker } from './machine.js';
-import { dataOf, machineFacts, pauseMinority, probed, shown } from './machine-answers.js';
+import { dataOf, machineFacts, probed, settingsOnDisk, shown } from './machine-answers.js';
 import { runOwnTool } from './own-tools.js';
 import { restartScripts } from './restart-work.js';
 import type { Begun } from './simulated-host.js';
@@ -165,7 +165,8 @@ const scripts: readonly (readonly [string, Program])[] = [
       return done;
     },
   ],
-  ['mark()', ({ pausesMinority }) => ({ stdout: machineFacts(pausesMinority ? pauseMinority : '') })],
+  ['mark()', () => ({ stdout: machineFacts })],
+  ['echo "advanced ', (world) => ({ stdout: settingsOnDisk(world) })],
   [
     'exec tar "$@"',
     (world, node) => {

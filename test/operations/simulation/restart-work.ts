@@ -1,4 +1,6 @@
 // The scripts of a restart that patches, reboots or reconfigures a machine.
+
+import { settingsScript } from '../../../src/checks/survey/next-boot.js';
 import { hookScript, rebootScript } from '../../../src/operations/rolling-restart/patch-and-reboot.js';
 import {
   keepScript,
@@ -9,9 +11,9 @@ import {
 import { identityScript } from '../../../src/operations/rolling-restart/reboot-check.js';
 import { changesScript } from '../../../src/operations/rolling-restart/restart-reasons.js';
 import { endScript, prepareScript, readScript } from '../../../src/operations/rolling-restart/restart-record.js';
-import { settingsScript } from '../../../src/operations/rolling-restart/settings-plan.js';
 import { printSections } from '../../../src/runs/trial/broker-setup.js';
 import { later, powerOff, powerOn } from './machine.js';
+import { settingsOnDisk } from './machine-answers.js';
 import type { Program } from './programs.js';
 import type { SimulatedNode, World } from './world.js';
 
@@ -135,11 +137,10 @@ const putBack: Program = (world, node) => {
   return {};
 };
 
-const settings: Program = (_world, node) => {
+const settings: Program = (world, node) => {
   const content = machineOf(node).settings;
   const file = `file:${Buffer.from('/etc/rabbitmq/conf.d/50-limits.conf').toString('base64')}`;
-  const paths = { main: '/etc/rabbitmq/rabbitmq', more: '/etc/rabbitmq/conf.d/*.conf', advanced: '/etc/advanced' };
-  return { stdout: printSections({ ...paths, ...(content !== undefined && { [file]: content }) }) };
+  return { stdout: settingsOnDisk(world, content === undefined ? {} : { [file]: content }) };
 };
 
 export const restartScripts: readonly (readonly [string, Program])[] = [

@@ -13,7 +13,7 @@ for part in QUORUM_DIR STREAM_DIR; do
 done
 # A copy would miss Raft data that a link, a mount or a setting puts elsewhere. The arguments are the config files.
 [ "$(find "$real" -maxdepth 2 \( -type l -printf 'link\n' -o -type d -printf '%D\n' \) | sort -u | wc -l)" = 1 ] || exit 0
-! grep -qsE '^[^#%]*(raft\.|\{ *)(wal_)?data_dir' -- "$@" || exit 0
+! grep -qsE '^[^#%]*(raft\.|\{ *)(wal_)?data_dir' -- /dev/null "$@" || exit 0
 # A rollback renames the directory, as rabbitmq.
 if [ -d "$real" ] && [ -f "$flags" ] && on_one_disk "$real" "$real/.." && ! mountpoint -q -- "$real" &&
   (become_rabbitmq test -w "$real/.."); then

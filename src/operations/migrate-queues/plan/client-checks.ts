@@ -79,7 +79,7 @@ export function loggedPrefetchVerdicts({ globalPrefetch, version }: MigrationSur
 
 /** Checks that the next start of a node does not undo what the migration does for clients. */
 export function nextBootVerdicts(
-  { boot, version, vhosts }: MigrationSurvey,
+  { boot, version, vhosts, relaxedUntilBoot = [] }: MigrationSurvey,
   plans: readonly VhostPlan[],
 ): readonly Verdict[] {
   if (boot === undefined) return [];
@@ -100,7 +100,16 @@ export function nextBootVerdicts(
         `When you finish, replace the objects of ${name} there with those of ${into}.`,
       ),
     );
+  const strictAgain = finding(
+    relaxedUntilBoot.length > 0 &&
+      plans.some(
+        (plan) => convertedQueues(plan).length > 0 && new Map(planned).get(plan.into ?? plan.name) !== 'quorum',
+      ),
+    'warning',
+    `the files of ${joinNames(relaxedUntilBoot)} lack the relaxed check, so after the next start ${refusalText('refused')}\nTo keep it:\n${relaxCommands()}`,
+  );
   return [
+    ...toVerdicts('clients', strictAgain, ''),
     ...bootVerdicts(boot, { from: version, planned: new Map(planned) }),
     ...toVerdicts('boot-definitions', reopened, ''),
   ];

@@ -20,15 +20,12 @@ import { checkVhost, defaultQueueTypeOf, listVhosts, type Vhost } from '../../..
 import { loggedFeatures } from '../../../checks/features.js';
 import { environmentOf } from '../../../checks/listeners.js';
 import { askEach } from '../../../checks/node-queries.js';
-import {
-  type BootSettings,
-  type BootSurvey,
-  bootSettingsOf,
-  surveyBootDefinitions,
-} from '../../../checks/survey/boot-definitions.js';
-import { permitOf, settingsOfTerms } from '../../../checks/tables/config-settings.js';
+import { type BootSurvey, bootSettingsOf, surveyBootDefinitions } from '../../../checks/survey/boot-definitions.js';
+import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../../checks/survey/next-boot.js';
+import { permitOf, settingsOf, settingsOfTerms } from '../../../checks/tables/config-settings.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import type { VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
+import { relaxedCheckSetting } from '../../../cluster/definitions/quorum/redeclaration.js';
 import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
 import { type Routes, readRoutes } from '../../../cluster/queues/routes.js';
 import { figuresByTool } from '../../../cluster/status/node-figures.js';
@@ -51,6 +48,8 @@ export interface MigrationSurvey {
   readonly vhostNames: readonly string[];
   readonly vhosts: readonly VhostSurvey[];
   readonly boot?: BootSurvey;
+  /** The nodes that run with the relaxed check, and whose files do not have it. */
+  readonly relaxedUntilBoot?: readonly string[];
   /** The nodes that permit global prefetch and have logged its use, each with the day. */
   readonly globalPrefetch?: { readonly logged: readonly string[]; readonly unread: BootSurvey['unread'] };
 }
@@ -63,7 +62,6 @@ export interface NodeSettings {
   readonly externalAuthorisation?: readonly string[];
   readonly relaxedCheck?: boolean;
   readonly permitsGlobalQos?: boolean | undefined;
-  readonly boot?: BootSettings;
   /** The policies that a new virtual host gets, as an Erlang term. */
   readonly defaultPolicies?: string;
   readonly maxBodyBytes?: number | undefined;
@@ -146,15 +144,21 @@ export async function withMachineFacts(cluster: Cluster, survey: MigrationSurvey
       .filter(({ name }) => name === 'global_qos')
       .map(({ day }) => (day === undefined ? member.name : `${member.name} on ${day}`));
   });
-  const { files, unread } = await surveyBootDefinitions(
-    members.flatMap(({ name, node, boot }) => (boot === undefined ? [] : [{ name, node, boot }])),
-  );
-  const unknown = settings
-    .filter(({ boot }) => boot === undefined)
-    .map(({ node }) => ({ node, reason: 'its settings are unknown, so it may import definitions at each start' }));
+  const next = await askEach(members, async (member) => {
+    const onDisk = await readSettingsOnNode(member, nodes.find(({ name }) => name === member.name)?.config_files);
+    const all = settingsOf(joinFiles(nextBootFiles(onDisk)));
+    const relaxed = all.findLast(({ name }) => [relaxedCheckSetting, relaxedCheckKey].includes(name));
+    return [{ ...member, boot: bootSettingsOf(all), staysRelaxed: relaxed?.value === 'true' }];
+  });
+  const { files, unread } = await surveyBootDefinitions(next.found);
+  const unknown = next.unchecked.map(({ node: { name }, error }) => ({
+    node: name,
+    reason: `its settings are unknown, so it may import definitions at each start: ${error.message}`,
+  }));
   return {
     ...survey,
     boot: { files, unread: [...unread, ...unknown] },
+    relaxedUntilBoot: next.found.filter((one) => one.relaxedCheck && !one.staysRelaxed).map(({ name }) => name),
     globalPrefetch: {
       logged: logs.found,
       unread: logs.unchecked.map(({ node, error }) => ({ node: node.name, reason: error.message })),
@@ -162,8 +166,10 @@ export async function withMachineFacts(cluster: Cluster, survey: MigrationSurvey
   };
 }
 
+const relaxedCheckKey = 'rabbit.quorum_relaxed_checks_on_redeclaration';
+
 const nodeColumns = [
-  ...['name', 'running', 'being_drained', 'partitions', 'enabled_plugins', 'applications', 'log_files'],
+  ...['name', 'running', 'being_drained', 'partitions', 'enabled_plugins', 'applications', 'log_files', 'config_files'],
   ...['mem_used', 'mem_limit', 'mem_alarm', 'disk_free', 'disk_free_limit', 'disk_free_alarm'],
 ];
 
@@ -249,9 +255,8 @@ export function parseSettings(node: string, environment: string): NodeSettings {
   return {
     node,
     externalAuthorisation: backends.filter((backend) => !backend.startsWith('rabbit_auth_backend_internal')),
-    relaxedCheck: read('rabbit.quorum_relaxed_checks_on_redeclaration') === 'true',
+    relaxedCheck: read(relaxedCheckKey) === 'true',
     permitsGlobalQos: permitOf(settings, 'global_qos'),
-    boot: bootSettingsOf(settings),
     defaultPolicies: read('rabbit.default_policies'),
     maxBodyBytes: Number(read('rabbitmq_management.max_http_body_size')) || undefined,
     applications: [...new Set(settings.map(({ name }) => name.replace(/\..*/, '')))],

@@ -1,6 +1,6 @@
 # The arguments after the node are the files that the broker has read. Prints `KIND SECONDS PATH` lines, with the times of
 # this machine. It reads a file's ctime, which a tool that preserves the mtime changes too.
-. operations/rolling-restart/scripts/settings-paths.sh
+. checks/survey/scripts/settings-paths.sh
 [ -n "$pid" ] || exit 0
 ticks=$(sed 's/.*) //' "/proc/$pid/stat" | cut -d' ' -f20)
 awk -v now="$(date +%s.%N)" -v ticks="$ticks" -v hz="$(getconf CLK_TCK)" 'ticks > 0 && $1 >= ticks / hz {

@@ -1,5 +1,5 @@
 # The arguments after the node are the files that the broker has read. Prints `NAME BASE64` lines.
-. operations/rolling-restart/scripts/settings-paths.sh
+. checks/survey/scripts/settings-paths.sh
 encode() { printf %s "$1" | base64 -w0; }
 echo "main $(encode "$main")"
 echo "more $(encode "$more")"
