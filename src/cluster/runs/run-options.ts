@@ -31,6 +31,7 @@ export const overrides = {
   'missing-queues': 'continue even if queues that existed before the run are missing',
   'missing-files': 'continue even if a machine lacks files that the restored settings need',
   'missing-messages': 'continue even if messages expire, or exceed a length limit, while they move',
+  'moved-keys': 'continue even if a consistent-hash exchange will send keys to other queues',
 } as const;
 
 export type Override = keyof typeof overrides;

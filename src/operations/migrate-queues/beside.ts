@@ -17,6 +17,7 @@ import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { grant, returnPermissions, setConnectionLimit } from './access.js';
 import { priorityAbove } from './entrances.js';
 import { policyKinds, removeTemporaryPolicies, writePolicy } from './holding.js';
+import { restoreRings, saveRings } from './keep-keys.js';
 import type { MigrationRun } from './migration-run.js';
 import { localUri } from './move.js';
 import { type Migration, temporaryPrefix } from './plan/record.js';
@@ -68,6 +69,8 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
     arguments: converted.get(queue.name ?? '') ?? { ...queue.arguments },
   }));
   await copyTopology(run, [vhost, into], declared, { whole: true });
+  await saveRings(run);
+  await restoreRings(run, into);
   for (const kind of policyKinds) {
     const originals = (await listPolicies(api, vhost, kind)).filter(
       (policy) => kind !== 'policies' || !isSuperseded(policy, record, others),

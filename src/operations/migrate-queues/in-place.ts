@@ -33,6 +33,7 @@ import {
   prepare,
   removeHolding,
 } from './holding.js';
+import { restoreRings, saveRings } from './keep-keys.js';
 import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { refreshOverflow, refuseOverflow, restoreOverflow, restoreOverflowEarly } from './overflow.js';
 import type { ExpectedCount, Migration } from './plan/record.js';
@@ -95,6 +96,7 @@ async function moveOut(run: MigrationRun): Promise<Partial<Migration>> {
       });
     for (const queue of queues) checkRoom(run, queue.name, messagesIn(found, queue.name), maxLengthOf(queue));
     await saveBindings(run, queues);
+    await saveRings(run);
     await run.save({ counted: queues.map(({ name }) => messagesIn(found, name)) });
   }
   await moveToHolding(run, queues);
@@ -223,6 +225,7 @@ export async function abortInPlace(run: MigrationRun): Promise<ClosingWords> {
       const classic = isAtLeast(run.version, '3.10.8') && { 'x-queue-type': 'classic' };
       // Once clients reconnect, they may delete queues and bindings themselves.
       if (access !== undefined) await restoreQueues(run, ({ oldArguments }) => ({ ...oldArguments, ...classic }));
+      if (access !== undefined && record.done.at(-1) === 'move-out') await restoreRings(run);
       if (access !== undefined) await setConnectionLimit(api, vhost, undefined);
       const found = await run.queues();
       const running = queues.filter(({ name }) => ![name, ...holdingNames(name)].some((one) => isSilent(found, one)));

@@ -21,6 +21,7 @@ import { mapSideBySide } from '../../side-by-side.js';
 import { refuseAllConnections, setConnectionLimit } from './access.js';
 import { openRelays } from './entrances.js';
 import { countAll, declareDurable, moveToHolding } from './holding.js';
+import { restoreRings } from './keep-keys.js';
 import { isSilent, type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
 import { isTemporary, temporaryName } from './plan/record.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
@@ -49,6 +50,7 @@ export async function replaceQueues(run: MigrationRun): Promise<void> {
   const bindings = byQueue(await saveBindings(run, old));
   const relays = await openRelays(run, [...bindings.keys()]);
   await run.each('replacing queues', old, (queue) => replaceQueue(run, queue, bindings.get(queue.name) ?? [], relays));
+  await restoreRings(run);
   await reassignPolicies(api, vhost, run.version);
   await run.wait(() => compareWithPlan(run));
   await setConnectionLimit(api, vhost, undefined);

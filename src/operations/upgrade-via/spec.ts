@@ -14,6 +14,7 @@ export const upgradeViaSpec: OperationSpec<Plan, UpgradeFlags> = {
   states: ['hop', 'shovel-plugin', 'migrate', 'policies', ...rollingUpgradeSpec.states, ...migrateQueuesSpec.states],
   overrides: {
     ...rollingUpgradeSpec.overrides,
+    'moved-keys': 'with --migrate-queues: continue even if a consistent-hash exchange will send keys to other queues',
     'missing-messages': 'alias of --allow-message-loss',
     'message-loss':
       'with --migrate-queues: continue even if messages expire, or exceed a length limit, while they move',

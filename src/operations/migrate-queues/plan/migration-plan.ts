@@ -5,6 +5,7 @@ import type { Override } from '../../../cluster/runs/run-options.js';
 import { checkAmqp10Clients } from '../../../runs/steps/moved-messages.js';
 import { loggedPrefetchVerdicts, nextBootVerdicts } from './client-checks.js';
 import { canMeasure, clusterVerdicts } from './cluster-checks.js';
+import { readRings, ringVerdicts } from './hash-rings.js';
 import { measureRoundTrip, measureSpeed, referenceSpeed, type Speed } from './speed.js';
 import { type MigrationSurvey, takeMigrationSurvey, type VhostSurvey, withMachineFacts } from './survey.js';
 import { vhostVerdicts } from './vhost-checks.js';
@@ -42,7 +43,13 @@ export async function planMigration(
   const planned = planFromSurvey(survey, selection, speed, overrides);
   const moving = planned.vhosts.filter((vhost) => convertedQueues(vhost).length > 0).map(({ name }) => name);
   const protocols = moving.length === 0 ? [] : await checkAmqp10Clients(cluster, ...moving);
-  const plan = { ...planned, verdicts: [...planned.verdicts, ...toVerdicts('protocols', protocols, '')] };
+  const keys: Verdict[] = [];
+  for (const { name, routes } of survey.vhosts.filter(({ name }) => moving.includes(name))) {
+    const queues = planned.vhosts.filter((vhost) => vhost.name === name).flatMap(convertedQueues);
+    const rings = await readRings(cluster, routes, { vhost: name, into: selection.into, queues });
+    keys.push(...ringVerdicts(name, rings, overrides));
+  }
+  const plan = { ...planned, verdicts: [...planned.verdicts, ...keys, ...toVerdicts('protocols', protocols, '')] };
   if (measure === undefined || speed.source === 'measured') return plan;
   const message =
     'the speed was not measured: that needs healthy nodes with the shovel plugin, quorum queues, and free disk and memory';

@@ -10,6 +10,7 @@ import { migrationParameterPrefix } from '../../../cluster/runs/lock-record.js';
 import { temporaryPrefix } from '../../../cluster/runs/migration-objects.js';
 import type { ClusterState } from '../../../cluster/runs/state-name.js';
 import { DataError } from '../../../errors.js';
+import type { Ring } from './hash-rings.js';
 import type { PlannedQueue } from './vhost-plan.js';
 
 /**
@@ -35,6 +36,8 @@ export interface Migration {
   /** Permissions that a user of rabbitctl gave itself to take the run over. */
   readonly borrowed?: readonly { vhost: string; user: string; before?: Permission | undefined }[];
   readonly bindings?: readonly Binding[];
+  /** Of the consistent-hash exchanges whose bindings the run makes again. */
+  readonly rings?: readonly Ring[];
   /** Messages in each source queue once the clients were out; in place, in the order of `queues`. */
   readonly counted?: readonly number[] | undefined;
   /** Messages held for each of `queues` since `move-out`. */

@@ -155,9 +155,12 @@ export function vhostLines(plan: VhostPlan, version: string): readonly string[] 
     ...section('Needs', [
       `${plan.diskBytes === null ? 'an unknown amount' : sizeText(plan.diskBytes)} of disk on each node, to move ${messagesText(plan.messages)} (${bytesText(plan.bytes)})`,
       `${timeText(plan)}${into === undefined ? ', during which clients are kept out' : ' to move these messages; clients move one by one before that'}`,
+      ...(into === undefined ? [lockOutText] : []),
     ]),
   ];
 }
+
+export const lockOutText = 'A client that is kept out gets error 530, and some libraries then give up.';
 
 const newQueuesText =
   'A new durable queue with x-queue-mode, with x-max-priority or without a name is then refused (406), unless it has x-queue-type=classic.';

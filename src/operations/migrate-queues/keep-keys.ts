@@ -1,0 +1,57 @@
+// Keeps the keys of consistent-hash exchanges with their queues.
+
+import { isFound } from '../../api/refusals.js';
+import { type Binding, bind, bindingsBetween, listExchangeNames, unbind } from '../../api/topology.js';
+import { joinNames } from '../../checks/finding.js';
+import { readRoutes } from '../../cluster/queues/routes.js';
+import { CheckFailed } from '../../errors.js';
+import { isSilent, type MigrationRun } from './migration-run.js';
+import { type Ring, readRings } from './plan/hash-rings.js';
+
+/** Records the rings before their first change. Throws CheckFailed if one cannot be kept. */
+export async function saveRings(run: MigrationRun): Promise<void> {
+  const { api, engine, record } = run;
+  const { rings, problem } = await readRings(engine.cluster, await readRoutes(api, record.vhost), record);
+  if (problem !== undefined) keysMove(run, problem);
+  if (rings.length > 0) await run.save({ rings });
+}
+
+/**
+ * Makes each binding of the recorded rings again, one after the other, which moves it to the end of its ring. That also
+ * repairs an interrupted attempt. The exchange always has another binding, so it drops nothing. Throws CheckFailed.
+ */
+export async function restoreRings(run: MigrationRun, vhost = run.record.vhost): Promise<void> {
+  const { api, engine, record } = run;
+  if (record.rings === undefined) return;
+  const [queues, exchanges] = [await run.queues(vhost), new Set(await listExchangeNames(api, vhost))];
+  const exists = ({ source = '', destination = '', destination_type }: Binding) =>
+    exchanges.has(source) && (destination_type === 'queue' ? queues : exchanges).has(destination);
+  // A queue that is down could lose its binding, but not get it back.
+  const isDown = (one: Binding) => one.destination_type === 'queue' && isSilent(queues, one.destination ?? '');
+  const rings = record.rings.map((ring) => ring.filter(exists)).filter((ring) => ring.length > 0);
+  await run.each('ordering hash rings', rings, async (ring) => {
+    for (const binding of ring.filter((one) => !isDown(one))) {
+      const { source = '', destination = '', routing_key = '' } = binding;
+      const destination_type = binding.destination_type === 'queue' ? 'queue' : 'exchange';
+      const ends = { vhost, source, destination, destination_type } as const;
+      const present = ring.length > 1 ? await bindingsBetween(api, ends) : [];
+      for (const { properties_key = '' } of present) await isFound(unbind(api, ends, properties_key));
+      await bind(api, ends, { routing_key, arguments: { ...binding.arguments } });
+    }
+  });
+  const now = await readRings(engine.cluster, await readRoutes(api, vhost), { ...record, vhost });
+  const made = new Set(now.rings.map(orderOf));
+  const others = rings.filter((ring) => ring.length > 1 && !made.has(orderOf(ring)));
+  if (others.length === 0) return;
+  const names = joinNames(others.map(([first]) => first?.source ?? ''));
+  keysMove(run, `rabbitctl could not confirm that consistent-hash exchanges have their old order: ${names}`);
+}
+
+const orderOf = (ring: Ring): string =>
+  JSON.stringify(ring.map((one) => [one.source, one.destination_type, one.destination]));
+
+function keysMove(run: MigrationRun, problem: string): void {
+  const hint = 'That needs the node tool, and all bound queues running. To accept moved keys, add --allow-moved-keys.';
+  if (run.record.aborting || run.engine.plan.options.overrides.includes('moved-keys')) run.warn(problem);
+  else throw new CheckFailed(problem, { hint });
+}
