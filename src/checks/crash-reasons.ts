@@ -73,6 +73,7 @@ function joinLines(start: string, { prefix }: Line, following: readonly Line[]):
   let joined = start.trim();
   for (const { prefix: own, text } of following) {
     if (joined === '') joined = text.replace(/^(?:=+$|\*\* |(?:Error|Exception) during startup:)/, '').trim();
+    else if (own === prefix && /^closing AMQP connection .*\):$/.test(joined)) joined += ` ${text.trim()}`;
     else if ((own !== '' && own !== prefix) || !text.startsWith(' ') || nextField.test(text)) break;
     else joined += `${joined.endsWith(',') ? '' : ' '}${text.trim()}`;
   }

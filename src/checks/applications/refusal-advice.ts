@@ -18,6 +18,10 @@ function remediesFor({ cause, user, vhost = '/' }: Refusal): readonly string[] {
     ];
   if (cause.includes('does not support global qos'))
     return [putSetting('deprecated_features.permit.global_qos', 'false', 'To give each consumer its own prefetch')];
+  if (/^negotiated frame_max .* is lower/.test(cause))
+    return [
+      'Raise frame_max in the client to 8192 or more, or upgrade amqplib to 0.10.7. No broker setting permits less.',
+    ];
   const feature = /Feature `(\w+)` is deprecated/.exec(cause)?.[1];
   if (feature !== undefined) return [putSetting(`deprecated_features.permit.${feature}`, 'true', 'To permit it')];
   if (user !== undefined && /access to .* refused for user '[^:]*$/.test(cause))

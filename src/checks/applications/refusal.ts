@@ -52,7 +52,8 @@ export function parseRefusal(line: string, zone: string): Refusal | undefined {
 }
 
 /** Other causes of 406 can stem from a restart, such as a stream whose local replica has not started yet. */
-const lastingCauses = /inequivalent arg|invalid (arg|property)|message size|user_id|is deprecated/;
+const lastingCauses =
+  /inequivalent arg|invalid (arg|property)|message size|user_id|is deprecated|binding key|^negotiated /;
 
 const generatedName = /\.(?:gen-|anonymous\.)[\w-]+|[\da-f]{8}[\da-f-]*/g;
 
@@ -60,7 +61,9 @@ const generatedName = /\.(?:gen-|anonymous\.)[\w-]+|[\da-f]{8}[\da-f-]*/g;
 const ofReconnects = /unknown delivery tag|in exclusive use|acknowledgement on channel|' (in use|not empty)$/;
 
 function messageOf(line: string): string {
-  const json = line.startsWith('{') ? /"((?:Channel error|Error on|MQTT |STOMP )(?:[^"\\]|\\.)*)/.exec(line) : null;
+  const json = line.startsWith('{')
+    ? /"((?:Channel error|Error on|closing AMQP|MQTT |STOMP )(?:[^"\\]|\\.)*)/.exec(line)
+    : null;
   return json?.[1]?.replace(/\\([n"\\/])/g, (_, escaped) => (escaped === 'n' ? ' ' : escaped)) ?? line;
 }
 
@@ -70,6 +73,12 @@ function errorIn(text: string): { code: string; cause: string; operation?: strin
     const [, operation, name = '', cause = ''] = exception;
     const code = replyCodes.get(name);
     return code === undefined ? undefined : { code, cause, operation };
+  }
+  // The entry names no user. 4.1.0 fails to format it, and logs its format and arguments instead.
+  const [limit] = /negotiated \w+ = \d+.*? allowed value \(\d+\)/.exec(text) ?? [];
+  if (limit !== undefined) {
+    const [, host] = /[("](\[[\da-f:.]+\]|[\w.-]+):\d+ -> /.exec(text) ?? [];
+    return { code: '530', cause: host ? `${limit}, last from ${host}` : limit, operation: 'connection.tune' };
   }
   const [, state, cause = ''] = /state: (starting|tuning|opening)\):\s+(.+)/.exec(text) ?? [];
   if (state !== undefined) return { code: state === 'starting' ? '403' : '530', cause };

@@ -2,6 +2,8 @@ import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { mergeRefusals, parseRefusal } from '../../../src/checks/applications/refusal.js';
+import { refusalAdvice } from '../../../src/checks/applications/refusal-advice.js';
+import { logExcerpt } from '../../../src/checks/crash-reasons.js';
 import { judgeRefusals } from '../../../src/doctor/refused-clients.js';
 import { script } from '../../../src/ssh/script.js';
 import { seeded, textOf } from '../../properties.js';
@@ -69,6 +71,33 @@ it.each([
   expect(refusalsIn(entry(head, detail))).toEqual([]);
 });
 
+const closing = (peer = '10.0.0.9:40112') => `closing AMQP connection <0.7.0> (${peer} -> 10.0.0.1:5672):`;
+const smallFrames = 'negotiated frame_max = 4096 is lower than the minimum allowed value (8192)';
+const negotiation = `failed to negotiate connection parameters: ${smallFrames}`;
+
+it.each([
+  ['text', entry(closing(), negotiation)],
+  ['JSON', JSON.stringify({ time: '2026-11-25 12:00:00.000000+00:00', msg: `${closing()}\n${negotiation}` })],
+  [
+    'the failed format of 4.1.0',
+    `${stamp(noon)}FORMATTER CRASH: {"closing AMQP connection ~tp (~ts):~nfailed to negotiate connection parameters: ~ts",[<0.7.0>,<<"10.0.0.9:40112 -> 10.0.0.1:5672">>,"3s",<<"${smallFrames}">>]}`,
+  ],
+])('recognises a small frame_max in %s', (_, log) => {
+  const found = refusalsIn(log);
+  expect(found).toMatchObject([{ code: '530', mayPass: false, cause: `${smallFrames}, last from 10.0.0.9` }]);
+  expect(refusalAdvice(found)).toEqual([expect.stringContaining('amqplib')]);
+});
+
+it('ignores other closed connections, and keeps the entry after one', () => {
+  const closed = entry(closing(), 'client unexpectedly closed TCP connection');
+  const next = entry(closing().slice(0, -1), "MQTT connection failed: access refused for user 'app'");
+  expect(refusalsIn(closed + next)).toMatchObject([{ code: 'MQTT' }]);
+});
+
+it('an excerpt of the log says why a connection was closed', () => {
+  expect(logExcerpt(entry(closing(), negotiation), 5)).toEqual([expect.stringContaining(smallFrames)]);
+});
+
 it('takes another wording or generated name for the same refusal, but not another user or queue', () => {
   const same = [
     wrongType('r.0a1b2c3d4e'),
@@ -77,6 +106,11 @@ it('takes another wording or generated name for the same refusal, but not anothe
   const log = [...same, wrongType('q1'), wrongType('q2')].map((detail) => entry(channelError(), detail)).join('');
   const found = refusalsIn(log + entry(channelError('other'), wrongType('q1')));
   expect(found.map(({ times }) => times.length).toSorted()).toEqual([1, 1, 1, 2]);
+});
+
+it('keeps few entries of a client whose frame_max is refused on ever new ports', () => {
+  const flood = Array.from({ length: 100 }, (_, n) => entry(closing(`10.0.0.9:${n}`), negotiation, noon + n * 1000));
+  expect(refusalsIn(flood.join('')).map(({ times }) => times.length)).toEqual([12]);
 });
 
 it('finds a refusal behind a flood of another', () => {
