@@ -203,9 +203,15 @@ export async function bindingsBetween(api: ManagementApi, ends: BindingEnds): Pr
 export const listBindings = (...args: Parameters<typeof bindingItems>): Promise<readonly Binding[]> =>
   collectItems(bindingItems(...args));
 
-/** Streaming version of `listBindings`. */
-export function bindingItems(api: ManagementApi, vhost: string, columns?: readonly string[]): Items<Binding> {
-  return streamItems(api, path`bindings/${vhost}`, { columns: columnsWithVhost(columns) });
+/** Streaming version of `listBindings`. Without a virtual host, it lists the bindings of all. */
+export function bindingItems(
+  api: ManagementApi,
+  vhost: string | undefined,
+  columns?: readonly string[],
+): Items<Binding> {
+  return streamItems(api, vhost === undefined ? path`bindings` : path`bindings/${vhost}`, {
+    columns: columnsWithVhost(columns),
+  });
 }
 
 /** Compares two argument tables, ignoring key order. */

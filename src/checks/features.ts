@@ -1,14 +1,12 @@
 import { commandToType } from '../advice.js';
 import type { Fields } from '../api/definitions.js';
 import { type FeatureFlag, listFeatureFlags, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { listPolicies, type PolicyKind } from '../api/policies.js';
-import { queueItems } from '../api/queues.js';
-import { type CheckedKind, findRefusals, type Refusal } from '../cluster/definitions/refusals.js';
+import { type CheckedKind, findRefusals } from '../cluster/definitions/refusals.js';
 import { migrationAdvice } from '../cluster/mirroring.js';
-import { CheckFailed, NotPermitted } from '../errors.js';
+import { CheckFailed } from '../errors.js';
 import { runAsRoot } from '../ssh/sudo.js';
-import { type HealthFinding, joinNames, notChecked, type Outcome, queueName } from './finding.js';
+import { type HealthFinding, joinNames, notChecked, type Outcome } from './finding.js';
+import { judgeDefinitions, queuesAndPolicies } from './live-definitions.js';
 import { hiddenVhosts, hiddenVhostsReason } from './missing-data.js';
 import { firstNode, type NamedNode } from './node-queries.js';
 import { answering, type Snapshot } from './snapshot.js';
@@ -57,8 +55,9 @@ export async function featuresInDefinitions(
   ignores?: ObjectFilter,
 ): Promise<ReadonlyMap<string, string>> {
   const permitted = new Map(features.map((name) => [name, false]));
-  const refused = await refusedDefinitions(
+  const refused = await judgeDefinitions(
     node.api,
+    queuesAndPolicies,
     (kind, object) =>
       findRefusals(kind, object, { version, permitted }).filter(({ feature = '' }) => permitted.has(feature)),
     ignores,
@@ -116,57 +115,6 @@ for log; do [ ! -f "$log" ] || readable=yes; done
     print name, (match($0, /20[0-9][0-9]-[0-9][0-9]-[0-9][0-9]/) ? substr($0, RSTART, 10) : "")
   }' | sort -u
 `;
-
-export interface RefusedObject {
-  readonly kind: CheckedKind;
-  readonly vhost: string;
-  readonly name: string;
-  readonly fields: Fields;
-}
-
-/**
- * Applies `judge` to the queues and policies that the user may see. Returns each distinct refusal with all its `members`,
- * and a text that names the first `objects`, such as `queue orders in shop`. Throws API errors.
- */
-export async function refusedDefinitions(
-  api: ManagementApi,
-  judge: (kind: CheckedKind, object: Fields) => readonly Refusal[],
-  ignores?: ObjectFilter,
-): Promise<readonly (Refusal & { readonly objects: string; readonly members: readonly RefusedObject[] })[]> {
-  const groups = new Map<string, { refusal: Refusal; names: string[]; members: RefusedObject[] }>();
-  const add = (kind: CheckedKind, noun: string, listed: { readonly vhost?: string; readonly name?: string }) => {
-    const { vhost = '/', name = '' } = listed;
-    // The table refuses the names that the server generates, and would ignore the arguments of such queues.
-    const object = kind === 'queues' && name.startsWith('amq.') ? { ...listed, name: `"${name}"` } : listed;
-    for (const refusal of ignores?.(kind, object) ? [] : judge(kind, object)) {
-      const group = groups.get(refusal.problem) ?? { refusal, names: [], members: [] };
-      group.members.push({ kind, vhost, name, fields: listed });
-      group.names.push(`${noun} ${queueName(object.vhost, object.name)}`);
-      groups.set(refusal.problem, group);
-    }
-  };
-  const [policies, operatorPolicies] = await Promise.all([
-    visiblePolicies(api, 'policies'),
-    visiblePolicies(api, 'operator-policies'),
-  ]);
-  for (const policy of policies) add('policies', 'policy', policy);
-  for (const policy of operatorPolicies) add('operator_policies', 'operator policy', policy);
-  for await (const queues of queueItems(api, undefined, ['type', 'durable', 'auto_delete', 'exclusive', 'arguments'])) {
-    for (const queue of queues) add('queues', 'queue', queue);
-  }
-  return [...groups.values()].map(({ refusal, names, members }) => ({
-    ...refusal,
-    members,
-    objects: joinNames(names),
-  }));
-}
-
-/** `health` accepts users who may not list policies. */
-const visiblePolicies = (api: ManagementApi, kind: PolicyKind) =>
-  listPolicies(api, undefined, kind).catch((error: unknown) => {
-    if (error instanceof NotPermitted) return [];
-    throw error;
-  });
 
 /** Finds disabled stable feature flags. `versions` are the RabbitMQ versions that the nodes run. */
 export function checkStableFlags(

@@ -6,16 +6,23 @@ import type { Report } from '../../src/operations/check-upgrade/report.js';
 import { run } from '../cli/world.js';
 import { type Answers, administrator, fakeApi, requests, runCommand } from './fakes.js';
 
-const mq1 = { name: 'rabbit@mq1', type: 'disc', running: true };
+const mq1 = { name: 'rabbit@mq1', type: 'disc', running: true, enabled_plugins: [] };
 const flag = (name: string, state: string) => ({ 'GET feature-flags': [{ name, state, stability: 'stable' }] });
 
 const broker = (version: string, answers: Answers = {}, overview: object = {}): Answers => ({
   ...administrator,
   ...Object.fromEntries(
-    ['feature-flags', 'policies', 'operator-policies', 'queues', 'connections', 'channels', 'consumers'].map((list) => [
-      `GET ${list}`,
-      [],
-    ]),
+    [
+      'feature-flags',
+      'policies',
+      'operator-policies',
+      'queues',
+      'connections',
+      'channels',
+      'consumers',
+      'exchanges',
+      'bindings',
+    ].map((list) => [`GET ${list}`, []]),
   ),
   'GET overview': {
     node: mq1.name,
@@ -25,6 +32,7 @@ const broker = (version: string, answers: Answers = {}, overview: object = {}): 
     ...overview,
   },
   'GET nodes': [mq1],
+  'GET parameters': [],
   ...answers,
 });
 
@@ -54,6 +62,7 @@ it.each([
   expect([report.blocked, report.hops.map((hop) => hop.to)]).toEqual([false, stops]);
 });
 
+const delayed = { exchange_types: [{ name: 'x-delayed-message' }] };
 const newer = { ...mq1, name: 'rabbit@mq2', applications: [{ name: 'rabbit', version: '4.2.5' }] };
 
 it.each([
@@ -65,7 +74,13 @@ it.each([
   ['a disabled flag', broker('3.13.7', flag('message_containers', 'disabled')), '4.3', 'flags'],
   ['a flag that is changing', broker('3.13.7', flag('message_containers', 'state_changing')), '4.3', 'flags'],
   ['Mnesia on 4.2', broker('4.2.5', flag('khepri_db', 'disabled')), '4.3', 'khepri'],
-  ['delayed messages', broker('3.13.7', {}, { exchange_types: [{ name: 'x-delayed-message' }] }), '4.3', 'khepri'],
+  ['delayed messages', broker('4.2.5', flag('khepri_db', 'enabled'), delayed), '4.3', 'plugins'],
+  [
+    'a binding that a later patch refuses',
+    broker('4.3.1', { 'GET bindings': [{ vhost: '/', source: 'amq.topic', routing_key: '#.a.#.b.#' }] }),
+    '4.3',
+    'declarations',
+  ],
   ['a RAM node', broker('3.13.7', { 'GET nodes': [{ ...mq1, type: 'ram' }] }), '4.3', 'ram-nodes'],
   ['a stopped node', broker('4.2.5', { 'GET nodes': [mq1, { ...newer, running: false }] }), '4.2', 'nodes'],
   [
@@ -76,6 +91,21 @@ it.each([
   ],
 ])('blocks for %s', async (_, answers, to, name) => {
   expect(blockers(await check(answers, to))).toEqual([name]);
+});
+
+it('blocks Khepri too while it would delete delayed messages', async () => {
+  expect(blockers(await check(broker('3.13.7', {}, delayed)))).toEqual(['khepri', 'plugins']);
+});
+
+it('names what behaves differently, and mentions what the cluster does not show', async () => {
+  const answers = queues({ name: 'retry', arguments: { 'x-dead-letter-exchange': '' } });
+  const reportFor = (plugins?: string[]) =>
+    check(broker('3.13.7', { ...answers, 'GET nodes': [{ ...mq1, enabled_plugins: plugins }] }));
+  const { findings, blocked } = await reportFor(['rabbitmq_prometheus']);
+  expect([blocked, findings[0]?.objects]).toEqual([false, [{ kind: 'queue', vhost: 'shop', name: 'retry' }]]);
+  expect(JSON.stringify(findings)).toMatch(/x-death.*stuck consumer.*transaction.*Raft metrics/);
+  expect(JSON.stringify(await reportFor([]))).not.toMatch(/Raft|Auth0/);
+  expect(JSON.stringify((await reportFor()).not_checked)).toMatch(/Auth0.*Raft/);
 });
 
 it('advises no command that enables Khepri before 4.2', async () => {
@@ -168,7 +198,7 @@ describe('missing data', () => {
     expect(report.passed.filter((name) => unchecked(report).includes(name))).toEqual([]);
   });
 
-  const answers = broker('3.13.7', queues({ name: 'replies', durable: false }));
+  const answers = broker('3.12.13', queues({ name: 'replies', durable: false }));
   it.each(Object.keys(broker('')))('ends the command if %s fails', async (request) => {
     await expect(check({ ...answers, [request]: new Unavailable('lost') })).rejects.toThrow('lost');
   });
@@ -194,7 +224,7 @@ it('only reads, shortens long lists and escapes names', async () => {
   expect([code, text.includes('\x1b')]).toEqual([69, false]);
   expect(text).toContain('and 490 more');
   expect(requests(seen).filter((request) => !request.startsWith('GET '))).toEqual([]);
-  expect(seen.length).toBeLessThan(15);
+  expect(seen.length).toBeLessThan(20);
 });
 
 it.each(['', '--to=', '--to=4', '--to=latest', '--to=4.03', '--to=4.3 --permitted=mirroring'])(

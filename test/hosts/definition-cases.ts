@@ -56,6 +56,8 @@ export const ruleCases: readonly Case[] = [
   ['exchanges', { name: 'inner', internal: true }],
   ['bindings', { source: 'inner' }],
   ['bindings', { source: 'absent' }],
+  ['bindings', { source: 'amq.topic', destination: 'amq.direct', routing_key: '#.a.#.b#' }],
+  ['bindings', { source: 'amq.topic', destination: 'amq.direct', routing_key: '#.a.#.b.#' }],
   ['queues', { name: 'amq.mine' }],
   ['queues', { vhost: 'absent' }],
   ['queues', { durable: undefined }],

@@ -13,6 +13,7 @@ import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import { findRefusals, type Refusal } from '../../cluster/definitions/refusals.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { joinNames } from '../finding.js';
+import { bindingName, sourceTypeAdder } from '../live-definitions.js';
 import {
   type BootingNode,
   type BootSurvey,
@@ -152,16 +153,21 @@ function typeAfterBoot(entry: Fields, version: string, ofNode: string | undefine
 function newRefusals(document: Fields, { from, to, hasQueue, permits }: NextBoot) {
   if (to === undefined) return [];
   const groups = new Map<string, Refusal & { readonly objects: string[] }>();
+  const withSourceType = sourceTypeAdder(listOf(document, 'exchanges'));
   for (const kind of objectKinds) {
     for (const object of listOf(document, kind).filter((one) => kind !== 'queues' || !hasQueue?.(one))) {
       const refusedBy = (version: string) =>
-        findRefusals(kind, object, { version }).filter(
+        findRefusals(kind, kind === 'bindings' ? withSourceType(object) : object, { version }).filter(
           ({ effect, feature }) => effect === 'refused' && !(feature !== undefined && permits?.(feature)),
         );
       for (const refusal of refusedBy(to)) {
         if (refusedBy(from).some(({ problem }) => problem === refusal.problem)) continue;
         const group = groups.get(refusal.problem) ?? { ...refusal, objects: [] };
-        const words = [kindSpecs[kind].noun, object.name, object.vhost && `in ${object.vhost}`];
+        const words = [
+          kindSpecs[kind].noun,
+          kind === 'bindings' ? bindingName(object) : object.name,
+          object.vhost && `in ${object.vhost}`,
+        ];
         group.objects.push(words.filter(Boolean).join(' '));
         groups.set(refusal.problem, group);
       }

@@ -5,11 +5,12 @@ import { compareVersions } from '../../cluster/capabilities.js';
 import { findMirroringPolicies, gainWarnings } from '../../cluster/definitions/mirroring-policies.js';
 import { findNewRefusals } from '../../cluster/definitions/refusals.js';
 import type { CliError } from '../../errors.js';
-import { refusedDefinitions } from '../features.js';
+import { changedDefinitions } from '../changed-definitions.js';
 import { joinNames } from '../finding.js';
+import { judgeDefinitions, refusableKinds } from '../live-definitions.js';
 import { askEach } from '../node-queries.js';
 import { type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.js';
-import { entersSpan, seriesOf, type VersionSpan } from '../tables/upgrade-path.js';
+import { entersSpan, type VersionSpan } from '../tables/upgrade-path.js';
 import { answeringMembers, type Check, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.js';
 
 /** Warns about connected clients that the target refuses or treats differently. */
@@ -23,21 +24,25 @@ export const clients: Check = async (survey, options) => {
   return toVerdicts('clients', found, `no connected client has a known problem with ${to}`);
 };
 
-/** Warns about queues and policies that clients could not declare again in a new series. */
+/** Warns about definitions that clients could not declare again, or that the target treats differently. */
 export const declarations: Check = async (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   const [via] = answeringMembers(survey.members);
-  if (from === undefined || to === undefined || via === undefined || seriesOf(from) === seriesOf(to)) return [];
+  if (from === undefined || to === undefined || via === undefined || from === to) return [];
   const ask = async ({ member }: MemberSurvey) => {
-    // The check `deprecated-features` reports the refusals that a setting lifts.
-    const refused = await refusedDefinitions(
-      member.node.api,
-      (kind, object) =>
-        findNewRefusals(kind, object, { version: from }, { version: to }).filter(
-          ({ feature }) => feature === undefined,
-        ),
-      survey.isGoneByThen,
-    );
+    const [refused, changed] = await Promise.all([
+      judgeDefinitions(
+        member.node.api,
+        refusableKinds(from, to),
+        // The check `deprecated-features` reports the refusals that a setting lifts.
+        (kind, object) =>
+          findNewRefusals(kind, object, { version: from }, { version: to }).filter(
+            ({ feature }) => feature === undefined,
+          ),
+        survey.isGoneByThen,
+      ),
+      changedDefinitions(member.node.api, from, to),
+    ]);
     const hasMirroring = refused.some(({ rule }) => rule === 'mirroring');
     const gains = hasMirroring ? gainWarnings(await findMirroringPolicies(member.node.api, from)) : [];
     const problems = refused.map(({ effect, objects, problem, remedy }) =>
@@ -45,13 +50,14 @@ export const declarations: Check = async (survey, options) => {
         `${to} ${effect === 'uncertain' ? 'may refuse' : 'refuses'} to declare ${objects}: ${problem}. ${remedy}`,
       ),
     );
-    return [...problems, ...gains.map(warning)];
+    const changes = changed.map(({ problem, objects }) => `${problem}. Check ${objects}`);
+    return [...problems, ...[...gains, ...changes].map(warning)];
   };
   const { found } = await askEach([via], ask, unchecked);
   return toVerdicts(
     'declarations',
     found,
-    `no queue or policy has a known problem with ${to}`,
+    `no queue, policy or binding has a known problem with ${to}`,
     survey.queues !== undefined,
   );
 };

@@ -135,7 +135,7 @@ export const pluginsOf = (enabledPlugins: string): readonly string[] =>
 /** Finds enabled plugins that the target treats differently or that must be installed for it manually. */
 export function pluginFindings(plugins: readonly string[], from: string, to: string): readonly ConfigFinding[] {
   const crosses = (since: string): boolean => entersSpan({ since }, from, to);
-  const applicable = changes.filter(({ plugin, since }) => plugins.includes(plugin) && crosses(since));
+  const applicable = pluginChangesBetween(from, to).filter(({ plugin }) => plugins.includes(plugin));
   const changed = applicable.map(({ plugin, level, problem, source }) => pluginFinding(level, plugin, problem, source));
   if (seriesOf(from) === seriesOf(to)) return changed;
   const thirdParty = plugins
@@ -148,6 +148,9 @@ export function pluginFindings(plugins: readonly string[], from: string, to: str
     });
   return [...changed, ...thirdParty];
 }
+
+export const pluginChangesBetween = (from: string, to: string): readonly PluginChange[] =>
+  changes.filter((change) => entersSpan(change, from, to));
 
 const pluginFinding = (
   level: ConfigFinding['level'],
@@ -179,7 +182,20 @@ const changes: readonly PluginChange[] = [
   },
   {
     ...{ plugin: 'rabbitmq_delayed_message_exchange', since: '4.3.0', level: 'blocker' },
-    ...{ problem: 'keeps its messages in Mnesia, which was removed', source: 'release notes 4.3.0, server#11304' },
+    problem: 'keeps its messages in Mnesia, which was removed. Let them reach their queues, then disable the plugin',
+    source: 'release notes 4.3.0, server#11304',
+  },
+  {
+    ...{ plugin: 'rabbitmq_auth_backend_oauth2', since: '4.1.0', level: 'warning', source: 'release notes 4.1.0' },
+    problem: 'lacks the defaults that logins with Entra and Auth0 relied on: configure them',
+  },
+  {
+    ...{ plugin: 'rabbitmq_prometheus', since: '4.2.0', level: 'warning', source: 'release notes 4.2.0' },
+    problem: 'renames or drops Raft metrics: update dashboards and alerts',
+  },
+  {
+    ...{ plugin: 'rabbitmq_mqtt', since: '4.3.6', level: 'warning', source: 'server#17189' },
+    problem: 'retains at most 100,000 messages or 1 GiB in a virtual host by default',
   },
 ];
 

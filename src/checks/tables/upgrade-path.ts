@@ -121,7 +121,7 @@ interface UpgradeCaveat {
 
 const isOlderThan = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
 
-/** Supported upgrades with a known caveat. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.5; server#11380, #15271. */
+/** Supported upgrades with a known caveat. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.0, 4.3.5; server#11380, #15271, #17331. */
 const caveats: readonly UpgradeCaveat[] = [
   {
     ...{ from: '3.12', to: '3.13', applies: (from, to) => !isOlderThan(from, '3.12.14') && isOlderThan(to, '3.13.4') },
@@ -141,6 +141,14 @@ const caveats: readonly UpgradeCaveat[] = [
     ...{ from: '3.13', to: '4', applies: () => true },
     message:
       'quorum queues get a delivery limit of 20, beyond which messages are dead-lettered or dropped: make sure that they have a dead-letter exchange, or a policy with another delivery-limit (release notes 4.0.1)',
+  },
+  {
+    ...{ from: '4.2', to: '4.3', applies: () => true },
+    message: 'classic queues and streams no longer time out a stuck consumer',
+  },
+  {
+    ...{ from: '4', to: '4.3', applies: (from, to) => entersSpan({ since: '4.3.6' }, from, to) },
+    message: 'a transaction may publish at most 10,000 messages (channel_tx_message_max)',
   },
 ];
 

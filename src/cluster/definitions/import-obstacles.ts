@@ -34,7 +34,12 @@ export function findObstacles(current: DefinedObjects, file: DefinedObjects, bro
     const { kind, record, vhost } = object;
     if (kindSpecs[kind].kept && file.indexIn(current, index) !== -1) return { object, refusals: [] };
     // An import takes the type of a queue from its arguments or its virtual host, never from the field `type`.
-    const typed = kind === 'queues' ? { ...record, type: defaultTypeOf(object, current, file) } : record;
+    const typed =
+      kind === 'queues'
+        ? { ...record, type: defaultTypeOf(object, current, file) }
+        : kind === 'bindings'
+          ? { ...record, source_type: sourceTypeOf(object, current) ?? sourceTypeOf(object, file) }
+          : record;
     const refusals = [...findRefusals(kind, typed, broker)];
     const missing = referencesOf(object).find((reference) => !willExist(reference));
     if (missing !== undefined) {
@@ -71,6 +76,11 @@ function defaultTypeOf({ vhost, record }: DefinedObject, current: DefinedObjects
   // The type is unknown if the two disagree, or if the queue cannot have every type.
   if (record.durable === false || record.auto_delete === true) return undefined;
   return now !== undefined && planned !== undefined && now !== planned ? undefined : (now ?? planned);
+}
+
+function sourceTypeOf({ vhost, record }: DefinedObject, objects: DefinedObjects): unknown {
+  const index = objects.indexOf('exchanges', { vhost, name: record.source });
+  return index === -1 ? undefined : objects.at(index).record.type;
 }
 
 type Reference = readonly [ObjectKind, Fields];

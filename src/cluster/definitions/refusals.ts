@@ -29,7 +29,10 @@ export interface Refusal {
   readonly feature?: string;
 }
 
-/** Returns the broker's objections to one object, given as definitions or the API write it. Ignores references. */
+/**
+ * Returns the broker's objections to one object, given as definitions or the API write it. Ignores references. The
+ * caller adds the type of a binding's exchange as `source_type`.
+ */
 export function findRefusals(kind: CheckedKind, object: Fields, broker: Broker): readonly Refusal[] {
   const found: Refusal[] = [];
   if (kind === 'parameters' && object.component === 'operator_policy' && !Array.isArray(object.value))
@@ -200,6 +203,26 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     kinds: ['bindings'],
     find: ({ source }) => [source === '' && { uncertain: 'the default exchange does not use bindings' }],
     remedy: 'Remove the binding.',
+  },
+  'topic-wildcards': {
+    kinds: ['bindings'],
+    since: '4.3.5',
+    find: ({ source, source_type: type, routing_key: key }) => [
+      (type === 'topic' || source === 'amq.topic') &&
+        String(key)
+          .split('.')
+          .filter((word) => word === '#').length > 2 &&
+        'a topic binding may have at most two # wildcards',
+    ],
+    remedy: 'Use several bindings, or * for a single word.',
+  },
+  'hash-weight': {
+    kinds: ['bindings'],
+    since: '4.2.6',
+    find: ({ source_type: type, routing_key: key }) => [
+      type === 'x-consistent-hash' && Number(key) > 10_000 && 'a consistent-hash weight may be at most 10000',
+    ],
+    remedy: 'Scale down the weights of all bindings of that exchange.',
   },
 };
 

@@ -2,7 +2,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { entersSpan } from '../../checks/tables/upgrade-path.js';
 import { deniedSince } from '../../checks/tables/version-requirements.js';
 import { clients, globalPrefetch, oldAddresses, onlyLogged } from './clients.js';
-import { flags, khepri, nodes, path, ramNodes } from './cluster.js';
+import { flags, khepri, nodes, path, plugins, ramNodes } from './cluster.js';
 import { definitions } from './definitions.js';
 import { type Facts, readFacts } from './facts.js';
 import { mirroring } from './mirroring.js';
@@ -34,6 +34,7 @@ const checks = [
   path,
   flags,
   khepri,
+  plugins,
   ramNodes,
   nodes,
   beyondHttp,

@@ -4,6 +4,7 @@ import { getListeners } from '../../api/overview.js';
 import { enableFlagsText } from '../../checks/features.js';
 import { joinNames } from '../../checks/finding.js';
 import { khepriObstacle } from '../../checks/preflight/khepri.js';
+import { pluginChangesBetween } from '../../checks/tables/config-rules.js';
 import { checkUpgradePath, entersSpan, pathWarnings, seriesOf } from '../../checks/tables/upgrade-path.js';
 import { flagsRequiredBefore } from '../../checks/tables/version-requirements.js';
 import { compareVersions } from '../../cluster/capabilities.js';
@@ -101,6 +102,22 @@ export async function khepri(facts: Facts): Promise<readonly Outcome[]> {
     },
     ...(mayHaveMqtt ? [unknown('retained-messages', retained)] : []),
   ];
+}
+
+/** Applies the plan's table of plugins. The exchange types show the delayed-message plugin even without statistics. */
+export function plugins({ from, to, nodes, overview }: Facts): readonly Outcome[] {
+  const changes = pluginChangesBetween(from, to);
+  if (changes.length === 0) return [];
+  const enabled = nodes.flatMap(({ enabled_plugins: names = [] }) => names);
+  if (overview.exchange_types?.some(({ name }) => name === 'x-delayed-message'))
+    enabled.push('rabbitmq_delayed_message_exchange');
+  const areListed = nodes.every(({ enabled_plugins: names }) => names !== undefined);
+  const found = changes.flatMap(({ plugin, level, problem }): Outcome | [] => {
+    if (enabled.includes(plugin))
+      return { check: 'plugins', level, message: `in ${to}, ${plugin} ${problem}`, objects: [] };
+    return areListed ? [] : unknown('plugins', `a node does not list its plugins. In ${to}, ${plugin} ${problem}`);
+  });
+  return orPassed('plugins', found);
 }
 
 export function ramNodes({ from, to, nodes }: Facts): readonly Outcome[] {

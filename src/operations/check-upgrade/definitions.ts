@@ -2,16 +2,17 @@ import { commandToType } from '../../advice.js';
 import { consumerItems } from '../../api/connections.js';
 import type { Fields } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
-import { type RefusedObject, refusedDefinitions } from '../../checks/features.js';
+import { changedDefinitions } from '../../checks/changed-definitions.js';
+import { judgeDefinitions, type LiveObject, refusableKinds, singular } from '../../checks/live-definitions.js';
 import { permitKey } from '../../checks/tables/config-settings.js';
 import { findNewRefusals, type Refusal } from '../../cluster/definitions/refusals.js';
 import { clientSubjects, permitAdvice } from './clients.js';
 import { type Facts, isProviderPolicy } from './facts.js';
 import { type Finding, type Outcome, orPassed, type Subject } from './report.js';
 
-/** Finds the queues and policies that a version on the way refuses to declare, and the consumers of these queues. */
+/** Finds what a version on the way refuses to declare, with the consumers of such queues, or treats differently. */
 export async function definitions(facts: Facts): Promise<readonly Outcome[]> {
-  const refused = await refusedDefinitions(facts.api, (kind, object) =>
+  const refused = await judgeDefinitions(facts.api, refusableKinds(facts.from, facts.to), (kind, object) =>
     facts.hops.flatMap(({ from, to }) =>
       findNewRefusals(kind, object, { version: from }, { version: to })
         .filter((refusal) => refusal.rule !== 'mirroring' && !isStompSubscription(refusal, object))
@@ -22,8 +23,8 @@ export async function definitions(facts: Facts): Promise<readonly Outcome[]> {
     facts,
     refused.flatMap(({ members }) => members),
   );
-  const isProviders = ({ kind, name }: RefusedObject) =>
-    kind !== 'queues' && isProviderPolicy(facts, name, kind === 'operator_policies');
+  const isProviders = ({ kind, name }: LiveObject) =>
+    kind.endsWith('policies') && isProviderPolicy(facts, name, kind === 'operator_policies');
   const found = refused.flatMap(({ members, ...refusal }) => [
     ownFinding(
       refusal,
@@ -33,15 +34,20 @@ export async function definitions(facts: Facts): Promise<readonly Outcome[]> {
     ),
     providerFinding(refusal, members.filter(isProviders)),
   ]);
-  return orPassed(
-    'declarations',
-    found.filter(({ objects }) => objects.length > 0),
+  const changed = (await changedDefinitions(facts.api, facts.from, facts.to)).map(
+    ({ problem, members }): Finding => ({
+      check: 'declarations',
+      level: 'warning',
+      message: problem,
+      objects: members.map(toSubject),
+    }),
   );
+  return orPassed('declarations', [...found.filter(({ objects }) => objects.length > 0), ...changed]);
 }
 
 function ownFinding(
   { rule, feature, effect, problem, remedy }: Refusal,
-  members: readonly RefusedObject[],
+  members: readonly LiveObject[],
   { permitted }: Facts,
   consumers: ReadonlyMap<string, readonly string[]>,
 ): Finding {
@@ -65,7 +71,7 @@ function ownFinding(
   };
 }
 
-const providerFinding = ({ problem }: Refusal, members: readonly RefusedObject[]): Finding => ({
+const providerFinding = ({ problem }: Refusal, members: readonly LiveObject[]): Finding => ({
   check: 'declarations',
   level: 'warning',
   message: problem,
@@ -86,7 +92,7 @@ const changes: Readonly<Record<string, string>> = {
     'Remove queue-master-locator from each policy, and from the script that sets it. From 4.0 on, queue-leader-locator replaces it.',
 };
 
-function locatorAdvice({ kind, vhost, name, fields }: RefusedObject): string {
+function locatorAdvice({ kind, vhost, name, fields }: LiveObject): string {
   const operator = kind === 'operator_policies';
   if (Object.keys(asRecord(fields.definition)).length > 1)
     return `For the policy ${name}: ${commandToType('update_policy', [name], { vhost, operator, unset: 'queue-master-locator' })}`;
@@ -94,7 +100,7 @@ function locatorAdvice({ kind, vhost, name, fields }: RefusedObject): string {
 }
 
 /** An exclusive queue ends with its connection, and only a classic queue can be deleted on conditions. */
-function deletionAdvice(members: readonly RefusedObject[]): readonly string[] {
+function deletionAdvice(members: readonly LiveObject[]): readonly string[] {
   const queue = members.find(({ fields }) => fields.type === 'classic' && fields.exclusive !== true);
   if (queue === undefined) return [];
   return [
@@ -103,16 +109,12 @@ function deletionAdvice(members: readonly RefusedObject[]): readonly string[] {
   ];
 }
 
-const toSubject = ({ kind, vhost, name }: RefusedObject): Subject => ({
-  kind: kind === 'queues' ? 'queue' : kind === 'policies' ? 'policy' : 'operator_policy',
-  vhost,
-  name,
-});
+const toSubject = ({ kind, vhost, name }: LiveObject): Subject => ({ kind: singular[kind], vhost, name });
 
 const keyOf = ({ vhost, name }: { readonly vhost?: string; readonly name?: string }) => JSON.stringify([vhost, name]);
 
 /** The server does not record who declared a queue, so its consumers are the best trace. Only the statistics have them. */
-async function consumersOf({ api, hasStatistics }: Facts, objects: readonly RefusedObject[]) {
+async function consumersOf({ api, hasStatistics }: Facts, objects: readonly LiveObject[]) {
   const found = new Map(objects.filter(({ kind }) => kind === 'queues').map((queue) => [keyOf(queue), [] as string[]]));
   if (found.size === 0 || !hasStatistics) return found;
   for await (const consumers of consumerItems(api, undefined, ['queue', 'channel_details'])) {

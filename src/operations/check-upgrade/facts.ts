@@ -39,7 +39,7 @@ export async function readFacts(api: ManagementApi, target: string, permitted: r
   }
   const [overview, rows, flags, lacksStatistics] = await Promise.all([
     getOverview(api),
-    listNodes(api, ['name', 'type', 'running', 'rabbitmq_version', 'applications']),
+    listNodes(api, ['name', 'type', 'running', 'rabbitmq_version', 'applications', 'enabled_plugins']),
     listFeatureFlags(api),
     hasStatisticsDisabled(api),
   ]);

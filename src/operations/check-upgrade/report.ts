@@ -6,7 +6,7 @@ import type { Facts, Hop } from './facts.js';
 
 /** Something that a finding concerns. */
 export interface Subject {
-  readonly kind: 'queue' | 'policy' | 'operator_policy' | 'client' | 'node' | 'feature_flag';
+  readonly kind: 'queue' | 'policy' | 'operator_policy' | 'binding' | 'parameter' | 'client' | 'node' | 'feature_flag';
   readonly vhost?: string | undefined;
   readonly name: string;
 }

@@ -113,3 +113,14 @@ test('the script reads hidden files too, and stops at its limit', ({ onTestFinis
   expect(read('4')).toMatchObject({ status: 0, stdout: `${directory}/a b\0{}\0${directory}/.old\0{}\0` });
   expect(read('3')).toMatchObject({ status: 1, stderr: expect.stringContaining('at most') });
 });
+
+test('a binding that a later patch refuses blocks, judged by the type of its exchange', async () => {
+  const linesFor = async (type: string) => {
+    const exchanges = [{ vhost: 'shop', name: 'events', type }];
+    const bindings = [{ vhost: 'shop', source: 'events', destination: 'orders', routing_key: '#.a.#.b.#' }];
+    const cluster = clusterWith({ exchanges, bindings }, '4.3.1');
+    return verdictLines(await bootDefinitions(cluster, upgradeTo('4.3.6'))).join();
+  };
+  expect(await linesFor('topic')).toMatch(/^blocker.*binding #\.a\.#\.b\.# from events to orders in shop/s);
+  expect(await linesFor('direct')).toMatch(/^ok/);
+});

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { clients, declarations } from '../../../src/checks/preflight/clients.js';
 import { Unavailable } from '../../../src/errors.js';
-import { three, upgradeTo, verdictLines } from './surveys.js';
+import { type Answers, three, upgradeTo, verdictLines } from './surveys.js';
 
 const amqplib = (version: string) => ({ protocol: 'AMQP 0-9-1', client_properties: { product: 'amqplib', version } });
 
@@ -31,9 +31,53 @@ test('reports only the refusals that the upgrade brings, also for server-named q
   expect(await declarations(facts, upgradeTo('4.2.9'))).toMatchObject([{ level: 'ok' }]);
 });
 
-test.each([clients, declarations])('a failed query warns, and a patch upgrade asks nothing: %#', async (check) => {
-  const error = new Unavailable('cut short');
-  const facts = three({ answers: { connections: error, queues: error } });
-  expect(verdictLines(await check(facts, upgradeTo('4.2.9')))).toEqual(['warning: could not be checked: cut short']);
-  expect(await check(facts, upgradeTo('4.0.9'))).toEqual([]);
+test.each([clients, declarations])(
+  'a failed query warns, and a new package of the same version asks nothing: %#',
+  async (check) => {
+    const error = new Unavailable('cut short');
+    const facts = three({ answers: { connections: error, queues: error } });
+    expect(verdictLines(await check(facts, upgradeTo('4.2.9')))).toEqual(['warning: could not be checked: cut short']);
+    expect(await check(facts, upgradeTo('4.0.5'))).toEqual([]);
+  },
+);
+
+const warningsOf = async (version: string, target: string, answers: Answers) =>
+  verdictLines(await declarations(three({ version, answers }), upgradeTo(target))).filter(
+    (line) => !line.startsWith('ok'),
+  );
+
+test.each([
+  ['topic', '#.a.#.b.#', '4.3.1', '4.3.5', /refuses to declare binding #\.a\.#\.b\.# from x to q in shop: .*two #/],
+  ['topic', '#.a.#.b.#', '4.2.5', '4.3.4', undefined],
+  ['topic', '#.a.#.b#', '4.3.1', '4.3.5', undefined],
+  ['direct', '#.a.#.b.#', '4.3.1', '4.3.5', undefined],
+  ['x-consistent-hash', '10001', '4.2.5', '4.2.6', /at most 10000/],
+  ['x-consistent-hash', '10000', '4.2.5', '4.2.6', undefined],
+  ['direct', '10001', '4.2.5', '4.2.6', undefined],
+])('a %s binding %s, from %s to %s', async (type, key, from, to, warning) => {
+  const exchanges = [
+    { vhost: 'shop', name: 'x', type },
+    { vhost: '/', name: 'x', type: 'topic' },
+  ];
+  const bindings = [{ vhost: 'shop', source: 'x', destination: 'q', routing_key: key }];
+  expect(await warningsOf(from, to, { exchanges, bindings })).toEqual(warning ? [expect.stringMatching(warning)] : []);
+});
+
+const link = (value: object) => ({ parameters: [{ vhost: '/', name: 'it', value }] });
+const policy = (definition: object, more = {}) => ({ policies: [{ name: 'it', pattern: '.', definition, ...more }] });
+const queueWith = (args: object) => ({ queues: [{ name: 'it', type: 'classic', durable: true, arguments: args }] });
+
+test.each([
+  ['4.3.1', '4.3.6', queueWith({ 'x-consumer-timeout': 5 }), /refuses to declare queue it/],
+  ['3.13.7', '4.2.5', queueWith({ 'x-dead-letter-exchange': '' }), /x-death.*queue it$/],
+  ['3.13.7', '4.0.5', policy({ 'dead-letter-exchange': 'retry' }), /x-death.*policy it$/],
+  ['4.0.5', '4.2.5', policy({ 'dead-letter-exchange': 'retry' }), undefined],
+  ['4.2.5', '4.3.6', policy({ 'consumer-timeout': 5 }), /consumer-timeout.*policy it$/],
+  ['4.2.5', '4.3.6', policy({ 'consumer-timeout': 5 }, { 'apply-to': 'quorum_queues' }), undefined],
+  ['3.12.13', '3.13.7', link({ 'dest-uri': ['amqp://a', 'amqps://u:secret@b'] }), /^(?!.*secret).*TLS.*parameter it$/],
+  ['3.12.13', '3.13.7', link([{ upstream: 'a', uri: 'amqps://b' }]), /TLS/],
+  ['3.12.13', '3.13.7', link({ uri: 'amqps://b?cacertfile=/ca&verify=verify_peer' }), undefined],
+  ['3.13.7', '4.0.5', link({ uri: 'amqps://b' }), undefined],
+])('from %s to %s with %j', async (from, to, answers, warning) => {
+  expect(await warningsOf(from, to, answers)).toEqual(warning ? [expect.stringMatching(warning)] : []);
 });

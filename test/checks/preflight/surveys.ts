@@ -61,7 +61,15 @@ const healthy: Answers = {
   'health/checks/node-is-mirror-sync-critical': { status: 'ok' },
   'health/checks/metadata-store/initialized/with-data': { status: 'ok' },
   'deprecated-features/used': [],
-  ...{ queues: [], policies: [], 'operator-policies': [], connections: [] },
+  ...{
+    queues: [],
+    policies: [],
+    'operator-policies': [],
+    connections: [],
+    parameters: [],
+    exchanges: [],
+    bindings: [],
+  },
 };
 
 /** A healthy node, except for the given facts. */

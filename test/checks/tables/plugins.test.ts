@@ -16,6 +16,9 @@ it.each([
   ['rabbitmq_amqp1_0', '4.2.10', '4.3.5', ['warning', /every node must have been restarted/]],
   ['rabbitmq_delayed_message_exchange', '4.2.10', '4.3.5', ['blocker', /Mnesia.*server#11304/]],
   ['rabbitmq_delayed_message_exchange', '3.13.7', '4.0.5', ['warning', /without a build for 4\.0/]],
+  ['rabbitmq_auth_backend_oauth2', '3.13.7', '4.2.5', ['warning', /Entra and Auth0/]],
+  ['rabbitmq_prometheus', '4.1.3', '4.2.5', ['warning', /Raft metrics/]],
+  ['rabbitmq_mqtt', '4.3.5', '4.3.6', ['warning', /retains at most/]],
   ['my_plugin', '4.0.5', '4.1.0', ['warning', /without a build for 4\.1/]],
   ['my_plugin', '4.2.10', '4.3.5', ['warning', /without a build for 4\.3.*Mnesia/]],
 ] as const)('%s, %s → %s: %j', (plugin, from, to, [level, message]) => {

@@ -37,6 +37,9 @@ export function answerOf(world: World, node: SimulatedNode, method: string, path
     case 'policies':
       return policy(world, method, rest[1] ?? '', asRecord(body));
     case 'operator-policies':
+    case 'parameters':
+    case 'exchanges':
+    case 'bindings':
       return ok([]);
     case 'connections':
       return ok(connections(world));
