@@ -90,7 +90,7 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'hoc' }, 'check-upgrade behind HAP
       '[{restrictions, [{operator_policy_changes, [{disabled, true}]}]}, {disable_management_stats, true}]';
     await toolSays(third, 'eval', `rpc:multicall(application, set_env, [[{rabbitmq_management, ${settings}}]]).`);
     const hosted = await type(check, 0);
-    expect(hosted).toMatch(/! mirroring.*whoever runs the nodes.*\? clients: the management statistics are off/s);
+    expect(hosted).toMatch(/! mirroring.*the provider of the cluster.*\? clients: the management statistics are off/s);
     expect(advised(hosted)).toEqual([]);
     await changed.close();
   });

@@ -21,7 +21,7 @@ test('every check that applies is shown, in one order', async () => {
   expect(await checksOf(three({ candidate: '4.0.9-1' }), upgradeTo('4.0.9'))).toEqual([
     ...['reach', 'membership', 'shape', 'versions', 'path', 'erlang', 'flags', 'packages', 'config'],
     ...['alarms', 'vhosts', 'leaders', 'quorum', 'initial-sync', 'deprecated-features', 'ram-nodes', 'capacity'],
-    ...['disk', 'node-cleanup'],
+    ...['disk', 'node-cleanup', 'declarations'],
   ]);
 });
 
