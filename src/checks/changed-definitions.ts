@@ -30,12 +30,12 @@ const changes: readonly Change[] = [
     ...{ since: '4.0.0', kinds: queuesAndPolicies },
     affects: (object) =>
       'x-dead-letter-exchange' in asRecord(object.arguments) || 'dead-letter-exchange' in asRecord(object.definition),
-    problem: 'from 4.0, republishing a message resets its x-death count, so a retry loop may never end',
+    problem: 'republishing a message resets its x-death count, so a retry loop may never end',
   },
   {
     ...{ since: '4.3.0', kinds: ['policies'] },
     affects: (policy) => 'consumer-timeout' in asRecord(policy.definition) && policy['apply-to'] !== 'quorum_queues',
-    problem: 'from 4.3, consumer-timeout no longer applies to classic queues and streams',
+    problem: 'consumer-timeout no longer applies to classic queues and streams',
   },
 ];
 

@@ -112,10 +112,10 @@ export function plugins({ from, to, nodes, overview }: Facts): readonly Outcome[
   if (overview.exchange_types?.some(({ name }) => name === 'x-delayed-message'))
     enabled.push('rabbitmq_delayed_message_exchange');
   const areListed = nodes.every(({ enabled_plugins: names }) => names !== undefined);
-  const found = changes.flatMap(({ plugin, level, problem }): Outcome | [] => {
-    if (enabled.includes(plugin))
-      return { check: 'plugins', level, message: `in ${to}, ${plugin} ${problem}`, objects: [] };
-    return areListed ? [] : unknown('plugins', `a node does not list its plugins. In ${to}, ${plugin} ${problem}`);
+  const found = changes.flatMap(({ plugin, since, level, problem }): Outcome | [] => {
+    const message = `from ${since}, ${plugin} ${problem}`;
+    if (enabled.includes(plugin)) return { check: 'plugins', level, message, objects: [] };
+    return areListed ? [] : unknown('plugins', `${message}. A node does not list its plugins`);
   });
   return orPassed('plugins', found);
 }

@@ -35,10 +35,10 @@ export async function definitions(facts: Facts): Promise<readonly Outcome[]> {
     providerFinding(refusal, members.filter(isProviders)),
   ]);
   const changed = (await changedDefinitions(facts.api, facts.from, facts.to)).map(
-    ({ problem, members }): Finding => ({
+    ({ since, problem, members }): Finding => ({
       check: 'declarations',
       level: 'warning',
-      message: problem,
+      message: `from ${since}, ${problem}`,
       objects: members.map(toSubject),
     }),
   );
