@@ -1,5 +1,8 @@
 import { commandToType } from '../advice.js';
+import { listVhostLimits } from '../api/limits.js';
 import { type HealthFinding, type Outcome, outcome } from '../checks/finding.js';
+import { firstNode } from '../checks/node-queries.js';
+import type { Snapshot } from '../checks/snapshot.js';
 import { type ClosedVhost, isBlockingAlarm, isOwnRun, type Runs, type RunUnderWay } from './current-run.js';
 
 /** Finds clients that a dead or paused run keeps out. `others` has the results of the checks of alarms and maintenance. */
@@ -16,6 +19,30 @@ export function checkLockOut(runs: Runs, others: Outcome): Outcome {
     [...vhosts, ...effects.map((effect) => stoppedRunFinding(run, effect))],
     others.notChecked.filter(({ check }) => check === 'maintenance').map((one) => ({ ...one, check: 'lock-out' })),
   );
+}
+
+/** Finds the virtual hosts whose limit refuses every connection, apart from those that a migration has closed. */
+export function checkConnectionLimits(snapshot: Snapshot, found: Promise<Runs>): Promise<Outcome> {
+  return firstNode(snapshot, 'lock-out', async ({ node }) => {
+    const [limits, runs] = await Promise.all([listVhostLimits(node.api), found]);
+    const migrated = 'closed' in runs ? runs.closed.map(({ name }) => name) : [];
+    const closed = limits.filter(
+      ({ vhost = '', value }) => value?.['max-connections'] === 0 && !migrated.includes(vhost),
+    );
+    // The command replaces all limits.
+    return closed.map(({ vhost = '', value }) => ({
+      ...{ check: 'lock-out', level: 'warning', names: [vhost] },
+      message: `the virtual host ${vhost} refuses every new connection, because its max-connections is 0`,
+      advice: `To open it: ${commandToType('set_vhost_limits', [JSON.stringify({ ...value, 'max-connections': -1 })], { vhost })}`,
+    }));
+  });
+}
+
+/** A declaration that a migration has interrupted leaves a queue without a leader while all nodes run. */
+export function withMigrationAdvice(finding: HealthFinding, runs: Runs): HealthFinding {
+  if (finding.check !== 'leaders' || !('closed' in runs) || runs.closed.length === 0) return finding;
+  const repair = 'If all nodes run, resume or abort the migration: both repair the queues that it has declared.';
+  return { ...finding, advice: `${repair}\n${finding.advice}` };
 }
 
 function closedVhostFindings(

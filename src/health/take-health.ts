@@ -28,7 +28,7 @@ import { thresholdNames } from '../config/health-thresholds.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { withCauses } from './causes.js';
 import { findRuns, withRunAdvice } from './current-run.js';
-import { checkLockOut } from './lock-out.js';
+import { checkConnectionLimits, checkLockOut, withMigrationAdvice } from './lock-out.js';
 import { type HealthReport, healthReport, type NodeHealth } from './report.js';
 import { withToolFigures } from './without-statistics.js';
 
@@ -81,13 +81,21 @@ export async function checkNodes(
   throwIfAllRefuseLogin(nodes);
   const snapshot: Snapshot = { cluster, limits, nodes, apiOnly };
   const wanted = [...named, ...groups].filter(([checks]) => checks.some((check) => !skip.includes(check)));
-  const [runs, ...outcomes] = await Promise.all([findRuns(nodes), ...wanted.map(([, check]) => check(snapshot))]);
+  const stored = findRuns(nodes);
+  const [runs, ...outcomes] = await Promise.all([
+    stored,
+    checkConnectionLimits(snapshot, stored),
+    ...wanted.map(([, check]) => check(snapshot)),
+  ]);
   const others = mergeOutcomes([...outcomes, { found: [], notChecked: notAsked(nodes) }]);
   const { found, notChecked } = mergeOutcomes([checkLockOut(runs, others), others]);
   const explained = options.diagnoses ? await withCauses(found, snapshot, skip) : found;
   const measurable = options.diagnoses && !skip.includes('alarms') ? nodes : [];
   const measured = await Promise.all(explained.map((finding) => withDiskUse(finding, measurable)));
-  const outcome = { found: withVhostsFirst(measured).map((finding) => withRunAdvice(finding, runs)), notChecked };
+  const outcome = {
+    found: withVhostsFirst(measured).map((one) => withMigrationAdvice(withRunAdvice(one, runs), runs)),
+    notChecked,
+  };
   const [first] = answering(nodes);
   return healthReport({
     cluster: cluster.name,

@@ -77,6 +77,7 @@ export function nodeOf(name: string, members: readonly string[], facts: Facts = 
     ...administrator,
     'GET global-parameters': [],
     'GET queues': [],
+    'GET vhost-limits': [],
     'GET policies': [],
     'GET operator-policies': [],
     'GET config/effective':

@@ -66,3 +66,14 @@ test('attributes the disk alarm of --drain-queues to its run', async () => {
   ]);
   expect(report.passed).not.toContain('disk');
 });
+
+test('names a virtual host whose limit refuses every connection, unless a migration has closed it', async () => {
+  const limits = [
+    { vhost: 'shop', value: { 'max-connections': 0 } },
+    { vhost: 'old', value: { 'max-connections': 0, 'max-queues': 9 } },
+    { vhost: 'open', value: { 'max-connections': 5 } },
+  ];
+  const { findings } = await healthWith([lock({}), migration()], { 'GET vhost-limits': limits });
+  const advice = expect.stringContaining('{"max-connections":-1,"max-queues":9}');
+  expect(findings).toMatchObject([{ check: 'lock-out', level: 'warning', names: ['old'], advice }]);
+});
