@@ -157,6 +157,20 @@ describe('a run', () => {
     expect([scene.batches, scene.temporary]).toEqual([[1000], []]);
   });
 
+  it.each([true, false])('leaves no shovel after Ctrl-C (its batch completes: %s)', async (completes) => {
+    const { scene, plan, run } = await planned();
+    const [{ shovel }, stop] = [scene, new AbortController()];
+    scene.shovel = (count) => {
+      stop.abort();
+      return completes && shovel(count);
+    };
+    await expect(moveMessages.run({ ...scene.engine(plan), signal: stop.signal })).rejects.toThrow('interrupted');
+    expect(scene.temporary).toEqual([]);
+    scene.shovel = shovel;
+    await run();
+    expect(scene.orders.messages).toBe(2500);
+  });
+
   it('pauses if the target vanishes, and can then be aborted', async () => {
     const { scene, plan, run } = await planned();
     scene.shovel = () => !scene.queues.pop();

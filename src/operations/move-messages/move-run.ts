@@ -84,13 +84,15 @@ export class MoveRun {
 
   /** Throws Locked if another process has taken the run over. */
   async save(changes: Partial<MoveProgress>): Promise<void> {
+    await this.wait(() => this.store(changes).then(() => true));
+  }
+
+  /** One attempt of `save`. It also works after Ctrl-C. */
+  async store(changes: Partial<MoveProgress>): Promise<void> {
     const progress = { ...this.progress, ...changes };
-    await this.wait(async () => {
-      await this.engine.lock.check();
-      // As text, because brokers turn `{}` in a parameter into `[]`.
-      await putGlobalParameter(this.api, moveParameter, { run: this.engine.run, progress: JSON.stringify(progress) });
-      return true;
-    });
+    await this.engine.lock.check();
+    // As text, because brokers turn `{}` in a parameter into `[]`.
+    await putGlobalParameter(this.api, moveParameter, { run: this.engine.run, progress: JSON.stringify(progress) });
     this.progress = progress;
   }
 

@@ -1,6 +1,7 @@
 // One shovel for the whole move would count refused messages as moved, count from zero after a restart, and use up a
 // delivery limit within seconds on a full target. So each shovel moves one batch, and then deletes itself.
 
+import { commandToType } from '../../advice.js';
 import { deleteParameter, getParameter } from '../../api/parameters.js';
 import { isFound } from '../../api/refusals.js';
 import { openEntrance } from '../../cluster/queues/entrance.js';
@@ -13,6 +14,15 @@ import { Pace } from './pace.js';
 
 /** Moves the planned number of messages, or fewer if the source runs empty. Throws TimedOut if a batch does not end. */
 export async function moveWithShovels(run: MoveRun, target: string): Promise<void> {
+  try {
+    await moveBatches(run, target);
+  } catch (error) {
+    if (run.engine.signal.aborted || (error instanceof CliError && !(error instanceof Locked))) await giveUpBatch(run);
+    throw error;
+  }
+}
+
+async function moveBatches(run: MoveRun, target: string): Promise<void> {
   const { vhost, source } = run.options;
   const pace = new Pace(run);
   if (run.progress.batch !== undefined) await endBatch(run, pace, target, run.progress.batch);
@@ -60,29 +70,23 @@ async function countReady(run: MoveRun): Promise<number> {
   return countReady(run);
 }
 
-/** Waits for the end of the batch and counts it. After an interruption, the shovel completes the batch alone. */
+/** Waits for the end of the batch and counts it. After a kill, the shovel completes the batch alone. */
 async function endBatch(run: MoveRun, pace: Pace, target: string, { size, isSound }: Batch): Promise<void> {
-  const { clock, signal } = run.engine;
-  const startedAt = clock.now();
-  try {
-    const end = await awaitShovel(run);
-    if (end !== 'complete') await stopShovel(run);
-    pace.sent(target, size);
-    let [queue] = await run.queues(target);
-    if (size >= run.left && hasLateRoom(queue)) {
-      await run.awaitCurrentCounts();
-      [queue] = await run.queues(target);
-    }
-    // A shovel also counts the messages that a full or stopped target refused.
-    const mayHaveRefused = !pace.roomIn(queue) || run.faultAt >= startedAt;
-    if (isSound && end === 'complete' && !mayHaveRefused)
-      await run.save({ moved: run.progress.moved + size, batch: undefined });
-    else await run.recount(size, Math.max(0, pace.takeDoubtful(queue) - size));
-    if (end === 'stalled' && (await countReady(run)) > 0) throw await stalledError(run);
-  } catch (error) {
-    if (error instanceof CliError && !(error instanceof Locked) && !signal.aborted) await giveUpBatch(run);
-    throw error;
+  const startedAt = run.engine.clock.now();
+  const end = await awaitShovel(run);
+  if (end !== 'complete') await stopShovel(run);
+  pace.sent(target, size);
+  let [queue] = await run.queues(target);
+  if (size >= run.left && hasLateRoom(queue)) {
+    await run.awaitCurrentCounts();
+    [queue] = await run.queues(target);
   }
+  // A shovel also counts the messages that a full or stopped target refused.
+  const mayHaveRefused = !pace.roomIn(queue) || run.faultAt >= startedAt;
+  if (isSound && end === 'complete' && !mayHaveRefused)
+    await run.save({ moved: run.progress.moved + size, batch: undefined });
+  else await run.recount(size, Math.max(0, pace.takeDoubtful(queue) - size));
+  if (end === 'stalled' && (await countReady(run)) > 0) throw await stalledError(run);
 }
 
 /** A shovel waits for its full count, even if other consumers have emptied the source. */
@@ -108,16 +112,24 @@ async function awaitShovel(run: MoveRun): Promise<'complete' | 'source empty' | 
 /** The messages that the shovel holds return to the source. */
 const stopShovel = (run: MoveRun): Promise<boolean> => isFound(deleteParameter(run.api, shovelOf(run)));
 
+/** After Ctrl-C, a shovel gets this many ms to complete its batch. */
+const graceMs = 3000;
+
 /** Leaves no shovel behind a pause. If no node answers, the resumed run finds it. */
 async function giveUpBatch(run: MoveRun): Promise<void> {
   const { batch } = run.progress;
+  const { clock, signal } = run.engine;
   if (batch === undefined) return;
   try {
+    // A batch that ends by itself keeps the count exact, and duplicates nothing.
+    for (const end = clock.now() + graceMs; signal.aborted && clock.now() < end; await clock.sleep(200))
+      if ((await getParameter(run.api, shovelOf(run))) === undefined) return;
     await stopShovel(run);
-    await run.save({ batch: { ...batch, isSound: false } });
+    await run.store({ batch: { ...batch, isSound: false } });
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Locked) throw error;
-    const message = `shovel ${shovelOf(run).name} may still move its batch: ${error.message}`;
+    const { name, vhost } = shovelOf(run);
+    const message = `shovel ${name} may still move its batch: ${error.message}\nTo stop it: ${commandToType('clear_parameter', ['shovel', name], { vhost })}`;
     run.engine.emit({ event: 'warning', message });
   }
 }
