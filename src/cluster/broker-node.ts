@@ -12,6 +12,7 @@ import { allowsFallback } from './fallback.js';
 import { apiSettingsOf, createApiFactory, createNodeHost, type SharedCredentials } from './node-clients.js';
 import { PinnedApi } from './pinned-api.js';
 import { type Retry, reportingTo } from './retry.js';
+import { throughGate, type WriteGate } from './write-gate.js';
 
 /** State shared by all nodes of an invocation. */
 export interface SharedNodeState extends SharedCredentials {
@@ -19,6 +20,7 @@ export interface SharedNodeState extends SharedCredentials {
   /** Request timeout in seconds. */
   readonly timeout: number | undefined;
   readonly retry?: Retry | undefined;
+  readonly writeGate?: WriteGate;
   /** Whether another known node has the same machine and address. */
   readonly hasNeighbour?: (node: Node) => boolean;
 }
@@ -50,7 +52,8 @@ export class BrokerNode implements Node {
     this.host = shared.apiOnly ? apiOnlyHost(host) : host;
     this.apiSettings = () => apiSettingsOf(settings, this.host, options, shared);
     const create = createApiFactory(settings, this.host, options, shared);
-    const open = (url: string) => (shared.retry ? reportingTo(shared.retry, create(url)) : create(url));
+    const open = (url: string) =>
+      throughGate(shared.writeGate ?? {}, shared.retry ? reportingTo(shared.retry, create(url)) : create(url));
     this.address = open(settings.api.url.value);
     this.api = new PinnedApi({
       name: settings.name.value,

@@ -2,6 +2,7 @@ import type { ApiSettings } from '../api/api-settings.js';
 import type { ManagementApi } from '../api/management-api.js';
 import type { ExecOptions, Host, Output } from '../ssh/host.js';
 import type { Retry } from './retry.js';
+import type { WriteGate } from './write-gate.js';
 
 export interface NodeVersion {
   /** `3.10.8`. */
@@ -61,6 +62,7 @@ export interface Cluster {
   awaitsInstall?: boolean;
   /** From --amqp-url. No stored plan has it, because whatever answers there gets the password. */
   amqpUrl?: string | undefined;
+  readonly writeGate?: WriteGate | undefined;
   /** Present with --retry. */
   readonly retry?: Retry | undefined;
   /** Returns the command's target, with its name resolved: -n, else the first configured node, else the node at --url. */

@@ -12,6 +12,7 @@ import { withExportFallback } from './export-fallback.js';
 import { FailoverApi } from './failover-api.js';
 import { timeoutInMs } from './node-clients.js';
 import { type Retry, retrying } from './retry.js';
+import type { WriteGate } from './write-gate.js';
 
 export type { ProcessContext } from '../config/settings.js';
 
@@ -26,6 +27,7 @@ class ConfiguredCluster implements Cluster {
   readonly listedNames: readonly string[];
   api: ManagementApi;
   readonly retry: Retry | undefined;
+  readonly writeGate: WriteGate = {};
   readonly #settings: Settings;
   readonly #context: ProcessContext;
   readonly #shared: SharedNodeState;
@@ -48,6 +50,7 @@ class ConfiguredCluster implements Cluster {
       passwords: new Passwords(options),
       tokens: new Tokens(options),
       retry,
+      writeGate: this.writeGate,
       hasNeighbour: (node) =>
         this.#opened.some((other) => sharesAddress(node, other) && hostOf(other.name) === hostOf(node.name)),
     };

@@ -12,6 +12,7 @@ import { exitCodeOf } from '../records/event.js';
 import type { NodePlan, Plan } from '../records/plan.js';
 import { release } from '../steps/after-nodes.js';
 import { nothingChanged } from './changed-options.js';
+import { asLockHolder } from './guard-writes.js';
 import { lockMachine } from './lock-machine.js';
 import { confirmPrograms, findResumableRun, notePrograms } from './resumable-run.js';
 
@@ -111,7 +112,7 @@ async function describeService({ members, plan }: Engine, planned: readonly stri
 
 export async function rollBackAndRelease(engine: Engine, abort: Abort, takeOver: boolean): Promise<number> {
   try {
-    const { nodes = {}, ...words } = await abort.go();
+    const { nodes = {}, ...words } = await asLockHolder(engine, () => abort.go());
     engine.emit({ event: 'state', state: 'release' });
     await release(engine, (_, node, error) => skipOrAdvise(engine, node, error, takeOver));
     const { seconds, waited } = engine.stopwatch;

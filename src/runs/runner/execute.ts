@@ -6,6 +6,7 @@ import { hasTurns, type TakeTurn } from '../engine/procedure.js';
 import type { RunResult } from '../records/event.js';
 import type { NodePlan } from '../records/plan.js';
 import { noteApplications, watchApplications } from '../steps/watch-applications.js';
+import { asLockHolder } from './guard-writes.js';
 
 /**
  * Executes a plan from the cluster's current state: initial steps, each node's turn, final steps. The lock must already
@@ -21,7 +22,7 @@ export async function execute(engine: Engine, resumed: boolean): Promise<RunResu
     ...(target !== undefined && { target }),
     ...(erlang !== undefined && { erlang }),
   });
-  const ended = await runProcedure(engine, progress, resumed);
+  const ended = await asLockHolder(engine, () => runProcedure(engine, progress, resumed));
   const { error: _, ...fields } = ended;
   const { seconds, waited, asleep } = engine.stopwatch;
   const nodes = Object.fromEntries(progress);

@@ -1,9 +1,10 @@
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import type { NodeContext } from '../engine/node-turn.js';
+import { ifUnreachable } from '../nodes/unreachable.js';
 
 /**
- * Runs a node tool command within the state's timeout. Throws CheckFailed with its output, and the errors of `runTool`.
+ * Runs a node tool command within the state's timeout. Throws Locked, CheckFailed with its output, and the errors of `runTool`.
  * After a dropped connection, the caller must check whether the command took effect.
  */
 export async function runStepTool(
@@ -13,6 +14,7 @@ export async function runStepTool(
   ...args: readonly string[]
 ): Promise<void> {
   const { engine, timeout } = context;
+  await engine.lock.check().catch(ifUnreachable(undefined));
   // The first Ctrl-C waits for the command, because an interrupted node could end up in no cluster. A second one ends
   // the process.
   await engine.stopwatch.waiting(() => runToolOrThrow(target, tool, args, timeout));
