@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest';
+import { abortInPlace } from '../../src/operations/migrate-queues/abort-in-place.js';
 import { lockOut } from '../../src/operations/migrate-queues/access.js';
 import { reopenVhost } from '../../src/operations/migrate-queues/finish.js';
 import { forwardExpired, moveToHolding, removeHolding } from '../../src/operations/migrate-queues/holding.js';
-import { abortInPlace, convertInPlace } from '../../src/operations/migrate-queues/in-place.js';
+import { convertInPlace } from '../../src/operations/migrate-queues/in-place.js';
 import { migrationParameter, temporaryName } from '../../src/operations/migrate-queues/plan/record.js';
 import { planRun } from '../../src/operations/migrate-queues/run-plan.js';
 import { migrationStatus } from '../../src/operations/migrate-queues/status.js';

@@ -25,7 +25,7 @@ function hashed() {
   }
   const tool = async () => {
     if (!state.hasTool) throw new Unavailable('no SSH');
-    const lines = [...new Set(state.ring)].map((name) => `buckets ${base64('hash')} queue ${base64(name)} 10\n`);
+    const lines = [...new Set(state.ring)].map((name) => `line ${base64('hash')} queue ${base64(name)} 10\n`);
     return { code: 0, stdout: lines.join(''), stderr: '' };
   };
   Object.assign(run.engine.cluster, { members: async () => [{ name: 'rabbit@mq1', tool }] });

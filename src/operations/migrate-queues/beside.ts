@@ -18,6 +18,7 @@ import { grant, returnPermissions, setConnectionLimit } from './access.js';
 import { priorityAbove } from './entrances.js';
 import { policyKinds, removeTemporaryPolicies, writePolicy } from './holding.js';
 import { restoreRings, saveRings } from './keep-keys.js';
+import { demandLeaders } from './leaders.js';
 import type { MigrationRun } from './migration-run.js';
 import { localUri } from './move.js';
 import { type Migration, temporaryPrefix } from './plan/record.js';
@@ -68,6 +69,7 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
     ...queue,
     arguments: converted.get(queue.name ?? '') ?? { ...queue.arguments },
   }));
+  await demandLeaders(run, into);
   await copyTopology(run, [vhost, into], declared, { whole: true });
   await saveRings(run);
   await restoreRings(run, into);

@@ -9,8 +9,8 @@ import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { deadLetterRoute, limitOf } from '../../cluster/queues/policy.js';
 import { reachedQueues, readRoutes } from '../../cluster/queues/routes.js';
 import { isServing } from '../../cluster/shards.js';
-import { CliError, Interrupted, Locked } from '../../errors.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
+import { letInAfter } from './abort-in-place.js';
 import {
   lockOut,
   refuseAllConnections,
@@ -222,14 +222,11 @@ export async function reopenVhost(run: MigrationRun, into: string): Promise<Clos
   const exists = (vhost: string) => isFound(getVhost(run.api, vhost));
   const [hasSource, hasTarget] = await Promise.all([exists(from), exists(to)]);
   await run.always('let-in', async () => {
-    await stopShovels(run, { from, to });
     try {
+      await stopShovels(run, { from, to });
       if (hasSource) await returnBuffered(run, from);
     } catch (error) {
-      if (!(error instanceof CliError) || error instanceof Locked || error instanceof Interrupted) throw error;
-      await stopShovels(run, { from, to: from });
-      await restoreAccess(run);
-      run.warn(`clients may use ${from} again, but messages remain in holding queues: repeat the abort`);
+      if (hasSource) await letInAfter(error, run);
       throw error;
     }
     if (hasSource) await restoreAccess(run);

@@ -1,46 +1,39 @@
 import { commandToType } from '../../advice.js';
-import { deletePolicy, listPolicies } from '../../api/policies.js';
-import { isFound } from '../../api/refusals.js';
 import { sameArguments } from '../../api/topology.js';
-import { joinNames } from '../../checks/finding.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../cluster/definitions/mirroring-policies.js';
-import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import { deadLetterRoute, limitOf } from '../../cluster/queues/policy.js';
 import { type Routes, reachedQueues, readRoutes } from '../../cluster/queues/routes.js';
 import { changeVhost } from '../../cluster/vhosts.js';
-import { CheckFailed, CliError, Interrupted, Locked } from '../../errors.js';
+import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
-import { lockOut, restoreAccess, returnPermissions, setConnectionLimit } from './access.js';
+import { lockOut, restoreAccess, returnPermissions } from './access.js';
 import {
   checkComplete,
   checkRoom,
   compareCounts,
   missingText,
-  noRoomError,
   reportDifferences,
   settledDifferences,
-  withoutRoom,
 } from './counts.js';
 import {
   countAll,
   forwardExpired,
   heldFor,
-  holdingNames,
   moveFromHolding,
   moveToHolding,
   prepare,
   removeHolding,
 } from './holding.js';
-import { restoreRings, saveRings } from './keep-keys.js';
-import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
+import { saveRings } from './keep-keys.js';
+import { demandLeaders } from './leaders.js';
+import { type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { refreshOverflow, refuseOverflow, restoreOverflow, restoreOverflowEarly } from './overflow.js';
 import type { ExpectedCount, Migration } from './plan/record.js';
 import { messagesText } from './plan/report.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
-import { ofType, replaceQueues, restoreQueues, saveBindings } from './replace.js';
-import { stopShovels } from './shovel-pool.js';
+import { ofType, replaceQueues, saveBindings } from './replace.js';
 
 /** Converts the queues under their own names. Each state can be repeated from any point at which it was interrupted. */
 export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
@@ -48,8 +41,11 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
   await run.once('prepare', () => prepare(run));
   // Also after a pause, during which permissions may have been granted again.
   if (!run.record.done.includes('move-in')) await run.always('lock-out', () => lockOut(run, vhost));
+  // An earlier process may have died while it declared queues.
+  const [wasReplacing, wasReplaced] = [run.record.done.at(-1) === 'move-out', run.record.done.at(-1) === 'replace'];
   await run.once('move-out', () => moveOut(run));
   await run.once('replace', async () => {
+    if (wasReplacing) await demandLeaders(run);
     checkComplete(
       run,
       await compareWith(run, run.record.held, inHolding),
@@ -61,7 +57,10 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
     // A loss during the replacement must show in the next comparison.
     return { held: queues.map(({ name }, index) => Math.max(heldFor(now, name), recorded(run.record.held, index))) };
   });
-  await run.once('move-in', () => moveIn(run));
+  await run.once('move-in', async () => {
+    if (wasReplaced) await demandLeaders(run);
+    return moveIn(run);
+  });
   await run.once('let-in', async () => {
     // A dead letter queue can be full, and then refuses the expired messages.
     await refreshOverflow(run, vhost);
@@ -132,7 +131,7 @@ async function moveIn(run: MigrationRun): Promise<Partial<Migration>> {
   return { arrived, missing: missing + reportDifferences(run, differences) };
 }
 
-async function moveHeld(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<void> {
+export async function moveHeld(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<void> {
   await refuseOverflow(
     run,
     run.record.vhost,
@@ -142,7 +141,12 @@ async function moveHeld(run: MigrationRun, queues: readonly PlannedQueue[]): Pro
 }
 
 /** Compares earlier counts with the messages in each queue and its holding queues. */
-async function compareWith(run: MigrationRun, before: readonly number[] | undefined, expiryOf: Expiry, known?: Routes) {
+export async function compareWith(
+  run: MigrationRun,
+  before: readonly number[] | undefined,
+  expiryOf: Expiry,
+  known?: Routes,
+) {
   const routes = known ?? (await readRoutes(run.api, run.record.vhost));
   const found = await countAll(run);
   return compareCounts(
@@ -168,7 +172,7 @@ function recorded(counts: readonly number[] | undefined, index: number): number 
 /** Returns whether messages can expire between two counts, and from when. Each queue that holds them has its own TTL. */
 type Expiry = (queue: PlannedQueue) => Pick<ExpectedCount, 'hasTtl' | 'expiresFrom'>;
 
-const inOldQueue: Expiry = ({ oldArguments, before }) => ({
+export const inOldQueue: Expiry = ({ oldArguments, before }) => ({
   hasTtl: Number.isFinite(limitOf('message-ttl', oldArguments, before.definition)),
 });
 
@@ -180,15 +184,17 @@ const inNewQueue =
 
 const maxLengthOf = (queue: PlannedQueue) => limitOf('max-length', queue.arguments, queue.after.definition);
 
-async function letIn(run: MigrationRun): Promise<void> {
+export async function letIn(run: MigrationRun): Promise<void> {
   const { vhost, queues, defaultQueueType: type } = run.record;
-  if (type !== undefined && ofType('quorum', queues, await run.queues()).length === queues.length)
+  // After an abort, the default `quorum` would refuse the declarations of the queues that are still classic.
+  const needed = type === 'classic' ? 1 : queues.length;
+  if (type !== undefined && ofType('quorum', queues, await run.queues()).length >= needed)
     await changeVhost(run.engine.cluster, vhost, { default_queue_type: type, defaultqueuetype: type });
   if (run.record.access !== undefined) await restoreOverflowEarly(run);
   await restoreAccess(run);
 }
 
-async function cleanUp(run: MigrationRun): Promise<void> {
+export async function cleanUp(run: MigrationRun): Promise<void> {
   await restoreOverflow(run, run.record.vhost);
   await removeHolding(run);
   await returnPermissions(run);
@@ -199,61 +205,4 @@ async function mirroringHint({ api, version, record, engine }: MigrationRun): Pr
   // An upgrade that started this run changes the policies itself.
   if (engine.plan.options.partOf !== undefined) return [];
   return leftoverPolicyAdvice(await findMirroringPolicies(api, version, record.vhost), version);
-}
-
-/** Moves held messages to the queues that have room for them. Returns the names of the other queues. */
-async function returnHeld(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<readonly string[]> {
-  const full = await withoutRoom(
-    run,
-    run.record.vhost,
-    queues.map(({ name }) => name),
-    holdingNames,
-  );
-  await moveHeld(
-    run,
-    queues.filter(({ name }) => !full.includes(name)),
-  );
-  return full;
-}
-
-/** Returns all held messages to the queues of their names, of whichever type these are, and lets the clients in. */
-export async function abortInPlace(run: MigrationRun): Promise<ClosingWords> {
-  const { api, record } = run;
-  const { vhost, queues, copies, access } = record;
-  if (record.counted !== undefined) {
-    await run.always('move-in', async () => {
-      const classic = isAtLeast(run.version, '3.10.8') && { 'x-queue-type': 'classic' };
-      // Once clients reconnect, they may delete queues and bindings themselves.
-      if (access !== undefined) await restoreQueues(run, ({ oldArguments }) => ({ ...oldArguments, ...classic }));
-      if (access !== undefined && record.done.at(-1) === 'move-out') await restoreRings(run);
-      if (access !== undefined) await setConnectionLimit(api, vhost, undefined);
-      const found = await run.queues();
-      const running = queues.filter(({ name }) => ![name, ...holdingNames(name)].some((one) => isSilent(found, one)));
-      try {
-        if (running.length < queues.length) await returnHeld(run, running);
-        const full = await returnHeld(run, queues);
-        if (full.length > 0) throw noRoomError(full);
-        await forwardExpired(run);
-      } catch (error) {
-        if (!(error instanceof CliError) || error instanceof Locked || error instanceof Interrupted) throw error;
-        // Only consumers can end an alarm or make room in a full queue, and a failed node may never return.
-        await stopShovels(run, { from: vhost, to: vhost });
-        await letIn(run);
-        run.warn(`clients may use ${vhost} again, but messages remain in holding queues: repeat the abort`);
-        throw error;
-      }
-    });
-  }
-  await run.always('let-in', () => letIn(run));
-  const converted = ofType('quorum', queues, await run.queues()).map(({ name }) => name);
-  await run.always('clean-up', async () => {
-    for (const { name, kind } of converted.length === 0 ? copies : []) {
-      // Where operator policies are read-only, even the deletion of a missing one is refused.
-      if (kind === 'policies' || (await listPolicies(api, vhost, kind)).some((policy) => policy.name === name))
-        await isFound(deletePolicy(api, vhost, name, kind));
-    }
-    await cleanUp(run);
-  });
-  const types = converted.length === 0 ? 'no queue was converted' : `these stay quorum queues: ${joinNames(converted)}`;
-  return { message: `clients may use ${vhost}, the messages are in their queues, and ${types}` };
 }

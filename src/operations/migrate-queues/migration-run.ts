@@ -1,9 +1,11 @@
+import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
 import { listEveryQueue, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import { quorumCountLagMs } from '../../cluster/message-counts.js';
+import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { type CliError, TimedOut, Unavailable } from '../../errors.js';
 import { changeEach } from '../../runs/engine/change-each.js';
@@ -92,6 +94,11 @@ export class MigrationRun {
     if (now - this.#reportedAt < 1000) return;
     this.#reportedAt = now;
     this.engine.emit({ event: 'waiting', state: this.#state, reason });
+  }
+
+  /** Returns the command that continues or ends this run. */
+  command(action: 'resume' | 'abort'): string {
+    return commandToType(commandOfRun({ ...this.engine.plan.options, kind: 'migrate-queues' }), [action]);
   }
 
   warn(message: string): void {

@@ -87,8 +87,6 @@ export async function moveMessages(
     }
   } catch (cause) {
     if (!(cause instanceof TimedOut)) throw cause;
-    // A shovel can hang with unacknowledged messages. Deleting it returns them to their queue.
-    await run.wait(() => stopShovels(run, route).then(() => true), { timeout: stalledSeconds });
     if (refilled.size > 0 && fewest === 0) {
       const hint =
         'A federation link, a static shovel or the dead letters of another queue fill them. Stop that source, then continue.';

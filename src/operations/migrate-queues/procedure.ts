@@ -6,10 +6,12 @@ import { CheckFailed, Locked } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import type { Abort, ClosingWords, ClusterProcedure } from '../../runs/engine/procedure.js';
 import { noteApplications } from '../../runs/steps/watch-applications.js';
+import { abortInPlace, abortLines } from './abort-in-place.js';
 import { borrowPermissions } from './access.js';
 import { buildBeside } from './beside.js';
+import { endShovels } from './end-shovels.js';
 import { emptyVhost, reopenVhost } from './finish.js';
-import { abortInPlace, convertInPlace } from './in-place.js';
+import { convertInPlace } from './in-place.js';
 import { MigrationRun } from './migration-run.js';
 import type { MigrationRunPlan } from './options.js';
 import { parseMigration, readMigration } from './plan/record.js';
@@ -73,14 +75,7 @@ async function planAbort(engine: Engine): Promise<Abort> {
       return withAccess(run, undo);
     },
   });
-  if (into === undefined) {
-    const lines = [
-      `Held messages return to their queues in ${vhost}, and then clients are let in.`,
-      'Queues that are already quorum queues stay so.',
-      'If a queue was partly emptied, its oldest messages return behind the others, and some may be duplicated.',
-    ];
-    return abort(lines, () => abortInPlace(run));
-  }
+  if (into === undefined) return abort(await abortLines(run), () => abortInPlace(run));
   if (way === 'beside')
     return abort([`${into} is closed, and its messages move to ${vhost}.`], () => emptyVhost(run, into));
   if (run.record.done.includes('move-out') && run.record.access === undefined && run.record.buffered === undefined)
@@ -110,16 +105,18 @@ async function openRun(
   return { run, stage: isOver ? 'over' : 'new' };
 }
 
-/** Gives rabbitctl's user access for the work. If the work stops while clients are out, says so. */
+/** Gives rabbitctl's user access for the work. If it stops, ends its shovels, and says if clients are out. */
 async function withAccess(run: MigrationRun, work: () => Promise<ClosingWords>): Promise<ClosingWords> {
   const { vhost, into = vhost } = run.record;
   try {
     for (const name of new Set([vhost, into])) await borrowPermissions(run, name);
     return await work();
   } catch (error) {
-    const { access } = run.record;
-    if (access !== undefined && !(error instanceof Locked))
-      run.warn(`clients are kept out of ${access.vhost} until you resume or abort this run`);
+    if (error instanceof Locked) throw error;
+    await endShovels(run);
+    const { access, aborting } = run.record;
+    const until = aborting ? `this succeeds: ${run.command('abort')}` : 'you resume or abort this run';
+    if (access !== undefined) run.warn(`clients are kept out of ${access.vhost} until ${until}`);
     throw error;
   }
 }

@@ -1,6 +1,8 @@
+import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { CheckFailed } from '../../errors.js';
+import { CheckFailed, CliError, Interrupted } from '../../errors.js';
 import type { NodeContext } from '../engine/node-turn.js';
+import { runCtlOrThrow } from './node-tool.js';
 
 export interface BrokerCalls<Item> {
   readonly items: readonly Item[];
@@ -39,6 +41,21 @@ export async function* callInBatches<Item>(
       .map((item, at) => ({ item, failure: answers[at] === 'ok' ? undefined : answers[at] }));
     done += answers.length;
   }
+}
+
+/** Evaluates an expression on the first node that can. Returns what it prints after `line `, or the last failure. */
+export async function linesFromAnyNode(cluster: Cluster, expression: string): Promise<readonly string[] | CliError> {
+  let failure: CliError = new CheckFailed(`${cluster.name} lists no member`);
+  for (const node of await cluster.members()) {
+    try {
+      const { stdout } = await runCtlOrThrow({ name: node.name, node }, ['eval', expression.replace(/\n\s*/g, ' ')]);
+      return stdout.match(/(?<=^line ).+$/gm) ?? [];
+    } catch (error) {
+      if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+      failure = error;
+    }
+  }
+  return failure;
 }
 
 /** The expression travels in one argument. */

@@ -8,9 +8,8 @@ import type { Cluster } from '../../../cluster/cluster.js';
 import type { Routes } from '../../../cluster/queues/routes.js';
 import type { Override } from '../../../cluster/runs/run-options.js';
 import { hashExchangeType } from '../../../cluster/shards.js';
-import { CliError, Interrupted } from '../../../errors.js';
-import { binaryOf } from '../../../runs/steps/broker-calls.js';
-import { runCtlOrThrow } from '../../../runs/steps/node-tool.js';
+import { CliError } from '../../../errors.js';
+import { binaryOf, linesFromAnyNode } from '../../../runs/steps/broker-calls.js';
 
 /** The bindings of one exchange, in the order of their buckets. */
 export type Ring = readonly Binding[];
@@ -72,23 +71,13 @@ const lineOf = ({ source, destination_type, destination, routing_key }: Binding)
   `${base64(source)} ${destination_type} ${base64(destination)} ${Number(routing_key)}`;
 
 /** Returns a line like `lineOf` for each stretch of buckets with one destination, or the failure of the last node. */
-async function askForBuckets(cluster: Cluster, vhost: string): Promise<readonly string[] | CliError> {
+function askForBuckets(cluster: Cluster, vhost: string): Promise<readonly string[] | CliError> {
   const expression = `Vhost = ${binaryOf(vhost)},
     Join = fun({_, To}, [{To, N} | Rest]) -> [{To, N + 1} | Rest]; ({_, To}, Rest) -> [{To, 1} | Rest] end,
-    io:put_chars([io_lib:format("buckets ~s ~s ~s ~b~n", [base64:encode(Name), Kind, base64:encode(To), Count]) ||
+    io:put_chars([io_lib:format("line ~s ~s ~s ~b~n", [base64:encode(Name), Kind, base64:encode(To), Count]) ||
       X <- rabbit_exchange:list(Vhost), element(3, X) =:= '${hashExchangeType}', {_, _, _, Name} <- [element(2, X)],
       {ok, Ring} <- [rabbit_exchange_type_consistent_hash:ring_state(Vhost, Name)],
       Buckets <- tuple_to_list(Ring), is_map(Buckets),
-      {{_, _, Kind, To}, Count} <- lists:foldr(Join, [], lists:sort(maps:to_list(Buckets)))]).`.replace(/\n\s*/g, ' ');
-  let failure: CliError | undefined;
-  for (const node of await cluster.members()) {
-    try {
-      const { stdout } = await runCtlOrThrow({ name: node.name, node }, ['eval', expression]);
-      return stdout.match(/(?<=^buckets ).+$/gm) ?? [];
-    } catch (error) {
-      if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-      failure = error;
-    }
-  }
-  return failure ?? [];
+      {{_, _, Kind, To}, Count} <- lists:foldr(Join, [], lists:sort(maps:to_list(Buckets)))]).`;
+  return linesFromAnyNode(cluster, expression);
 }

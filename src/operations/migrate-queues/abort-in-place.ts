@@ -1,0 +1,161 @@
+import { commandToType } from '../../advice.js';
+import { deletePolicy, listPolicies } from '../../api/policies.js';
+import { isFound } from '../../api/refusals.js';
+import { asUnknown } from '../../checks/as-unknown.js';
+import { joinNames } from '../../checks/finding.js';
+import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
+import { CliError, Interrupted, Locked } from '../../errors.js';
+import type { ClosingWords } from '../../runs/engine/procedure.js';
+import { restoreAccess, setConnectionLimit } from './access.js';
+import { missingText, noRoomError, reportDifferences, settledDifferences, withoutRoom } from './counts.js';
+import { endShovels } from './end-shovels.js';
+import { countAll, forwardExpired, heldFor, holdingNames } from './holding.js';
+import { cleanUp, compareWith, inOldQueue, letIn, moveHeld } from './in-place.js';
+import { restoreRings } from './keep-keys.js';
+import { noLeaderError, repairLeaders } from './leaders.js';
+import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
+import type { MigrationRunOptions } from './options.js';
+import { refusalReminder } from './plan/client-checks.js';
+import { messagesText } from './plan/report.js';
+import type { PlannedQueue } from './plan/vhost-plan.js';
+import { ofType, restoreQueues } from './replace.js';
+
+/** Says what an abort will do, before its question. */
+export async function abortLines(run: MigrationRun): Promise<readonly string[]> {
+  const { vhost, queues, defaultQueueType } = run.record;
+  const converted = await convertedNames(run);
+  const isMixed = converted.length > 0 && converted.length < queues.length;
+  return [
+    `Held messages return to their queues in ${vhost}, and then clients are let in.`,
+    ...(converted.length === 0 ? [] : [`These queues stay quorum queues: ${joinNames(converted)}`]),
+    ...(isMixed && defaultQueueType === 'quorum'
+      ? [
+          `They may refuse a declaration without a type (406) until all are converted. To avoid that: ${run.command('resume')}`,
+        ]
+      : []),
+    'If a queue was partly emptied, its oldest messages return behind the others, and some may be duplicated.',
+  ];
+}
+
+const convertedNames = async (run: MigrationRun): Promise<readonly string[]> =>
+  ofType('quorum', run.record.queues, await run.queues()).map(({ name }) => name);
+
+/**
+ * Returns all held messages to the queues of their names, of whichever type these are, and lets the clients in. They are
+ * let in after a failure too, unless a queue or a binding is missing: the broker would confirm and drop their messages.
+ */
+export async function abortInPlace(run: MigrationRun): Promise<ClosingWords> {
+  const { api, record } = run;
+  const { vhost, queues, copies, access } = record;
+  let isWhole = record.counted === undefined || access === undefined;
+  let counts: readonly string[] = [];
+  try {
+    if (record.counted !== undefined) {
+      await run.always('move-in', async () => {
+        const leaderless = await repairLeaders(run);
+        // Once clients reconnect, they may delete queues and bindings themselves.
+        if (access !== undefined) await restoreTopology(run);
+        isWhole = true;
+        if (access !== undefined) await setConnectionLimit(api, vhost, undefined);
+        await returnAllHeld(run, leaderless);
+        counts = [await countsText(run)];
+        await forwardExpired(run);
+      });
+    }
+    await run.always('let-in', () => letIn(run));
+  } catch (error) {
+    if (isWhole) await letInAfter(error, run);
+    throw error;
+  }
+  const converted = await convertedNames(run);
+  await run.always('clean-up', async () => {
+    for (const { name, kind } of converted.length === 0 ? copies : []) {
+      // Where operator policies are read-only, even the deletion of a missing one is refused.
+      if (kind === 'policies' || (await listPolicies(api, vhost, kind)).some((policy) => policy.name === name))
+        await isFound(deletePolicy(api, vhost, name, kind));
+    }
+    await cleanUp(run);
+  });
+  const types = converted.length === 0 ? 'no queue was converted' : `these stay quorum queues: ${joinNames(converted)}`;
+  const hints = [...counts, ...(converted.length === 0 ? [] : await refusals(run, converted.length < queues.length))];
+  return {
+    message: `clients may use ${vhost}, the messages are in their queues, and ${types}`,
+    ...(hints.length > 0 && { hint: hints.join('\n') }),
+  };
+}
+
+async function restoreTopology(run: MigrationRun): Promise<void> {
+  const classic = isAtLeast(run.version, '3.10.8') && { 'x-queue-type': 'classic' };
+  await restoreQueues(run, ({ oldArguments }) => ({ ...oldArguments, ...classic }));
+  if (run.record.done.at(-1) === 'move-out') await restoreRings(run);
+}
+
+/** Only consumers can end an alarm or make room in a full queue, and a failed node may never return. */
+export async function letInAfter(error: unknown, run: MigrationRun): Promise<void> {
+  if (!(error instanceof CliError) || error instanceof Locked || error instanceof Interrupted) return;
+  const { access } = run.record;
+  if (access === undefined) return;
+  await endShovels(run);
+  try {
+    if (run.record.way === 'in-place') await letIn(run);
+  } finally {
+    await restoreAccess(run);
+    run.warn(
+      `clients may use ${access.vhost} again, but messages may remain in holding queues. To return them, repeat: ${run.command('abort')}`,
+    );
+  }
+}
+
+/** Serves the queues that work first. Throws if messages stay held. */
+async function returnAllHeld(run: MigrationRun, leaderless: readonly string[]): Promise<void> {
+  const queues = run.record.queues.filter(({ name }) => !leaderless.includes(name));
+  const found = await run.queues();
+  const running = queues.filter(({ name }) => ![name, ...holdingNames(name)].some((one) => isSilent(found, one)));
+  if (running.length < queues.length) await returnHeld(run, running);
+  const full = await returnHeld(run, queues);
+  if (full.length > 0) throw noRoomError(full);
+  if (leaderless.length > 0) throw noLeaderError(leaderless);
+}
+
+/** Moves held messages to the queues that have room for them. Returns the names of the other queues. */
+async function returnHeld(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<readonly string[]> {
+  const full = await withoutRoom(
+    run,
+    run.record.vhost,
+    queues.map(({ name }) => name),
+    holdingNames,
+  );
+  await moveHeld(
+    run,
+    queues.filter(({ name }) => !full.includes(name)),
+  );
+  return full;
+}
+
+/** Compares the counts with the record, and warns of each queue that differs. */
+async function countsText(run: MigrationRun): Promise<string> {
+  const { access, counted = [], queues, vhost } = run.record;
+  if (access === undefined)
+    return `Counts were not compared, because clients use ${vhost}. Some messages may be there twice.`;
+  const differences = await settledDifferences(run, () => compareWith(run, counted, inOldQueue));
+  const missing = reportDifferences(run, differences);
+  const surplus = sum(differences.map((one) => Math.max(0, -one.missing)));
+  const found = await countAll(run);
+  const now = sum(queues.map(({ name }) => messagesIn(found, name) + heldFor(found, name)));
+  return [
+    `The queues had ${messagesText(sum(counted))} before the move, and ${now} after the abort.`,
+    ...(surplus > 0 ? [`The surplus of ${surplus} is probably duplicates.`] : []),
+    ...(missing > 0 ? [missingText(missing)] : []),
+  ].join(' ');
+}
+
+/** Names the declarations that the converted queues refuse, and the remedies. */
+async function refusals({ engine, record }: MigrationRun, isPartial: boolean): Promise<readonly string[]> {
+  const { vhost, defaultQueueType } = record;
+  const unknown = [`It was not checked whether the quorum queues of ${vhost} accept a declaration without a type.`];
+  const lines = (await refusalReminder(engine.cluster, [vhost]).catch(asUnknown)) ?? unknown;
+  if (lines.length === 0 || !isPartial || defaultQueueType !== 'quorum') return lines;
+  const { migration: { pattern, policy, drop } = {} }: MigrationRunOptions = engine.plan.options;
+  const again = commandToType('migrate-queues run', [], { vhost, pattern, policy, drop: drop?.join(',') });
+  return [...lines, `Converting the other queues also ends the refusals: ${again}`];
+}
