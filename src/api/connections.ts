@@ -107,6 +107,7 @@ export interface Consumer {
     readonly node?: string;
     readonly number?: number;
     readonly user?: string;
+    readonly peer_host?: string;
   };
   readonly ack_required?: boolean;
   readonly exclusive?: boolean;

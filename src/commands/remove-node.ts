@@ -1,5 +1,11 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { customCommandFlags, nodeArguments, overrideFlags, runFlags } from '../cli/flags/operations.js';
+import {
+  customCommandFlags,
+  keepConnections,
+  nodeArguments,
+  overrideFlags,
+  runFlags,
+} from '../cli/flags/operations.js';
 import { exceptDeadNode, httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { removeNodeSpec } from '../operations/remove-node/spec.js';
@@ -18,7 +24,12 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override risky = true;
   static override guide = 'docs/cluster-operations.md';
   static override args = nodeArguments;
-  static override flags = { ...runFlags, ...customCommandFlags, ...overrideFlags(removeNodeSpec) };
+  static override flags = {
+    'keep-connections': keepConnections,
+    ...runFlags,
+    ...customCommandFlags,
+    ...overrideFlags(removeNodeSpec),
+  };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;

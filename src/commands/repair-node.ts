@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { rabbitctlOnly } from '../cli/flags/input.js';
-import { nodeArguments, overrideFlags, runFlags, syncCookie } from '../cli/flags/operations.js';
+import { keepConnections, nodeArguments, overrideFlags, runFlags, syncCookie } from '../cli/flags/operations.js';
 import { nameListOption } from '../cli/flags/rolling.js';
 import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
@@ -25,6 +25,7 @@ export default class RepairNode extends BaseCommand<typeof RepairNode> {
       nameListOption('the members that are gone for good, comma-separated: the node becomes a cluster of one'),
     ),
     'sync-cookie': syncCookie,
+    'keep-connections': keepConnections,
     ...runFlags,
     ...overrideFlags(repairNodeSpec),
   };

@@ -1,5 +1,12 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { customCommandFlags, overrideFlags, replaceArguments, runFlags, syncCookie } from '../cli/flags/operations.js';
+import {
+  customCommandFlags,
+  keepConnections,
+  overrideFlags,
+  replaceArguments,
+  runFlags,
+  syncCookie,
+} from '../cli/flags/operations.js';
 import { exceptDeadNode, httpTo, openPorts, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { replaceNodeSpec } from '../operations/replace-node/spec.js';
@@ -25,6 +32,7 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   static override args = replaceArguments;
   static override flags = {
     'sync-cookie': syncCookie,
+    'keep-connections': keepConnections,
     ...runFlags,
     ...customCommandFlags,
     ...overrideFlags(replaceNodeSpec),

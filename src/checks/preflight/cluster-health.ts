@@ -2,6 +2,7 @@ import { commandToType } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import { messagesText } from '../../cluster/message-counts.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
+import { isUnreplicated } from '../applications/exposed-consumers.js';
 import { asUnknown } from '../as-unknown.js';
 import { checkDeadReplicas, withDeadReplicas } from '../dead-replicas.js';
 import { type HealthFinding, joinNames, queueName, queueNames } from '../finding.js';
@@ -20,7 +21,14 @@ import {
 import { replicaAdvice } from '../replica-commands.js';
 import { alarmFinding, clusterAlarms } from '../resources.js';
 import { copiesIn, type MembershipChange, majorityOf, queuesWithoutSpare, queueTitle } from '../survey/queue-copies.js';
-import { knowsPartitions, type MemberSurvey, needsMajority, pendingMembers, type Survey } from '../survey/survey.js';
+import {
+  hasKhepri,
+  knowsPartitions,
+  type MemberSurvey,
+  needsMajority,
+  pendingMembers,
+  type Survey,
+} from '../survey/survey.js';
 import { checkVhosts } from '../vhosts.js';
 import { viewFrom } from '../views.js';
 import {
@@ -203,10 +211,8 @@ export const unreplicated: Check = (survey, options) => {
   const { queues, members } = survey;
   if (members.length === 1) return [];
   if (queues === undefined) return toVerdicts('unreplicated', [notChecked('the queues could not be listed')], '');
-  const alone = queues.filter(
-    ({ type, exclusive, slave_nodes: mirrors }) =>
-      type === 'classic' && exclusive !== true && !(Array.isArray(mirrors) && mirrors.length > 0),
-  );
+  const alone = queues.filter(isUnreplicated);
+  const khepri = hasKhepri(survey) ? ', and with Khepri, clients cannot declare them again until it is back' : '';
   const found = pendingMembers(survey, options).flatMap(({ name }) => {
     const warning = (durable: boolean, text: string): readonly RunFinding[] => {
       const names = queueNames(alone.filter((queue) => queue.node === name && queue.durable === durable));
@@ -214,7 +220,7 @@ export const unreplicated: Check = (survey, options) => {
     };
     return [
       ...warning(true, 'classic queues without a replica are unavailable while this node restarts'),
-      ...warning(false, 'non-durable queues and their messages are lost when this node restarts'),
+      ...warning(false, `non-durable queues and their messages are lost when this node restarts${khepri}`),
     ];
   });
   return toVerdicts('unreplicated', found, '');

@@ -5,6 +5,7 @@ import { maxAdvisedCommands, replicaCommand } from '../replica-commands.js';
 import type { LeavingNode } from '../survey/joining-and-leaving.js';
 import { isOnlyOn, isReplicated, losesMajorityWithout, majorityOf, type QueueCopies } from '../survey/queue-copies.js';
 import type { MemberSurvey } from '../survey/survey.js';
+import { consumersOf } from './consumers.js';
 import { type Check, membersBefore, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.js';
 
 /** Checks for a leaving node and its queues. */
@@ -25,6 +26,7 @@ export const leavingNodeChecks = (leaving: LeavingNode): Readonly<Record<string,
       'every queue keeps its majority without this node',
       leaving.copies !== undefined,
     ),
+  consumers: consumersOf([leaving.member.name]),
   discovery: ({ members }) => {
     const { name } = leaving.member;
     const host = name.slice(name.indexOf('@') + 1);

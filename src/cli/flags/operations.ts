@@ -29,6 +29,8 @@ export const customCommandFlags = {
   'commands-on': rollingFlags['commands-on'],
 } as const;
 
+export const keepConnections = rollingFlags['keep-connections'];
+
 export const syncCookie = rabbitctlOnly(flag("copy the cluster's Erlang cookie to the joining node and restart it"));
 
 /** `create-cluster NODE NODE`, `create-cluster status`. */

@@ -70,6 +70,7 @@ export const rollingFlags = {
   'sync-mirrors': rabbitctlOnly(
     flag('up to 3.13: sync mirrors that do not sync automatically; blocks their queues meanwhile'),
   ),
+  'keep-connections': rabbitctlOnly(flag("do not close the connections of consumers that a node's stop has cancelled")),
   ...grouped('OUTPUT, TIME LIMITS AND RESUMING', {
     progress: rabbitctlOnly(
       oneOf('how much a run prints; auto is brief on a terminal and full in a pipe', ['auto', 'brief', 'full'], 'auto'),

@@ -28,6 +28,7 @@ export const overrides = {
   'unreached-node': 'continue even if the node is unreachable and may still be running',
   'version-skew': 'continue even if a node runs a different RabbitMQ series than expected',
   'refused-clients': 'continue even if the nodes begin to refuse clients',
+  'lost-consumers': 'continue even if the stop of a node leaves a queue without a consumer',
   'missing-queues': 'continue even if queues that existed before the run are missing',
   'missing-files': 'continue even if a machine lacks files that the restored settings need',
   'missing-messages': 'continue even if messages expire, or exceed a length limit, while they move',
@@ -105,6 +106,8 @@ export interface RunOptions {
   readonly featureFlags: 'ask' | 'enable' | 'leave';
   /** Synchronise mirrors (before 4.0) that are not already synchronising. Their queues are blocked meanwhile. */
   readonly syncMirrors?: boolean;
+  /** Leave the connections of the consumers open that the stop of a node has cancelled. */
+  readonly keepConnections?: boolean;
   /** Give a node that joins the Erlang cookie of the cluster. */
   readonly syncCookie?: boolean;
   /** Install RabbitMQ on the nodes that are not members. */

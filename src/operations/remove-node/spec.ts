@@ -11,8 +11,8 @@ import { removalTexts } from './texts.js';
 export const removeNodeSpec: NodeOperationSpec = {
   kind: 'remove-node',
   options: (flags, nodes) => runOptionsOf('remove-node', { ...flags, nodes }),
-  states: ['export', ...leaveStates, 'verify', 'release'],
-  overrides: { ...nodeOverrides, ...allowing('queue-loss', 'unreached-node') },
+  states: ['export', ...leaveStates, 'watch-clients', 'verify', 'release'],
+  overrides: { ...nodeOverrides, ...allowing('queue-loss', 'unreached-node', 'lost-consumers') },
   lock: clusterLock,
   nodes: openChangingMembers,
   texts: removalTexts,

@@ -1,3 +1,4 @@
+import { allowing } from '../../cluster/runs/run-options.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { joinOverrides } from '../../runs/membership/join-steps.js';
@@ -19,6 +20,7 @@ export const repairNodeSpec: NodeOperationSpec<RepairPlan> = {
     'export',
     ...Object.values(repairSteps).flatMap((steps) => steps.map(({ state }) => state)),
     'stand-alone',
+    'watch-clients',
     'verify',
     'release',
   ],
@@ -28,6 +30,7 @@ export const repairNodeSpec: NodeOperationSpec<RepairPlan> = {
     'queue-loss': 'continue even if queues that have no other copy will be lost',
     'unavailable-queues': 'with --gone: finish even if RabbitMQ cannot recover some queues or streams',
     ...joinOverrides,
+    ...allowing('lost-consumers'),
     'unreached-node': 'with abort or --gone: skip a machine that cannot be checked',
     'data-loss': 'continue even if the data that is moved aside has queues of its own',
   },

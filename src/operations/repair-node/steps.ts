@@ -15,6 +15,7 @@ import { awaitSync, growSteps } from '../../runs/membership/grow-steps.js';
 import { joinSteps, readJoinFacts } from '../../runs/membership/join-steps.js';
 import { leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.js';
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
+import { noteConsumers } from '../../runs/steps/watch-consumers.js';
 import { checkBrokerDown, isDown } from '../../ssh/broker-service.js';
 import { queuesOnlyInData, readDataContents, setDataAside } from './node-data.js';
 import type { RepairOptions, RepairPlan } from './options.js';
@@ -89,6 +90,7 @@ async function saveOwnDefinitions({ engine, member, timeout, note }: NodeContext
 }
 
 export const stop = beforeAside('stop', async (context) => {
+  await noteConsumers(context, 'stop');
   await context.engine.lock.check();
   await runJob(context, 'stop', context.member.service.stopArgv);
 });

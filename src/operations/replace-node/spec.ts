@@ -11,8 +11,8 @@ import { replacementTexts } from './texts.js';
 export const replaceNodeSpec: NodeOperationSpec<ReplacementPlan> = {
   kind: 'replace-node',
   options: (flags, nodes) => runOptionsOf('replace-node', { ...flags, nodes }),
-  states: ['export', ...joinStates, 'grow', 'await-sync', ...leaveStates, 'verify', 'release'],
-  overrides: { ...joinOverrides, ...allowing('queue-loss', 'unreached-node') },
+  states: ['export', ...joinStates, 'grow', 'await-sync', ...leaveStates, 'watch-clients', 'verify', 'release'],
+  overrides: { ...joinOverrides, ...allowing('queue-loss', 'unreached-node', 'lost-consumers') },
   lock: clusterLock,
   nodes: openChangingMembers,
   texts: replacementTexts,

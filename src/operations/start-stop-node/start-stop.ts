@@ -24,12 +24,13 @@ import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-
 import { openRunsOf, stateDirectory } from '../../runs/records/journal.js';
 import { slowBootWarning } from '../../ssh/boot-time.js';
 import { type BrokerProbe, isDown, isKnownDown, uncleanStop, unverifiedMessage } from '../../ssh/broker-service.js';
+import { announceConsumers } from './cancelled-consumers.js';
 
 /** The input of the `start-node` and `stop-node` commands. */
 export interface BrokerCommandInput {
   readonly cluster: Cluster;
   readonly args: { readonly node: string };
-  readonly flags: Pick<OperationFlags, 'start-command' | 'stop-command' | 'commands-on'> & {
+  readonly flags: Pick<OperationFlags, 'start-command' | 'stop-command' | 'commands-on' | 'keep-connections'> & {
     readonly wait: number;
     readonly 'allow-unavailable-queues'?: boolean;
   };
@@ -109,6 +110,7 @@ export async function stopNode(input: BrokerCommandInput): Promise<Result> {
   }
   const checksQuorum = !probe.unverified && input.flags['allow-unavailable-queues'] !== true;
   if (checksQuorum) await assertNotQuorumCritical(member);
+  const reconnectConsumers = await announceConsumers(input, member.name);
   const sinceCheck = stopwatch();
   if (!(await input.confirm(`Stop ${member.name}, ${runnerOf(probe)} on ${member.node.host.name}?`))) {
     throw new Interrupted('not confirmed: nothing was stopped');
@@ -124,6 +126,7 @@ export async function stopNode(input: BrokerCommandInput): Promise<Result> {
     });
   const warning = uncleanStop(now);
   if (warning !== undefined) input.note(`warning: ${member.name}: ${warning}`);
+  await reconnectConsumers();
   return brokerResult(input, member, { ...probe, ...now }, 'stopped', 'stopped');
 }
 

@@ -22,6 +22,7 @@ import type { Poll } from '../engine/wait-until.js';
 import { isUnreachable } from '../nodes/unreachable.js';
 import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.js';
 import { runStepTool } from '../steps/node-tool.js';
+import { noteConsumers } from '../steps/watch-consumers.js';
 import { changeReplicas, type ReplicaChangeFailure, successTracker } from './change-replicas.js';
 
 /** A leaving node's progress, as its peers see it. */
@@ -135,6 +136,7 @@ const drain: Step<LeaveFacts> = {
   perform: async (context) => {
     // The drain stops the node's replicas, and the statistics may have hidden that a queue needs one of them.
     await removeReplicas(context, needsNodeForMajority);
+    await noteConsumers(context, 'drain');
     await context.engine.lock.check();
     const peerHealth = await checkPeersHealthy(context);
     if (peerHealth !== true)
@@ -167,6 +169,7 @@ const stopApp: Step<LeaveFacts> = {
     await engine.lock.check();
     await context.wait(() => checkPeersHealthy(context));
     await assertNoSoleCopies(context, ({ online }, node) => online.every((name) => name === node));
+    await noteConsumers(context, 'stop');
     await runStepTool(context, member, 'rabbitmqctl', 'stop_app');
     await context.wait(async () => !(await readMembership(context)).runs || 'the other nodes still see it running');
   },

@@ -29,6 +29,7 @@ export interface OperationFlags {
   readonly 'skip-trial'?: boolean;
   readonly 'sync-mirrors'?: boolean;
   readonly 'sync-cookie'?: boolean;
+  readonly 'keep-connections'?: boolean;
   readonly [allow: `allow-${string}`]: boolean | undefined;
 }
 
@@ -64,6 +65,7 @@ export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
     ...definedFields({ hookBefore: hook(flags['hook-before']), hookAfter: hook(flags['hook-after']) }),
     ...(flags['sync-mirrors'] === true && { syncMirrors: true }),
     ...(flags['sync-cookie'] === true && { syncCookie: true }),
+    ...(flags['keep-connections'] === true && { keepConnections: true }),
     soak: flags.soak ?? 0,
     parallelStage: 5,
     timeouts: flags['state-timeout'] ?? {},

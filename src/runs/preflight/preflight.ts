@@ -15,6 +15,7 @@ import {
   unreplicated,
   vhosts,
 } from '../../checks/preflight/cluster-health.js';
+import { consumersOf } from '../../checks/preflight/consumers.js';
 import { deadLetters } from '../../checks/preflight/dead-letters.js';
 import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
@@ -161,7 +162,7 @@ export const rollingChecks: Readonly<Record<string, Check>> = {
     config,
     'boot-definitions': bootDefinitions,
   },
-  ...{ alarms, vhosts, leaders, quorum, unreplicated, mirrors, 'mirror-sync': mirrorSync },
+  ...{ alarms, vhosts, leaders, quorum, unreplicated, consumers: consumersOf(), mirrors, 'mirror-sync': mirrorSync },
   ...{ 'initial-sync': initialSync, 'metadata-store': metadataStore },
   'metadata-files': metadataFiles,
   ...{ 'deprecated-features': deprecatedFeatures, 'ram-nodes': ramNodes, capacity, disk, 'node-cleanup': nodeCleanup },
@@ -210,6 +211,7 @@ const rollingOnly = [
   'versions',
   'quorum',
   'unreplicated',
+  'consumers',
   'mirror-sync',
   'initial-sync',
   'capacity',

@@ -1,4 +1,5 @@
 import { commandToType } from '../../advice.js';
+import { asUnknown } from '../../checks/as-unknown.js';
 import { mirrorCritical } from '../../checks/mirrors.js';
 import { listLeaderlessQueues } from '../../checks/queues.js';
 import { type CriticalQueue, findUnderReplicated, initialSyncPending, quorumCritical } from '../../checks/quorum.js';
@@ -16,6 +17,7 @@ import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-t
 import { isRetryableAfterStart, type PollAnswer, type Remaining } from '../engine/wait-until.js';
 import { revive } from '../steps/drain.js';
 import { mirrorSynchroniser } from '../steps/replicas.js';
+import { reconnectConsumers } from '../steps/watch-consumers.js';
 import { awaitPositions } from './await-positions.js';
 import { withEmptyNodeCheck } from './stop-and-start.js';
 
@@ -148,6 +150,8 @@ export const awaitRejoin: Step = {
       return 'it was still drained after starting and has been revived';
     };
     await context.wait(withEmptyNodeCheck(context, ask), { every: 1000, helps: isRetryableAfterStart });
+    // Consumers must not wait for the rest of the turn. If this fails, `watchConsumers` repeats it and reports.
+    await reconnectConsumers(engine, context.report).catch(asUnknown);
   },
 };
 

@@ -17,6 +17,7 @@ import { ifUnreachable } from '../nodes/unreachable.js';
 import { stateProvingBoot } from '../records/journal.js';
 import { startsNewVersion } from '../records/plan.js';
 import { dropDataCopy, findDataCopy, wantsDataCopy } from '../steps/data-copy.js';
+import { noteConsumers } from '../steps/watch-consumers.js';
 
 /** Checks the other members again, then stops the broker through its service. */
 export const stop: Step = {
@@ -26,6 +27,7 @@ export const stop: Step = {
     const { service } = context.member;
     // The broker has run on its data since, so a copy from an earlier attempt is stale.
     if (wantsDataCopy(context) && (await service.probe()).service === 'active') await dropDataCopy(context);
+    await noteConsumers(context, 'stop');
     await runJob(context, 'stop', service.stopArgv, checkPeersHealthy);
   },
 };

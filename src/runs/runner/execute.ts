@@ -7,6 +7,7 @@ import type { RunResult } from '../records/event.js';
 import type { NodePlan } from '../records/plan.js';
 import { noteApplications, watchApplications } from '../steps/watch-applications.js';
 import { asLockHolder } from './guard-writes.js';
+import { watchConsumers } from '../steps/watch-consumers.js';
 
 /**
  * Executes a plan from the cluster's current state: initial steps, each node's turn, final steps. The lock must already
@@ -46,7 +47,8 @@ async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>,
     const outOfService =
       resumed && inOrder !== undefined ? nodes.filter(({ name }) => progress.get(name) === 'half-way') : [];
     await runTurns(engine, takeTurn, outOfService, progress);
-    // A resumed run repeats the comparison that may have paused it, and a hop follows other steps.
+    // A resumed run repeats the comparisons that may have paused it, and a hop follows other steps.
+    if (inOrder !== undefined || [...progress.values()].every((one) => one === 'done')) await watchConsumers(engine);
     const followsStep = plan.options.partOf !== undefined || (resumed && [...progress.values()].includes('done'));
     if (watchesTurns) await (followsStep ? watchApplications : noteApplications)(engine);
     await before(engine);
@@ -82,6 +84,7 @@ async function runTurns(
     const member = memberNamed(engine, node.name);
     if (member === undefined) throw new Paused('gate', `${node.name} is no longer a member`, { node: node.name });
     await takeTurn(engine, member, node, (now) => progress.set(node.name, now));
+    await watchConsumers(engine);
     if (watches) await watchApplications(engine);
     await pauseAfterCanary(engine, progress, doneBefore);
   }

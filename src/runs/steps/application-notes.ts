@@ -24,19 +24,22 @@ export interface ApplicationNotes {
 }
 
 /** Returns undefined if this machine has no notes of the run. Throws FileError, or DataError for a damaged file. */
-export function loadNotes(engine: Engine): ApplicationNotes | undefined {
-  const file = fileOf(engine);
+export const loadNotes = (engine: Engine): ApplicationNotes | undefined => readNotes(fileOf(engine));
+
+/** Throws FileError. */
+export const saveNotes = (engine: Engine, notes: ApplicationNotes): void => writeNotes(fileOf(engine), notes);
+
+/** Like `loadNotes`, for any file of notes. */
+export function readNotes<Notes>(file: string): Notes | undefined {
   try {
-    return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as ApplicationNotes) : undefined;
+    return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Notes) : undefined;
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw fileError(cause, file, 'read');
     throw new DataError(`${file} is damaged: it is not valid JSON`, { hint: 'Delete it, then resume.', cause });
   }
 }
 
-/** Throws FileError. */
-export function saveNotes(engine: Engine, notes: ApplicationNotes): void {
-  const file = fileOf(engine);
+export function writeNotes(file: string, notes: object): void {
   try {
     makePrivateDirectory(dirname(file));
     writeAtomically(file, JSON.stringify(notes));

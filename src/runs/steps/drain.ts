@@ -14,6 +14,7 @@ import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
 import type { PollAnswer } from '../engine/wait-until.js';
 import { awaitQuorumSafe } from './replicas.js';
+import { noteConsumers } from './watch-consumers.js';
 
 /**
  * Puts the node into maintenance mode: clients and leaders move to other nodes. The state that its peers see decides
@@ -27,6 +28,7 @@ export const drain: Step = {
     for (const attempt of [1, 2]) {
       // Check again, because moving leaders takes time. Not on the retry: a half-drained node no longer answers.
       if (attempt === 1) await awaitQuorumSafe(context);
+      if (attempt === 1) await noteConsumers(context, 'drain');
       await context.engine.lock.check();
       const others = await checkPeersHealthy(context);
       if (others !== true) throw new Paused('drain', `not drained, because ${others}`, { node: context.member.name });

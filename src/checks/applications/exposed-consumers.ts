@@ -1,0 +1,163 @@
+// The stop of a node cancels the consumers of its classic queues. Many libraries ignore that on an open connection.
+import { type Connection, consumerItems, listConnections } from '../../api/connections.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { listQueues, type Queue } from '../../api/queues.js';
+import { collectItems } from '../../items.js';
+import { queueName } from '../finding.js';
+
+/** A consumer. For some protocols, the server names no client. */
+export interface Subscription {
+  readonly vhost: string;
+  readonly queue: string;
+  readonly connection?: string | undefined;
+  /** The node of the connection. */
+  readonly node?: string | undefined;
+  readonly user?: string | undefined;
+  readonly host?: string | undefined;
+}
+
+export interface ExposedConsumer extends Subscription {
+  readonly isDurable: boolean;
+  /** The queue ends with its client, which often returns with another one. */
+  readonly isTemporary: boolean;
+  /** The numbers of consumers that its queue, its connection and its user had. */
+  readonly had: Readonly<Record<Scope, number>>;
+}
+
+/** The consumers that the stop of one node will cancel. */
+export interface Exposure {
+  readonly node: string;
+  readonly consumers: readonly ExposedConsumer[];
+  /** The open connections of their users. */
+  readonly connections: readonly string[];
+}
+
+/** Throws API errors. */
+export async function readExposure(api: ManagementApi, node: string): Promise<Exposure> {
+  const all = await listSubscriptions(api);
+  const queues = all.length === 0 ? [] : await listQueues(api, undefined, queueColumns);
+  const consumers = exposedIn(all, queues, [node]);
+  const users = new Set(consumers.map(({ user }) => user));
+  const open = consumers.length === 0 ? [] : await listClients(api);
+  return { node, consumers, connections: open.flatMap(({ name = '', user }) => (users.has(user) ? name : [])) };
+}
+
+const queueColumns = ['type', 'node', 'durable', 'auto_delete', 'exclusive', 'arguments', 'slave_nodes'];
+
+/** Lists the consumers without shovels and federation links, which recover by themselves. Throws API errors. */
+export async function listSubscriptions(api: ManagementApi): Promise<readonly Subscription[]> {
+  const found = await collectItems(consumerItems(api, undefined, ['queue', 'channel_details']));
+  return found
+    .map(({ queue, channel_details: channel }) => ({
+      ...{ vhost: queue?.vhost ?? '', queue: queue?.name ?? '', connection: channel?.connection_name },
+      ...{ node: channel?.node, user: channel?.user, host: channel?.peer_host },
+    }))
+    .filter(({ connection }) => !connection?.startsWith('<'));
+}
+
+export const listClients = (api: ManagementApi): Promise<readonly Connection[]> =>
+  listConnections(api, ['name', 'vhost', 'user', 'peer_host']);
+
+/** True for a queue that no other node can serve. An exclusive one ends with its connection anyway. */
+export const isUnreplicated = ({ type, exclusive, slave_nodes: mirrors }: Queue): boolean =>
+  type === 'classic' && exclusive !== true && !(Array.isArray(mirrors) && mirrors.length > 0);
+
+/** Returns the consumers of the queues that only these nodes serve. */
+export function exposedIn(
+  all: readonly Subscription[],
+  queues: readonly Queue[],
+  nodes: readonly string[],
+): readonly ExposedConsumer[] {
+  const exposed = queues.filter((queue) => isUnreplicated(queue) && nodes.includes(queue.node ?? ''));
+  const byKey = new Map(exposed.map((queue) => [`${queue.vhost}\0${queue.name}`, queue]));
+  const count = counterOf(all);
+  return all.flatMap((one) => {
+    const queue = byKey.get(keys.queue(one));
+    if (queue === undefined) return [];
+    const isTemporary =
+      queue.auto_delete === true || one.queue.startsWith('amq.') || queue.arguments?.['x-expires'] !== undefined;
+    const had = { queue: count('queue', one), connection: count('connection', one), user: count('user', one) };
+    return { ...one, isDurable: queue.durable === true, isTemporary, had };
+  });
+}
+
+const keys = {
+  queue: ({ vhost, queue }: Subscription) => `${vhost}\0${queue}`,
+  connection: ({ connection }: Subscription) => `${connection}`,
+  user: ({ vhost, user }: Subscription) => `${vhost}\0${user}`,
+};
+
+type Scope = keyof typeof keys;
+
+function counterOf(all: readonly Subscription[]): (scope: Scope, of: Subscription) => number {
+  const counts = new Map<string, number>();
+  const keyOf = (scope: Scope, one: Subscription) => `${scope}\0${keys[scope](one)}`;
+  for (const scope of Object.keys(keys) as Scope[])
+    for (const one of all) counts.set(keyOf(scope, one), (counts.get(keyOf(scope, one)) ?? 0) + 1);
+  return (scope, one) => counts.get(keyOf(scope, one)) ?? 0;
+}
+
+/** Returns the consumers whose queue has fewer consumers than before, or with `none`, no consumer at all. */
+export function stillMissing(
+  consumers: readonly ExposedConsumer[],
+  now: readonly Subscription[],
+  left: 'fewer' | 'none' = 'fewer',
+): readonly ExposedConsumer[] {
+  const count = counterOf(now);
+  const hasOtherQueue = (one: ExposedConsumer) => one.isTemporary && count('user', one) >= one.had.user;
+  return consumers.filter((one) => count('queue', one) < (left === 'none' ? 1 : one.had.queue) && !hasOtherQueue(one));
+}
+
+/** What the stop has done to the missing consumers. */
+export interface Cancellation {
+  /** Without those that have left by themselves. */
+  readonly consumers: readonly ExposedConsumer[];
+  /** The open connections that have lost a consumer. */
+  readonly connections: readonly Connection[];
+}
+
+/** A client may have reconnected before the stop, as after a drain. So its new connections stand for one that is gone. */
+export function findCancelled(
+  { node, consumers, connections: before }: Exposure,
+  now: readonly Subscription[],
+  open: readonly Connection[],
+): Cancellation {
+  const count = counterOf(now);
+  const [known, byName] = [new Set(before), new Map(open.map((one) => [one.name, one]))];
+  const newOfClient = new Map<string, Connection[]>();
+  for (const one of open.filter(({ name = '' }) => !known.has(name) && !name.startsWith('<'))) {
+    const client = [one.vhost, one.user, one.peer_host].join('\0');
+    if (newOfClient.get(client)?.push(one) === undefined) newOfClient.set(client, [one]);
+  }
+  const judged = stillMissing(consumers, now).map((one) => {
+    const same = byName.get(one.connection);
+    const candidates = same ? [same] : (newOfClient.get([one.vhost, one.user, one.host].join('\0')) ?? []);
+    const stuck = candidates.filter(
+      ({ name }) => count('connection', { ...one, connection: name }) < one.had.connection,
+    );
+    // The stop has only disconnected the consumer of a durable queue on the same node.
+    const isCancelled = one.isTemporary
+      ? same !== undefined && stuck.length > 0
+      : stuck.length > 0 || one.node !== node || !one.isDurable;
+    return { one, stuck, isCancelled };
+  });
+  return {
+    consumers: judged.filter(({ isCancelled }) => isCancelled).map(({ one }) => one),
+    connections: [...new Set(judged.flatMap(({ stuck }) => stuck))],
+  };
+}
+
+/** `user shop at 10.0.0.7`. */
+export const clientText = ({ user, host }: Pick<Subscription, 'user' | 'host'>): string =>
+  `${user === undefined ? 'an unknown user' : `user ${user}`} at ${host ?? 'an unknown host'}`;
+
+/** One text for each client: `user shop at 10.0.0.7 (pricing in shop and 2 more)`. */
+export function consumerTexts(consumers: readonly Subscription[]): readonly string[] {
+  const queuesOf = new Map<string, Set<string>>();
+  for (const one of consumers)
+    queuesOf.set(clientText(one), (queuesOf.get(clientText(one)) ?? new Set()).add(queueName(one.vhost, one.queue)));
+  return [...queuesOf].map(([client, queues]) => {
+    const [first] = [...queues].toSorted((one, other) => one.length - other.length);
+    return `${client} (${first}${queues.size > 1 ? ` and ${queues.size - 1} more` : ''})`;
+  });
+}

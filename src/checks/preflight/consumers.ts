@@ -1,0 +1,33 @@
+import {
+  clientText,
+  consumerTexts,
+  exposedIn,
+  isUnreplicated,
+  listSubscriptions,
+} from '../applications/exposed-consumers.js';
+import { asUnknown } from '../as-unknown.js';
+import { joinNames, queueName } from '../finding.js';
+import { pendingMembers } from '../survey/survey.js';
+import { answeringMembers, type Check, notChecked, toVerdicts } from './verdict.js';
+
+/** Names the consumers that the run cancels when it stops these nodes. Default: all that get a turn. */
+export const consumersOf =
+  (stopped?: readonly string[]): Check =>
+  async (survey, options) => {
+    const { queues = [], members } = survey;
+    const nodes = stopped ?? (members.length === 1 ? [] : pendingMembers(survey, options).map(({ name }) => name));
+    const [via] = answeringMembers(members);
+    if (via === undefined || !queues.some((queue) => isUnreplicated(queue) && nodes.includes(queue.node ?? '')))
+      return [];
+    const all = await listSubscriptions(via.member.node.api).catch(asUnknown);
+    if (all === undefined) return toVerdicts('consumers', [notChecked('the cluster did not list its consumers')], '');
+    const exposed = exposedIn(all, queues, nodes);
+    if (exposed.length === 0) return [];
+    const remedy = options.keepConnections
+      ? 'The run leaves their connections open.'
+      : 'If they do not come back, the run closes their connections, so that they reconnect (--keep-connections leaves them open).';
+    const end = options.overrides.includes('lost-consumers') ? '' : ' It pauses if a queue stays without a consumer.';
+    const message = `the stop of a node cancels the consumers of its classic queues: ${joinNames(consumerTexts(exposed))}\n${remedy}${end}`;
+    const names = [...new Set(exposed.map((one) => `${queueName(one.vhost, one.queue)}: ${clientText(one)}`))];
+    return toVerdicts('consumers', [{ level: 'warning', message, names }], '');
+  };

@@ -1,0 +1,66 @@
+import {
+  type Cancellation,
+  clientText,
+  type ExposedConsumer,
+  type Exposure,
+  findCancelled,
+  listClients,
+  listSubscriptions,
+  stillMissing,
+} from '../../checks/applications/exposed-consumers.js';
+import { joinNames, queueName } from '../../checks/finding.js';
+import { connectionCloser } from '../../cluster/connection-closer.js';
+import { TimedOut } from '../../errors.js';
+import { counted } from '../../format/prose.js';
+import { mapSideBySide } from '../../side-by-side.js';
+import type { Engine } from '../engine/engine.js';
+import { waitUntil } from '../engine/wait-until.js';
+
+export interface Watch extends Pick<Engine, 'cluster' | 'clock' | 'signal'> {
+  readonly report: (reason: string) => void;
+}
+
+/** Seconds for a client that subscribes again by itself, and for the statistics to list it. */
+const graceSeconds = 10;
+
+/** Waits briefly for the consumers of a node that was stopped, and returns those that stay cancelled. Throws API errors. */
+export async function awaitCancelled(watch: Watch, exposure: Exposure): Promise<Cancellation> {
+  const { api } = watch.cluster;
+  if (await awaitConsumers(watch, exposure.consumers, graceSeconds)) return { consumers: [], connections: [] };
+  return findCancelled(exposure, await listSubscriptions(api), await listClients(api));
+}
+
+/** Returns whether all consumers are back in time. */
+export async function awaitConsumers(
+  { cluster, clock, signal, report }: Watch,
+  consumers: readonly ExposedConsumer[],
+  timeout: number,
+): Promise<boolean> {
+  const ask = async () => {
+    const missing = stillMissing(consumers, await listSubscriptions(cluster.api));
+    const queues = [...new Set(missing.map(({ vhost, queue }) => queueName(vhost, queue)))];
+    return (
+      queues.length === 0 || { reason: `consumers have not come back to ${joinNames(queues)}`, left: queues.length }
+    );
+  };
+  try {
+    await waitUntil(ask, { clock, signal, timeout, report });
+    return true;
+  } catch (error) {
+    if (error instanceof TimedOut) return false;
+    throw error;
+  }
+}
+
+/** Closes the connections as a drain would, and returns a sentence about that. Throws the errors of `connectionCloser`. */
+export async function closeConnections(
+  { cluster, clock, signal }: Watch,
+  { connections }: Cancellation,
+): Promise<string> {
+  const { rabbitmq } = await cluster.version();
+  const explanation = 'the node of your queue was stopped: reconnect and declare the queue again';
+  const close = connectionCloser(cluster.api, { rabbitmq, explanation, clock, signal });
+  await mapSideBySide(connections, ({ name = '' }) => close(name));
+  const clients = new Set(connections.map(({ user, peer_host: host }) => clientText({ user, host })));
+  return `closed ${counted(connections.length, 'connection')}, so that cancelled consumers reconnect: ${joinNames([...clients])}`;
+}

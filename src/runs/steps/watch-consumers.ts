@@ -1,0 +1,98 @@
+// Follows the consumers that a node's stop cancels, from before its drain until they are back.
+import { rmSync } from 'node:fs';
+import { commandToType } from '../../advice.js';
+import { listQueueRecords } from '../../api/queues.js';
+import {
+  clientText,
+  type ExposedConsumer,
+  type Exposure,
+  listSubscriptions,
+  readExposure,
+  stillMissing,
+} from '../../checks/applications/exposed-consumers.js';
+import { asUnknown } from '../../checks/as-unknown.js';
+import { queueName } from '../../checks/finding.js';
+import { commandOfRun } from '../../cluster/runs/lock-record.js';
+import { type Engine, Paused, runClusterState } from '../engine/engine.js';
+import type { NodeContext } from '../engine/node-turn.js';
+import { readNotes, writeNotes } from './application-notes.js';
+import { awaitCancelled, awaitConsumers, closeConnections, type Watch } from './reconnect-consumers.js';
+
+/** Stored beside the journal. After `reconnected`, it has only the consumers that did not come back by themselves. */
+interface ConsumerNotes extends Exposure {
+  readonly version: 1;
+  readonly stage: 'drain' | 'stop' | 'reconnected';
+}
+
+const fileOf = (engine: Engine): string => engine.file('consumers.json');
+
+function save(engine: Engine, exposure: Exposure | undefined, stage: ConsumerNotes['stage']): void {
+  if (exposure?.consumers.length) writeNotes(fileOf(engine), { ...exposure, version: 1, stage });
+  else rmSync(fileOf(engine), { force: true });
+}
+
+/** Notes the consumers of the node's queues. The notes of its drain also serve its stop, because a drain moves clients. */
+export async function noteConsumers(
+  { engine, member, peers, warn }: NodeContext,
+  stage: 'drain' | 'stop',
+): Promise<void> {
+  if (engine.spec.overrides['lost-consumers'] === undefined || peers.length === 0) return;
+  const noted = stage === 'stop' ? readNotes<ConsumerNotes>(fileOf(engine)) : undefined;
+  const read = () => engine.fromPeers(member, ({ node }) => readExposure(node.api, member.name)).catch(asUnknown);
+  const exposure = noted?.node === member.name ? noted : await read();
+  if (exposure === undefined && stage === 'stop')
+    warn('the cluster did not list its consumers, so the run cannot see those that this stop cancels');
+  save(engine, exposure, stage);
+}
+
+/** Closes the connections of the cancelled consumers, once after a stop. Throws Locked and API errors. */
+export async function reconnectConsumers(engine: Engine, report: Watch['report']): Promise<void> {
+  const notes = readNotes<ConsumerNotes>(fileOf(engine));
+  if (notes?.stage !== 'stop') return;
+  const watch = { cluster: engine.cluster, clock: engine.clock, signal: engine.signal, report };
+  const cancelled = await engine.stopwatch.waiting(() => awaitCancelled(watch, notes));
+  if (cancelled.connections.length > 0 && !engine.plan.options.keepConnections) {
+    await engine.lock.check();
+    engine.emit({ event: 'note', message: await closeConnections(watch, cancelled) });
+  }
+  save(engine, { ...notes, consumers: cancelled.consumers }, 'reconnected');
+}
+
+/** Waits for the cancelled consumers. Throws Paused if a queue stays without one, unless the operator accepts that. */
+export async function watchConsumers(engine: Engine): Promise<void> {
+  const { cluster, clock, signal, plan, stopwatch } = engine;
+  if ((readNotes<ConsumerNotes>(fileOf(engine))?.stage ?? 'drain') === 'drain') return;
+  const report = (reason: string) => engine.emit({ event: 'waiting', state: 'watch-clients', reason });
+  await runClusterState(engine, 'watch-clients', async (timeout) => {
+    await reconnectConsumers(engine, report);
+    const notes = readNotes<ConsumerNotes>(fileOf(engine));
+    if (notes === undefined) return;
+    await stopwatch.waiting(() => awaitConsumers({ cluster, clock, signal, report }, notes.consumers, timeout));
+    const lost = stillMissing(notes.consumers, await listSubscriptions(cluster.api), 'none');
+    if (lost.length > 0) {
+      const message = `the stop of ${notes.node} cancelled consumers that have not come back:\n${await lostText(engine, lost)}`;
+      if (!plan.options.overrides.includes('lost-consumers')) {
+        const accept = commandToType(commandOfRun(plan.options), ['resume'], { 'allow-lost-consumers': true });
+        const hint = `Restart these applications, then resume.\nTo go on without these consumers: ${accept}`;
+        throw new Paused('watch-clients', message, { hint });
+      }
+      engine.emit({ event: 'override', override: 'lost-consumers', message: `accepted that ${message}` });
+    }
+    save(engine, undefined, 'reconnected');
+  });
+}
+
+async function lostText({ cluster }: Engine, lost: readonly ExposedConsumer[]): Promise<string> {
+  const queues = new Set(
+    (await listQueueRecords(cluster.api, undefined, [])).map(({ vhost, name }) => `${vhost}\0${name}`),
+  );
+  const lines = new Set(
+    lost.map((one) => {
+      const state = queues.has(`${one.vhost}\0${one.queue}`)
+        ? 'has no consumer'
+        : 'no longer exists, and messages for it are dropped';
+      return `  ${clientText(one)}: queue ${queueName(one.vhost, one.queue)} ${state}`;
+    }),
+  );
+  return [...[...lines].slice(0, 20), ...(lines.size > 20 ? [`  and ${lines.size - 20} more`] : [])].join('\n');
+}
