@@ -80,6 +80,8 @@ export const commandForConfig = (config: string, command: string): string =>
 
 /** Returns two indented lines that give every node a setting. Its own file in conf.d overrides rabbitmq.conf. */
 export function settingCommands(key: string, value: string): string {
-  const file = `90-${key.split('.').at(-1)}.conf`;
+  const file = settingFileName(key);
   return `  ${quoteWords(['echo', `${key} = ${value}`])} > ${file}\n  ${commandToType('rolling-restart', [], { put: file })}`;
 }
+
+export const settingFileName = (key: string): string => `90-${key.split('.').at(-1)}.conf`;

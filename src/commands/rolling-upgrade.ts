@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { grouped } from '../cli/flags/groups.js';
-import { flag, oneOf, parsedOption, rabbitctlOnly, versionOption, withDefault } from '../cli/flags/input.js';
+import { flag, oneOf, option, parsedOption, rabbitctlOnly, versionOption, withDefault } from '../cli/flags/input.js';
 import { overrideFlags } from '../cli/flags/operations.js';
 import { commandOption, integerOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo, rootSshTo } from '../cli/support/access.js';
@@ -38,6 +38,7 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
     'migrate-queues': rabbitctlOnly(
       flag('before the hop to 4.x, convert mirrored queues; keeps clients out of one virtual host at a time'),
     ),
+    put: rabbitctlOnly(option("local file of settings to install in each node's turn, as in rolling-restart")),
     ...rollingFlags,
     ...grouped('FULL STOP', {
       'all-at-once': rabbitctlOnly(flag('stop all nodes, upgrade them and start them: one outage, no mixed versions')),

@@ -43,7 +43,8 @@ export async function readLastingUsage(api: ManagementApi): Promise<Usage> {
   return { ...usage, consumers: queues && Object.fromEntries(counts.filter(([queue]) => lasting.has(queue))) };
 }
 
-async function countConsumers(api: ManagementApi): Promise<Readonly<Record<string, number>>> {
+/** Counts the consumers by `VHOST\0QUEUE`. Throws API errors. */
+export async function countConsumers(api: ManagementApi): Promise<Readonly<Record<string, number>>> {
   const counts: Record<string, number> = {};
   for await (const consumers of consumerItems(api, undefined, ['queue'])) {
     for (const { queue } of consumers) {

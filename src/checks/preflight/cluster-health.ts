@@ -216,7 +216,9 @@ export const unreplicated: Check = (survey, options) => {
   const found = pendingMembers(survey, options).flatMap(({ name }) => {
     const warning = (durable: boolean, text: string): readonly RunFinding[] => {
       const names = queueNames(alone.filter((queue) => queue.node === name && queue.durable === durable));
-      return names.length === 0 ? [] : [{ level: 'warning', node: name, message: `${text}: ${joinNames(names)}` }];
+      return names.length === 0
+        ? []
+        : [{ level: 'warning', node: name, message: `${text}: ${joinNames(names)}`, names }];
     };
     return [
       ...warning(true, 'classic queues without a replica are unavailable while this node restarts'),

@@ -1,4 +1,4 @@
-import { commandToType, settingCommands } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import type { FeatureFlag } from '../../api/feature-flags.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../cluster/definitions/mirroring-policies.js';
@@ -141,19 +141,20 @@ async function reportedFinding(
 
 /** Judges a feature that is in use and that RabbitMQ denies, whatever the evidence of its use. */
 async function denied(name: string, to: string, survey: Survey, detail: string): Promise<RunFinding> {
-  const { debianPermitsSince, source } = deniedSince[name] ?? {};
+  const { debianPermitsSince, source, gone } = deniedSince[name] ?? {};
   if (debianPermitsSince !== undefined && (await allGetDebianPackage(survey, debianPermitsSince)))
     return warning(`${name} is in use: Debian's package of ${to} permits it, other builds deny it`);
   return {
     ...{ level: 'blocker', override: 'deprecated-features' },
     message: `${name} is in use, and ${to} denies it (${source}). ${detail}`,
+    ...(gone === undefined && { settings: [`${permitKey(name)} = true`] }),
   };
 }
 
 const remedy = (name: string): string =>
   name === 'classic_queue_mirroring'
     ? migrationAdvice()
-    : `Stop using it${deniedSince[name]?.gone ? '' : `, or set ${permitKey(name)} = true on every node first:\n${settingCommands(permitKey(name), 'true')}`}`;
+    : `Stop using it${deniedSince[name]?.gone ? '' : `, or set ${permitKey(name)} = true on every node`}`;
 
 /** The broker reports mirroring as used while a policy has ha-mode, even if that policy applies to no queue. */
 async function mirroringRemedy({ member, overview }: MemberSurvey): Promise<string> {
@@ -197,10 +198,7 @@ async function searchFor(
             : 'the broker cannot tell whether clients use global_qos',
         ),
       );
-    else if (users !== undefined)
-      found.push(
-        await denied(feature, to, survey, `${users}\nTo permit it:\n${settingCommands(permitKey(feature), 'true')}`),
-      );
+    else if (users !== undefined) found.push(await denied(feature, to, survey, users));
     else if (logged.some(({ isRecent }) => isRecent))
       found.push(await denied(feature, to, survey, `Logged by ${where}. ${remedy(feature)}`));
     else if (logged.length === 0) unknown.push(feature);
@@ -229,8 +227,12 @@ const allNodesSet = (feature: string, permit: boolean, { members }: Survey): boo
   members.every(({ files }) => files !== undefined && permitOf(settingsOf(files), feature) === permit);
 
 /** A broker that denies global_qos refuses no client. With a permit, quorum queues refuse such consumers. */
-const prefetchWarning = (to: string, evidence: string): RunFinding =>
-  warning(`${evidence}. ${to} applies a global prefetch to each consumer instead of the channel; clients keep working`);
+const prefetchWarning = (to: string, evidence: string): RunFinding => ({
+  ...warning(
+    `${evidence}. ${to} applies a global prefetch to each consumer instead of the channel; clients keep working`,
+  ),
+  minor: true,
+});
 
 /** Debian and Team RabbitMQ use the same version numbers, so only the maintainer identifies the build. */
 async function allGetDebianPackage({ members }: Survey, since: string): Promise<boolean> {

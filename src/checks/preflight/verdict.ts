@@ -13,6 +13,10 @@ export interface RunFinding extends Omit<Finding<'ok' | 'warning' | 'blocker'>, 
   readonly queues?: readonly { vhost: string; name: string; type: string; messages: number | null }[];
   /** The option that turns this blocker into a warning. */
   readonly override?: Override;
+  /** The lines of rabbitmq.conf that it advises. `withSettingsFile` adds the commands. */
+  readonly settings?: readonly string[];
+  /** A warning that needs no action. The text of a long plan only counts it. */
+  readonly minor?: true;
   /** The check lacked its data, so its result is unknown. */
   readonly unchecked?: true;
 }

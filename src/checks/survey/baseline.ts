@@ -5,6 +5,7 @@ import type { Cluster } from '../../cluster/cluster.js';
 import { countMessages, totalMessages } from '../../cluster/message-counts.js';
 import { listQueuesWithPolicies } from '../../cluster/queue-policies.js';
 import type { Member } from '../../cluster/runs/member.js';
+import { countConsumers } from '../applications/usage.js';
 import { asUnknown } from '../as-unknown.js';
 import { hasStaleMirror, syncsAutomatically } from '../mirrors.js';
 import { isLeaderless } from '../queues.js';
@@ -19,6 +20,8 @@ export interface Baseline {
   readonly unsynchronised?: readonly string[];
   /** In `queues`. Null if unknown, like `connections`. */
   readonly messages: number | null;
+  /** The part of `messages` that attached consumers were about to take. */
+  readonly inFlight?: number;
   /** Leaders by node, of queues and streams of every type. */
   readonly leaders: Readonly<Record<string, number>>;
   readonly connections: number | null;
@@ -34,8 +37,15 @@ export async function takeBaseline(
   surveyed?: readonly Queue[],
 ): Promise<Baseline> {
   const baseline = await takeBaselineWithoutCount(cluster, members, surveyed);
-  return { ...baseline, messages: (await countMessagesOf(baseline, cluster, members).catch(asUnknown)) ?? null };
+  const queues = await countQueuesOf(baseline, cluster, members).catch(asUnknown);
+  const short = queues?.filter(({ messages = 0 }) => messages > 0 && messages <= mostInFlight) ?? [];
+  const consumers = short.length === 0 ? {} : ((await countConsumers(cluster.api).catch(asUnknown)) ?? {});
+  const inFlight = totalMessages(short.filter((queue) => identityOf(queue) in consumers));
+  return { ...baseline, messages: (queues && totalMessages(queues)) ?? null, ...(inFlight && { inFlight }) };
 }
+
+/** A longer queue has a backlog, even with a consumer. */
+const mostInFlight = 1000;
 
 /** Like `takeBaseline`, but cheap enough to repeat: `messages` is null. */
 export async function takeBaselineWithoutCount(
@@ -71,19 +81,19 @@ export async function takeBaselineWithoutCount(
  * Asks the queues of a baseline for their messages, because the statistics lag and may count a queue twice. Returns
  * null unless each of them answers. Throws API errors.
  */
-export async function countMessagesOf(
-  { queues, leaderless }: Baseline,
-  { api }: Cluster,
-  [via]: readonly Member[],
-): Promise<number | null> {
-  if (leaderless.length > 0) return null;
+export async function countMessagesOf(...args: Parameters<typeof countQueuesOf>): Promise<number | null> {
+  const queues = await countQueuesOf(...args);
+  return (queues && totalMessages(queues)) ?? null;
+}
+
+async function countQueuesOf({ queues, leaderless }: Baseline, { api }: Cluster, [via]: readonly Member[]) {
+  if (leaderless.length > 0) return undefined;
   const wanted = new Set(queues);
-  const found = await countMessages(api, {
+  return countMessages(api, {
     node: via?.node,
     expected: wanted.size,
     only: (queue) => wanted.has(identityOf(queue)),
   });
-  return totalMessages(found) ?? null;
 }
 
 const columns = [
@@ -98,7 +108,7 @@ const outlivesRestart = (queue: Queue): boolean =>
 const expires = ({ arguments: args, effective_policy_definition: policy }: Queue): boolean =>
   asRecord(args)['x-expires'] !== undefined || asRecord(policy).expires !== undefined;
 
-const identityOf = ({ vhost, name }: Queue): string => `${vhost}\0${name}`;
+const identityOf = ({ vhost, name }: Pick<Queue, 'vhost' | 'name'>): string => `${vhost}\0${name}`;
 
 function leadersOf(queues: readonly Queue[]): Readonly<Record<string, number>> {
   const leaders: Record<string, number> = {};

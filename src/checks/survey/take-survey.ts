@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import { getOverview } from '../../api/overview.js';
@@ -15,8 +16,9 @@ import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 import { withPartitions } from '../views.js';
 import { chooseErlang } from './erlang-choice.js';
-import { joinFiles, nextBootFiles, readSettingsOnNode } from './next-boot.js';
+import { joinFiles, nextBootFiles, readSettingsOnNode, withFile } from './next-boot.js';
 import { surveyQueues } from './queue-survey.js';
+import { readSettingsFile } from './settings-file.js';
 import {
   type ClusterTopic,
   type MemberSurvey,
@@ -51,13 +53,14 @@ async function surveyOf(member: Member, options: RunOptions): Promise<MemberSurv
   const { name, node, packages } = member;
   const attempts = new ProblemCollector<MemberTopic>();
   const wanted = isUpgrade(kind) ? target : undefined;
+  const put = (options.nodes?.includes(name) ?? true) ? options.put : undefined;
   const viewed = attempts.attempt('http', readView(member, options));
   const [overview, view, probe, machine, installed, resolved] = await Promise.all([
     attempts.attempt('http', getOverview(node.api)),
     viewed,
     attempts.attempt('ssh', member.service.probe()),
     // The node reports the location of its files.
-    viewed.then((view) => attempts.attempt('files', machineFacts(member, ownRow(name, view)))),
+    viewed.then((view) => attempts.attempt('files', machineFacts(member, ownRow(name, view), put))),
     attempts.attempt('packages', packages.installed()),
     wanted === undefined ? undefined : attempts.attempt('candidate', packages.candidate(wanted)),
   ]);
@@ -142,13 +145,15 @@ function classifyProblem({ what, error }: SurveyProblem<MemberTopic>): SurveyPro
 type MachineFacts = Required<Pick<MemberSurvey, 'files' | 'settings' | 'disk'>>;
 
 /**
- * Reads the settings of the broker's next boot, and its disk space. Uses the data directory that the node reports, or
- * that of its settings. Throws the errors of `readSettingsOnNode`.
+ * Reads the settings of the broker's next boot, and its disk space. `files` include the local file `put`. Uses the data
+ * directory that the node reports, or that of its settings. Throws the errors of `readSettingsOnNode`.
  */
-export async function machineFacts(member: Member, nodeInfo: ClusterNode = {}): Promise<MachineFacts> {
+export async function machineFacts(member: Member, nodeInfo: ClusterNode = {}, put?: string): Promise<MachineFacts> {
   const { node, name } = member;
   const settings = await readSettingsOnNode(member, nodeInfo.config_files);
   const files = nextBootFiles(settings);
+  const planned =
+    put === undefined ? files : nextBootFiles(withFile(settings, basename(put), readSettingsFile(put).content));
   const paths = [nodeInfo.db_dir ?? '', ...files.map(({ path }) => path)];
   const argv = ['sh', '-c', withBrokerPaths(name) + factsScript, 'rabbitctl', ...paths];
   const { stdout, stderr, code } = await runAsOwner(node.host, argv, { deadline: 60_000 });
@@ -157,7 +162,7 @@ export async function machineFacts(member: Member, nodeInfo: ClusterNode = {}): 
   const [kind, realDirectory = '', flagsFile = ''] = layout.trim().split('\n');
   return {
     settings,
-    files: { ...joinFiles(files), enabled_plugins: nodeInfo.enabled_plugins?.join('\n') ?? plugins },
+    files: { ...joinFiles(planned), enabled_plugins: nodeInfo.enabled_plugins?.join('\n') ?? plugins },
     disk: {
       data: data.trim() === '' ? undefined : bytes(data),
       ...{ free: bytes(free), freeForPackages: bytes(freeForPackages) },

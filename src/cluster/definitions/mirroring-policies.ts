@@ -8,7 +8,7 @@ import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } f
 import { listQueues, type Queue } from '../../api/queues.js';
 import { patternMatches } from '../policies.js';
 import { hasKeys, withoutKeys } from './document.js';
-import { reasonToStay } from './quorum/convert.js';
+import { lackingFeature, reasonToStay } from './quorum/convert.js';
 import { candidatesFor, type FullPolicy, freeName, noLimit, withDefaults } from './quorum/policies.js';
 import { isAtLeast } from './quorum/settings.js';
 
@@ -21,8 +21,8 @@ export interface MirroringPolicy {
   readonly convertible: readonly string[];
   /** Its other classic queues. */
   readonly staying: readonly string[];
-  /** Those of `staying` that are not durable. */
-  readonly nonDurable: readonly string[];
+  /** Those of `staying` that only the lack of a feature keeps from becoming quorum queues, such as priorities. */
+  readonly lacking: readonly { readonly name: string; readonly reason: string }[];
   /** The quorum queues and streams that would get its other keys if only the ha-* keys were removed. */
   readonly gaining: readonly string[];
   /** The lower policies with keys for exchanges, which it may hide from them. */
@@ -69,12 +69,14 @@ function analyse(policies: readonly FullPolicy[], queues: readonly Queue[], vers
     // A tie, or a pattern that only the broker can evaluate, leaves several possible winners.
     const certain = candidates.find(({ pattern }) => patternMatches(pattern, name) === true);
     const winners = candidates.filter(({ priority }) => priority >= (certain?.priority ?? -Infinity));
-    const role = type !== 'classic' ? 'gaining' : reasonToStay(queue) === undefined ? 'convertible' : 'staying';
-    const isLostInRestart = queue.durable === false && queue.exclusive !== true;
+    const isDurableClassic = type === 'classic' && reasonToStay(queue) === undefined;
+    // An upgrade converts on the last version with mirrors.
+    const lack = isDurableClassic ? lackingFeature(queue, '3.13.0') : undefined;
+    const role = type !== 'classic' ? 'gaining' : isDurableClassic && lack === undefined ? 'convertible' : 'staying';
     return {
       name,
       role,
-      isLostInRestart,
+      lack,
       winners: winners.map((policy) => policy.name),
       hasRival: candidates.length > 1,
     };
@@ -90,7 +92,7 @@ function analyse(policies: readonly FullPolicy[], queues: readonly Queue[], vers
     return {
       hidden: hidesFromExchanges ? lower.map(({ name }) => name) : [],
       ...{ policy, convertible: named('convertible'), staying: named('staying'), gaining: named('gaining') },
-      nonDurable: users.filter(({ isLostInRestart }) => isLostInRestart).map(({ name }) => name),
+      lacking: users.flatMap(({ name, lack }) => (lack === undefined ? [] : { name, reason: lack })),
       replacements: withoutMirroring(policy, policies, hidesOthers),
     };
   });
@@ -134,6 +136,7 @@ export function leftoverPolicyAdvice(found: readonly MirroringPolicy[], version:
         ...(one.staying.length > 0
           ? [`These queues stay classic and will have no mirror: ${someOf(one.staying)}.`]
           : []),
+        ...lackWarnings(one).map((text) => `${text}.`),
         ...(one.hidden.length > 0
           ? [`Its exchanges may then get a lower policy that changes their routing: ${someOf(one.hidden)}.`]
           : []),
@@ -141,6 +144,15 @@ export function leftoverPolicyAdvice(found: readonly MirroringPolicy[], version:
       ];
       return [[title, ...effects].join(' '), ...commandsFor(one).map((line) => `  ${line}`), ...gainWarnings([one])];
     });
+}
+
+/** Returns a sentence for each feature that keeps durable queues of a policy classic. Plans and `check-upgrade` share it. */
+export function lackWarnings({ vhost, lacking }: MirroringPolicy): readonly string[] {
+  return [...new Set(lacking.map(({ reason }) => reason))].map((reason) => {
+    const names = someOf(lacking.filter((one) => one.reason === reason).map(({ name }) => name));
+    const later = reason.includes('priorities') ? '. On 4.x, migrate-queues can convert them' : '';
+    return `In ${vhost}, only one node will have the messages of ${names}, because ${reason}${later}`;
+  });
 }
 
 /** Returns a sentence for each policy whose other keys would reach quorum queues or streams without its ha-* keys. */

@@ -106,6 +106,8 @@ export interface RunOptions {
   readonly featureFlags: 'ask' | 'enable' | 'leave';
   /** Synchronise mirrors (before 4.0) that are not already synchronising. Their queues are blocked meanwhile. */
   readonly syncMirrors?: boolean;
+  /** The absolute path of a local file of settings. Its content is never stored with a run. */
+  readonly put?: string;
   /** Leave the connections of the consumers open that the stop of a node has cancelled. */
   readonly keepConnections?: boolean;
   /** Give a node that joins the Erlang cookie of the cluster. */

@@ -60,8 +60,8 @@ export const migrationStates = [
   'federate',
 ] as const;
 
-/** States of an upgrade in several hops (docs/upgrade-via.md). The limit of `hop` and `migrate` is that of their checks. */
-const wayStates = ['hop', 'shovel-plugin', 'migrate', 'policies'] as const;
+/** States of an upgrade in several hops (docs/upgrade-via.md). The limit of `hop`, `restart` and `migrate` is that of their checks. */
+const wayStates = ['hop', 'restart', 'shovel-plugin', 'migrate', 'policies'] as const;
 
 /** States of the whole cluster. Most occur once, before the first node or after the last. */
 export const clusterStates = [
@@ -157,6 +157,7 @@ export const defaultTimeouts: Readonly<Record<StateName, number>> = {
   copy: 60,
   federate: 60,
   hop: 600,
+  restart: 600,
   'shovel-plugin': 300,
   migrate: 600,
   policies: 60,

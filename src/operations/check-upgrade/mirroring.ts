@@ -3,6 +3,7 @@ import { listQueues } from '../../api/queues.js';
 import { entersSpan } from '../../checks/tables/upgrade-path.js';
 import {
   findMirroringPolicies,
+  lackWarnings,
   leftoverPolicyAdvice,
   type MirroringPolicy,
   policyName,
@@ -46,6 +47,7 @@ function adviceFor(one: MirroringPolicy, facts: Facts): readonly string[] {
     return [
       'Applications must declare the durable queues with x-queue-type=quorum or without a type. To plan their conversion:',
       `  ${commandToType('migrate-queues plan', [], { vhost: one.vhost })}`,
+      ...lackWarnings(one).map((text) => `${text}.`),
       'After the conversion, check again for what is left to do about the policy.',
     ];
   }

@@ -1,6 +1,7 @@
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 import type { Plan } from '../../runs/records/plan.js';
+import type { PlannedSettings } from './plan/survey.js';
 
 export interface MigrationRunOptions extends RunOptions {
   /** The selected queues, or how a migration to a new virtual host ends. */
@@ -10,6 +11,8 @@ export interface MigrationRunOptions extends RunOptions {
     readonly mirrored?: boolean | undefined;
     readonly end?: 'finish' | 'return' | undefined;
   };
+  /** Only in the forecast for an upgrade's plan. */
+  readonly ahead?: PlannedSettings;
 }
 
 export interface MigrationRunPlan extends Plan {

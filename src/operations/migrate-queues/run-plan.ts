@@ -50,7 +50,7 @@ const statesOf: Readonly<Record<Migration['way'], readonly ClusterState[]>> = {
 export async function planRun(
   cluster: Cluster,
   { members }: RunNodes,
-  options: RunOptions,
+  options: MigrationRunOptions,
 ): Promise<PlanResult<MigrationRunPlan>> {
   const { migration, details, verdicts } = await planWork(cluster, options);
   return { plan: { ...planOf(cluster, members, options, migration), details }, verdicts };
@@ -105,9 +105,13 @@ async function planWork(cluster: Cluster, options: MigrationRunOptions): Promise
 async function planStart(
   cluster: Cluster,
   vhost: string,
-  { migration: selection, overrides }: MigrationRunOptions,
+  { migration: selection, overrides, ahead }: MigrationRunOptions,
 ): Promise<Planned> {
-  const { vhosts, verdicts, speed, survey } = await planMigration(cluster, { ...selection, vhost }, { overrides });
+  const { vhosts, verdicts, speed, survey } = await planMigration(
+    cluster,
+    { ...selection, vhost },
+    { overrides, ahead },
+  );
   const [plan] = vhosts;
   if (plan === undefined) throw new CheckFailed(`virtual host ${vhost} was deleted while the plan was made`);
   const { into, copies, setsDefaultQueueType: defaultQueueType, seconds: predictedSeconds } = plan;

@@ -18,14 +18,10 @@ export interface RestartOptions extends RunOptions {
   readonly reboot?: boolean;
   /** Skip the nodes on which nothing has changed since the broker started. */
   readonly ifNeeded?: boolean;
-  /** The absolute path of a local file of settings. Its content is never stored with a run. */
-  readonly put?: string;
 }
 
 export interface RestartPlan extends Plan {
   readonly options: RestartOptions;
-  /** With --put: the inode and time of the local file. A hash would let a reader of the plan guess its passwords. */
-  readonly putStamp?: string;
 }
 
 /** Builds the options of `rolling-restart`. Throws UsageError for invalid combinations. */
@@ -50,7 +46,8 @@ export function restartOptionsOf(flags: RestartFlags): RestartOptions {
   };
 }
 
-function checkFileName(file: string): void {
+/** Throws UsageError for a file that `--put` does not take. */
+export function checkFileName(file: string): void {
   const name = basename(file);
   if (name === 'rabbitmq-env.conf') {
     throw new UsageError("--put does not take rabbitmq-env.conf, which can change a node's name and data directory");

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { groupByMessage } from '../../checks/finding.js';
 import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
+import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import { type MemberSurvey, pendingMembers, type Survey } from '../../checks/survey/survey.js';
 import { settingsOf } from '../../checks/tables/config-settings.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -10,7 +11,6 @@ import type { NodePlan } from '../../runs/records/plan.js';
 import { changesMachines, type RestartOptions, type RestartPlan } from './options.js';
 import { rebootCheck } from './reboot-check.js';
 import { restartReasons } from './restart-reasons.js';
-import { readSettingsFile } from './settings-file.js';
 import { planSettings, type SettingsPlan } from './settings-plan.js';
 
 /** What a restart would mean for one node. */
@@ -83,7 +83,9 @@ async function lookAhead(
 }
 
 /** Nodes with the same lines share them. The first line is their headline. */
-function linesByNodes(entries: readonly (readonly [string, readonly string[] | undefined])[]): readonly string[] {
+export function linesByNodes(
+  entries: readonly (readonly [string, readonly string[] | undefined])[],
+): readonly string[] {
   const texts = entries.flatMap(([node, lines = []]) =>
     lines.length === 0 ? [] : { node, message: lines.join('\n') },
   );
@@ -94,7 +96,7 @@ function linesByNodes(entries: readonly (readonly [string, readonly string[] | u
 }
 
 /** The work on a machine needs root, and systemd to keep the broker down. `reach` reports a broker that is not found. */
-const machine: Check = (survey, options) => {
+export const machine: Check = (survey, options) => {
   if (!changesMachines(options)) return [];
   const message =
     'systemd does not run its broker, or the login has no root. --put, --hook-stopped and --reboot need both';

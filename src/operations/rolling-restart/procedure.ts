@@ -47,7 +47,7 @@ export const rollingRestart: Procedure<RestartPlan> = {
 const hasWork = ({ plan }: Pick<Engine, 'plan'>): boolean => changesMachines(plan.options);
 
 /** A machine that cannot hold its packages or take the file stops the run before the first node stops. */
-const prepareMachines = (engine: Engine): Promise<void> =>
+export const prepareMachines = (engine: Engine): Promise<void> =>
   runClusterState(engine, 'prepare-machines', (timeout) =>
     forEachLimited(engine.plan.nodes, engine.plan.options.parallelStage, async (node) => {
       const member = memberNamed(engine, node.name);

@@ -1,5 +1,6 @@
 // What a restart has done on a machine. The record is on that machine's disk, because a reboot erases the job units.
 
+import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
@@ -10,7 +11,6 @@ import { retryFunction } from '../../ssh/packages/apt-scripts.js';
 import { script } from '../../ssh/script.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import type { RestartOptions, RestartPlan } from './options.js';
-import { readSettingsFile } from './settings-file.js';
 
 /** The states that change a machine while its broker is down, in order. */
 export type MachineWork = 'hook-stopped' | 'put-settings' | 'reboot';

@@ -1,6 +1,7 @@
 import { allowing } from '../../cluster/runs/run-options.js';
 import { restartStates } from '../../cluster/runs/state-name.js';
-import type { OperationSpec } from '../../runs/engine/operation-spec.js';
+import type { OperationSpec, PlannedProgram } from '../../runs/engine/operation-spec.js';
+import type { Plan } from '../../runs/records/plan.js';
 import { rollingSpec } from '../../runs/rolling/rolling-spec.js';
 import { type RestartFlags, type RestartPlan, restartOptionsOf } from './options.js';
 import { rollingRestart } from './procedure.js';
@@ -14,13 +15,21 @@ export const rollingRestartSpec: OperationSpec<RestartPlan, RestartFlags> = {
   overrides: { ...rollingSpec.overrides, ...allowing('failed-trial') },
   texts: restartTexts,
   procedure: rollingRestart,
-  programs: ({ options: { hookStopped, put, reboot }, nodes }) => {
-    const written = [...new Set(nodes.flatMap(({ settings }) => settings?.path ?? []))];
+  programs: (plan) => {
+    const { hookStopped, reboot } = plan.options;
     return [
       { option: 'hook-stopped', argv: hookStopped?.argv, where: 'node' },
-      { option: 'put', argv: put === undefined ? undefined : [put], where: 'local' },
-      { option: 'put', argv: written.length === 0 ? undefined : written, where: 'node' },
+      ...filesOfPut(plan),
       { option: 'reboot', argv: reboot ? ['systemctl', 'reboot'] : undefined, where: 'node' },
     ];
   },
 };
+
+/** The local file that `--put` reads, and the files that it writes. */
+export function filesOfPut({ options: { put }, nodes }: Plan): readonly PlannedProgram[] {
+  const written = [...new Set(nodes.flatMap(({ settings }) => settings?.path ?? []))];
+  return [
+    { option: 'put', argv: put === undefined ? undefined : [put], where: 'local' },
+    { option: 'put', argv: written.length === 0 ? undefined : written, where: 'node' },
+  ];
+}

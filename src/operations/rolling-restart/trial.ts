@@ -1,5 +1,6 @@
 import { errorWithHint } from '../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
+import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { CliError } from '../../errors.js';
@@ -9,7 +10,6 @@ import { strictHider } from '../../runs/trial/config-files.js';
 import { notTried, toTrialVerdicts } from '../../runs/trial/judge.js';
 import { explainInterruption, runTrial, type TrialRequest } from '../../runs/trial/run-trial.js';
 import type { RestartPlan } from './options.js';
-import { readSettingsFile } from './settings-file.js';
 
 /** A restart needs no download, so its trial is part of the plan. */
 export async function tryRestart(

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { commandToType } from '../../advice.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -5,6 +6,7 @@ import { UsageError } from '../../errors.js';
 import { checkErlang, definedFields, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 import type { CommandTemplates } from '../../ssh/packages/command.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { checkFileName } from '../rolling-restart/options.js';
 
 export interface UpgradeFlags extends OperationFlags {
   readonly to?: string | undefined;
@@ -20,6 +22,7 @@ export interface UpgradeFlags extends OperationFlags {
   readonly 'parallel-stage'?: number | undefined;
   readonly 'feature-flags'?: RunOptions['featureFlags'];
   readonly khepri?: boolean;
+  readonly put?: string | undefined;
 }
 
 /** The kind of upgrade that a command line asks for. `--migrate-queues` alone makes a way with one hop. */
@@ -43,7 +46,7 @@ export function upgradeOptionsOf(flags: UpgradeFlags): RunOptions {
   const commands = upgradeCommandsOf(flags);
   return {
     ...runOptionsOf(upgradeKindOf(flags), flags),
-    ...definedFields({ target: flags.to, erlang: flags.erlang, commands }),
+    ...definedFields({ target: flags.to, erlang: flags.erlang, commands, put: putOf(flags) }),
     ...definedFields({ packages: flags.packages, parallelStage: flags['parallel-stage'] }),
     ...(via !== undefined && { via, migrateQueues: flags['migrate-queues'] === true }),
     ...(flags['drain-queues'] === true && { drainQueues: true }),
@@ -52,6 +55,16 @@ export function upgradeOptionsOf(flags: UpgradeFlags): RunOptions {
     featureFlags: featureFlagsOf(flags),
     khepri: flags.khepri ?? false,
   };
+}
+
+function putOf(flags: UpgradeFlags): string | undefined {
+  if (flags.put === undefined) return undefined;
+  checkFileName(flags.put);
+  const conflict = flags['all-at-once'] ? '--all-at-once' : flags.packages === 'command' && '--packages command';
+  if (!conflict) return resolve(flags.put);
+  throw new UsageError(`--put cannot be used with ${conflict}`, {
+    hint: 'Copy the file to the nodes before the upgrade. The plan reads it there.',
+  });
 }
 
 function upgradeCommandsOf(flags: UpgradeFlags): CommandTemplates | undefined {

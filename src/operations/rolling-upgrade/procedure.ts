@@ -1,7 +1,6 @@
 import { runClusterState } from '../../runs/engine/engine.js';
 import { turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
-import { makePlan, rollingUpgradeChecks } from '../../runs/preflight/preflight.js';
 import { backup } from '../../runs/rolling/backup-step.js';
 import { awaitCatchup, awaitRejoin, gate, soak } from '../../runs/rolling/health-gates.js';
 import { hookAfter, hookBefore, rolling, rollingTurn } from '../../runs/rolling/procedure.js';
@@ -12,19 +11,24 @@ import { drain, verifyDrain } from '../../runs/steps/drain.js';
 import { awaitMirrors, awaitQuorum } from '../../runs/steps/replicas.js';
 import { moveLeaders } from '../../runs/steps/stream-leaders.js';
 import { passTrial } from '../../runs/trial/upgrade-trial.js';
+import { prepareMachines } from '../rolling-restart/procedure.js';
+import { endRecord } from '../rolling-restart/restart-record.js';
 import { install } from './install.js';
 import { leftoverHoldWarnings } from './leftover-holds.js';
+import { planUpgrade } from './plan.js';
+import { hidingSettings, keepingFile, planUpgradeRollback, putFile, putsFile } from './put-settings.js';
 
 /** Upgrades the nodes one after the other, while the cluster serves. */
 export const rollingUpgrade: Procedure = {
   ...rolling,
-  plan: (cluster, { members }, options) => makePlan(cluster, members, options, { checks: rollingUpgradeChecks }),
+  plan: planUpgrade,
   checkEarlierRuns: async ({ stateDirectory }, plan) => leftoverHoldWarnings(stateDirectory, plan),
   before: async (engine) => {
     await stagePackages(engine);
     await passTrial(engine);
     await saveInitialDefinitions(engine);
     await holdPackages(engine);
+    if (putsFile(engine)) await prepareMachines(engine);
   },
   takeTurn: turnRunner({
     ...rollingTurn,
@@ -42,10 +46,11 @@ export const rollingUpgrade: Procedure = {
       proveDown,
       // It gets the new version.
       backup,
+      putFile,
       install,
       // It must be a full member again before the next node leaves.
-      start,
-      awaitBoot,
+      hidingSettings(start),
+      keepingFile(awaitBoot),
       awaitRejoin,
       awaitCatchup,
       hookAfter,
@@ -62,5 +67,9 @@ export const rollingUpgrade: Procedure = {
     // Rebalances the leaders, verifies the cluster and releases the lock.
     await runFinalSteps(engine);
   },
-  releaseNode: releaseUpgradedNode,
+  planRollback: planUpgradeRollback,
+  releaseNode: async (engine, member, node) => {
+    if (putsFile(engine)) await endRecord(engine, member);
+    await releaseUpgradedNode(engine, member, node);
+  },
 };

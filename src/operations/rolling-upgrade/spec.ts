@@ -4,6 +4,7 @@ import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { readParentLock } from '../../runs/lock/read-lock.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { rollingSpec } from '../../runs/rolling/rolling-spec.js';
+import { filesOfPut } from '../rolling-restart/spec.js';
 import { type UpgradeFlags, upgradeOptionsOf } from './options.js';
 import { rollingUpgrade } from './procedure.js';
 import { upgradeTexts } from './texts.js';
@@ -12,7 +13,7 @@ export const rollingUpgradeSpec: OperationSpec<Plan, UpgradeFlags> = {
   ...rollingSpec,
   kind: 'upgrade',
   options: upgradeOptionsOf,
-  states: ['stage', 'trial', 'install', 'flags', ...rollingSpec.states],
+  states: ['stage', 'trial', 'prepare-machines', 'put-settings', 'install', 'flags', ...rollingSpec.states],
   overrides: {
     ...rollingSpec.overrides,
     ...allowing(
@@ -31,5 +32,6 @@ export const rollingUpgradeSpec: OperationSpec<Plan, UpgradeFlags> = {
   texts: upgradeTexts,
   procedure: rollingUpgrade,
   upgradesPackages: true,
+  programs: filesOfPut,
   supersededBy: 'upgrade-all-at-once',
 };

@@ -4,15 +4,28 @@ import { leadersText, nodesToDo, type RunTexts, runningVersionText } from '../..
 import type { NodePlan, Plan } from '../../runs/records/plan.js';
 import { endText, rollingTexts, turnText } from '../../runs/rolling/texts.js';
 import { erlangIn } from '../../ssh/packages/erlang-packages.js';
+import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 
 export const upgradeTexts: RunTexts = {
   ...rollingTexts,
   nodeVersions: versionsText,
   nodeProgress: (node) => `${node.standing === 'half-way' ? 'installed, not yet restarted, ' : ''}${leadersText(node)}`,
-  course: (options) => `Each node in turn: ${turnText(options, ['upgraded'])} ${upgradeEndText(options)}`,
+  course: (options) =>
+    `Each node in turn: ${turnText(options, [...(options.put === undefined ? [] : ['given the file']), 'upgraded'])} ${upgradeEndText(options)}`,
   question: (plan) => `Upgrade ${counted(nodesToDo(plan), 'node')} of ${plan.cluster}, one by one?`,
+  done: (plan) => ({ message: doneText(plan) }),
   nothing: () => 'every node has the target version and was started after its installation',
 };
+
+/** `RabbitMQ 4.2.5 runs on all 3 nodes, and their replicas have caught up`. */
+function doneText({ options, nodes, members }: Plan): string {
+  const { candidate = '', erlang } = nodes[0] ?? {};
+  const version = isErlangOnly(options)
+    ? `Erlang ${erlangIn(erlang) ?? options.erlang}`
+    : `RabbitMQ ${rabbitVersion(candidate)}`;
+  const where = nodes.length === members.length ? 'every node' : `${nodes.length} of ${members.length} nodes`;
+  return `${version} runs on ${where}, and all replicas have caught up`;
+}
 
 /** `4.0.5  4.0.5-5 → 4.0.9-1`: the running version and the package change. */
 function versionsText(node: NodePlan, { options }: Plan): string {

@@ -1,3 +1,4 @@
+import { withSettingsFile } from '../../checks/preflight/advised-settings.js';
 import { onMachineOf } from '../../checks/preflight/all-at-once.js';
 import { initialProgress, type MemberSurvey, type Survey } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -123,7 +124,8 @@ async function planAllAtOnce(cluster: Cluster, { members }: RunNodes, options: R
       options.packages !== 'command' || member.overview?.rabbitmq_version === member.installed?.rabbitmq;
     return isCurrent ? initialProgress(member, options) : 'to-do';
   };
-  const { plan, verdicts } = await makePlan(cluster, members, options, { checks: allAtOnceChecks, standing });
+  const { plan, verdicts: found } = await makePlan(cluster, members, options, { checks: allAtOnceChecks, standing });
+  const verdicts = withSettingsFile(found);
   if (nothingToDo(plan)) return { plan, verdicts };
   // The last node to stop starts first, and converts the shared tables: it needs a disc and the newest data format.
   const rank = (node: NodePlan) => (isRamNode(node.name, survey) ? 0 : node.standing === 'done' ? 2 : 1);

@@ -9,15 +9,18 @@ import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import {
   findMirroringPolicies,
+  lackWarnings,
   type MirroringPolicy,
   policyName,
 } from '../../cluster/definitions/mirroring-policies.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import type { MigrationStep, PoliciesStep, WayStep } from '../../runs/records/way.js';
-import type { MigrationRunPlan } from '../migrate-queues/options.js';
+import type { MigrationRunOptions, MigrationRunPlan } from '../migrate-queues/options.js';
 import { parseMigration, readMigrations } from '../migrate-queues/plan/record.js';
+import type { PlannedSettings } from '../migrate-queues/plan/survey.js';
 import { planRun } from '../migrate-queues/run-plan.js';
 import { migrationOptions, withVersion } from './part-options.js';
 
@@ -36,6 +39,7 @@ export async function planMirroredQueues(
   runNodes: RunNodes,
   options: RunOptions,
   from: string | undefined,
+  ahead: PlannedSettings,
 ): Promise<MirroringPlan> {
   const policies = from === undefined ? [] : await findMirroringPolicies(cluster.api, from);
   const queues = new Set(policies.flatMap(({ vhost, convertible }) => convertible.map((name) => `${vhost}\0${name}`)));
@@ -55,22 +59,17 @@ export async function planMirroredQueues(
   }
   const migrations = [];
   for (const vhost of new Set(policies.filter(({ convertible }) => convertible.length > 0).map(({ vhost }) => vhost)))
-    migrations.push(await planVhost(withVersion(cluster, from), runNodes, migrationOptions(options, vhost), from));
-  const plugin: WayStep = {
-    state: 'shovel-plugin',
-    from,
-    details: ['Shovels move the messages. The plugin stays enabled.'],
-  };
+    migrations.push(
+      await planVhost(withVersion(cluster, from), runNodes, { ...migrationOptions(options, vhost), ahead }, from),
+    );
+  const plugin: WayStep = { state: 'shovel-plugin', from, details: [] };
+  const lacksPlugin = migrations.some((one) => one.lacksPlugin);
   return {
-    steps: [
-      ...(migrations.length > 0 ? [plugin] : []),
-      ...migrations.map(({ step }) => step),
-      policiesStep(policies, from),
-    ],
+    steps: [...(lacksPlugin ? [plugin] : []), ...migrations.map(({ step }) => step), policiesStep(policies, from)],
     verdicts: [
       ...migrations.flatMap(({ verdicts }) => verdicts),
       ...policies.flatMap(routingBlocker),
-      ...policies.flatMap(lossWarning),
+      ...policies.flatMap(lackWarnings).map((message): Verdict => ({ check, level: 'warning', message })),
     ],
     covers,
     queueTypes: new Map(migrations.flatMap(({ step, defaultQueueType: type }) => (type ? [[step.vhost, type]] : []))),
@@ -78,6 +77,10 @@ export async function planMirroredQueues(
 }
 
 const check = 'mirroring';
+
+/** What the plan says once for all migrations. */
+export const conversionText = (): string =>
+  `Clients that are kept out get error 530, and some libraries then give up. Afterwards, a client that declares a converted queue with x-queue-type=classic gets error 406, unless the relaxed check is on. With the default type quorum, a new durable queue needs x-queue-type=classic if it has x-max-priority, x-queue-mode or no name. For the queues and policies: ${commandToType('migrate-queues plan')}`;
 
 function mirroringBlocker(policies: readonly MirroringPolicy[]): Verdict {
   const queues = new Set(
@@ -91,11 +94,13 @@ function mirroringBlocker(policies: readonly MirroringPolicy[]): Verdict {
   return { check, level: 'blocker', override: 'deprecated-features', message: lines.join('\n') };
 }
 
-async function planVhost(cluster: Cluster, runNodes: RunNodes, options: RunOptions, from: string) {
+async function planVhost(cluster: Cluster, runNodes: RunNodes, options: MigrationRunOptions, from: string) {
   const { plan, verdicts } = await planRun(cluster, runNodes, options);
   const { vhost, queues, predictedSeconds, defaultQueueType } = parseMigration(plan.task);
-  const outage = `Outage: all clients of ${vhost} are kept out for about ${duration(predictedSeconds ?? 0)}, with today's backlog.`;
-  const details = [...(queues.length > 0 ? [outage] : []), ...(plan.details ?? [])];
+  const type = defaultQueueType === undefined ? '' : ` The default queue type becomes ${defaultQueueType}.`;
+  const details = [
+    `${counted(queues.length, 'queue')}; clients are kept out for about ${duration(predictedSeconds ?? 0)}.${type}`,
+  ];
   const step: MigrationStep = {
     state: 'migrate',
     from,
@@ -109,26 +114,25 @@ async function planVhost(cluster: Cluster, runNodes: RunNodes, options: RunOptio
     /--(pattern|drop|into)\b/.test(verdict.message) ? { ...verdict, message: verdict.message + ownRun } : verdict;
   // Earlier steps enable the plugin and the feature flags. The boot definitions are checked once for the whole way.
   const own = verdicts.filter(({ check }) => !['plugins', 'flags', 'boot-definitions'].includes(check));
-  return { step, defaultQueueType, verdicts: own.map(withOwnRun) };
+  const lacksPlugin = !verdicts.some(({ check, level }) => check === 'plugins' && level === 'ok');
+  return { step, defaultQueueType, lacksPlugin, verdicts: own.map(withOwnRun) };
 }
 
 function policiesStep(policies: readonly MirroringPolicy[], from: string): PoliciesStep {
-  const details = policies.flatMap((one) => [
-    `The ${policyName(one)} is ${one.replacements.length === 0 ? 'deleted.' : 'replaced with:'}`,
-    ...one.replacements.map((policy) => `  ${policy.name}, for ${policy['apply-to']}: ${printJson(policy.definition)}`),
-    ...(one.staying.length > 0
-      ? [`  These queues stay classic and will have no mirror: ${joinNames(one.staying)}`]
-      : []),
-  ]);
+  const deleted = policies.filter(({ replacements }) => replacements.length === 0);
+  const details = [
+    ...(deleted.length > 0 ? [`Deletes: ${deleted.map(policyName).join(', ')}`] : []),
+    ...policies
+      .filter((one) => !deleted.includes(one))
+      .flatMap((one) => [
+        `The ${policyName(one)} is replaced with:`,
+        ...one.replacements.map(
+          (policy) => `  ${policy.name}, for ${policy['apply-to']}: ${printJson(policy.definition)}`,
+        ),
+      ]),
+  ];
   const names = policies.map(({ kind, vhost, policy }) => ({ kind, vhost, name: policy.name }));
   return { state: 'policies', from, policies: names, details };
-}
-
-/** The check `unreplicated` does not name these queues today, because they still have mirrors. */
-function lossWarning({ vhost, nonDurable }: MirroringPolicy): readonly Verdict[] {
-  if (nonDurable.length === 0) return [];
-  const message = `non-durable queues lose their mirrors, and the next hop deletes them with their messages: ${joinNames(nonDurable.map((name) => queueName(vhost, name)))}`;
-  return [{ check, level: 'warning', message }];
 }
 
 /** The operator has confirmed an outage. One that is twice as long, and a minute longer, needs a new confirmation. */

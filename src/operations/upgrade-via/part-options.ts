@@ -2,19 +2,27 @@ import { getOverview, identityColumns } from '../../api/overview.js';
 import type { Cluster, NodeVersion } from '../../cluster/cluster.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
-import type { Hop } from '../../runs/records/way.js';
+import type { Hop, RestartStep } from '../../runs/records/way.js';
 import type { MigrationRunOptions } from '../migrate-queues/options.js';
 
 /** The options of a hop's run. Only the last hop may leave feature flags off. */
 export function hopOptions(
-  { erlang: _, ...way }: RunOptions,
-  { target, wantedErlang, khepri }: Pick<Hop, 'target' | 'wantedErlang' | 'khepri'>,
+  { erlang: _, put: file, ...way }: RunOptions,
+  { target, wantedErlang, khepri, put }: Pick<Hop, 'target' | 'wantedErlang' | 'khepri' | 'put'>,
   isLast: boolean,
 ): RunOptions {
   return {
     ...{ ...way, kind: 'upgrade', target, khepri, featureFlags: isLast ? way.featureFlags : 'enable' },
     ...(wantedErlang !== undefined && { erlang: wantedErlang }),
+    ...(put && file !== undefined && { put: file }),
   };
+}
+
+/** The options of a restart's run. It has a trial only if it brings new settings. */
+export function restartOptions(way: RunOptions, step: RestartStep): RunOptions {
+  const { target: _, erlang: __, via: ___, put, ...shared } = way;
+  const restart = { ...shared, kind: 'restart', migrateQueues: false, khepri: false, hold: false } as const;
+  return step.put && put !== undefined ? { ...restart, put } : { ...restart, trial: false };
 }
 
 /** The options of the run that converts one virtual host. */

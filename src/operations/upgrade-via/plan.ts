@@ -1,6 +1,10 @@
 import { commandToType } from '../../advice.js';
+import type { ObjectFilter } from '../../checks/features.js';
+import { type Rollout, restartWith, withSettingsFile } from '../../checks/preflight/advised-settings.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';
+import { mirrorSync, unreplicated } from '../../checks/preflight/cluster-health.js';
+import { consumersOf } from '../../checks/preflight/consumers.js';
 import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
 import { khepri, khepriObstacle, retainedLoss } from '../../checks/preflight/khepri.js';
@@ -8,6 +12,7 @@ import { withoutSsh } from '../../checks/preflight/reach.js';
 import { config, ramNodes } from '../../checks/preflight/settings.js';
 import { answeringMembers, type Check, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import { packages, path } from '../../checks/preflight/versions.js';
+import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import { hasKhepri, runningVersions, type Survey, sourceVersion, targetVersion } from '../../checks/survey/survey.js';
 import { flagsRequiredBefore } from '../../checks/tables/version-requirements.js';
 import { compareVersions } from '../../cluster/capabilities.js';
@@ -16,15 +21,18 @@ import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { Defect } from '../../errors.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
-import { applyOverrides, makePlan, preflight, rollingUpgradeChecks } from '../../runs/preflight/preflight.js';
+import { applyOverrides, preflight, rollingUpgradeChecks } from '../../runs/preflight/preflight.js';
 import { changesText } from '../../runs/progress/words.js';
 import { nothingToDo } from '../../runs/records/plan.js';
 import { type FlagsStep, type Hop, stepTitle, type WayStep } from '../../runs/records/way.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { denyGlobalQos, relaxCheck } from '../migrate-queues/plan/client-checks.js';
 import { affectsClients } from '../migrate-queues/plan/migration-plan.js';
+import { planWithFile, rolloutByUpgrade } from '../rolling-upgrade/plan.js';
 import { erlangReach, forecastHops, type HopForecast, majorOf } from './forecast.js';
-import { planMirroredQueues } from './mirrored-queues.js';
+import { conversionText, planMirroredQueues } from './mirrored-queues.js';
 import { hopOptions } from './part-options.js';
+import { restartBeforeHop, restartBeforeMigration, settingsForMigration } from './restarts.js';
 import { chooseTargets, readRunningVersions } from './route.js';
 
 /** Plans every step, with all checks for the first hop, and those for the later ones that have their facts today. */
@@ -33,25 +41,34 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
   const { versions: running } = await readRunningVersions(members);
   const targets = await chooseTargets(members, running, options);
   const forecasts = await forecastHops(cluster, members, optionsOfHops(targets, options));
+  const file = options.put === undefined ? undefined : readSettingsFile(options.put);
   const [first, last] = [forecasts[0], forecasts.at(-1)];
   if (first === undefined || last === undefined) throw new Defect('a way has no hop');
   const today = first.survey;
   const hops = forecasts.map((forecast) => hopOf(forecast, hasKhepri(today)));
+  const ahead = settingsForMigration(options.put);
   const intoFour = hops.find(({ from, to }) => from !== '' && isBefore(from, '4.0.0') && !isBefore(to, '4.0.0'));
-  const mirroring = await planMirroredQueues(cluster, runNodes, options, intoFour?.from);
+  const mirroring = await planMirroredQueues(cluster, runNodes, options, intoFour?.from, ahead);
   const flagsFirst = flagsStep(today, hops[0], options);
   const later = (survey: Survey): Survey => ({ ...survey, isGoneByThen: mirroring.covers });
 
   const convertsFirst = hops[0] === intoFour && mirroring.steps.length > 0;
   const convertsLater = !convertsFirst && mirroring.steps.length > 0;
-  const inTime = (verdict: Verdict) => (convertsLater ? afterHop(verdict, intoFour?.from ?? '') : verdict);
+  const restartFirst = convertsFirst ? await restartBeforeMigration(cluster, intoFour?.from ?? '', ahead) : undefined;
+  // Versions before 3.13 do not boot with the permits that plans advise.
+  const putIn = file && (restartFirst ?? hops.find(({ to }) => !isBefore(to, '3.13.0')) ?? hops.at(-1));
+  const bootsFirst = convertsLater || restartFirst !== undefined;
+  const inTime = (verdict: Verdict) =>
+    bootsFirst ? afterBoot(verdict, options, convertsLater && intoFour?.from) : verdict;
   const checks = {
-    ...firstHopChecks(flagsFirst, convertsFirst),
+    ...firstHopChecks(flagsFirst, convertsFirst && restartFirst === undefined),
     'without-ssh': (survey: Survey) => withoutSsh(survey, { ...options, kind: first.options.kind }),
     // Nodes that boot before the conversion need today's queue types.
-    'boot-definitions': convertsLater ? bootDefinitions : () => [],
+    'boot-definitions': bootsFirst ? bootDefinitions : () => [],
   };
-  const firstHop = await makePlan(cluster, members, first.options, { checks });
+  const { put: _, ...withoutFile } = first.options;
+  const putsFirst = putIn === restartFirst || putIn === hops[0];
+  const firstHop = await planWithFile(cluster, members, putsFirst ? first.options : withoutFile, checks);
   const ofHops = forecasts.map(async (forecast, index) => {
     const own = index === 0 ? { declarations } : laterHopChecks;
     const found = await preflight(later(forecast.survey), forecast.options, own);
@@ -66,15 +83,14 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
     ...ofMirroring.filter(affectsClients),
     ...(await Promise.all(ofHops)).flat(),
     ...(await preflight(later(directly(today, last.survey)), last.options, {
-      'deprecated-features': async (survey, own) =>
-        (
-          await deprecatedFeatures(survey, own)
-        ).map((verdict) =>
-          isBefore(hops[0]?.from ?? '', '3.13.0') && intoFour ? afterHop(verdict, intoFour.from) : verdict,
-        ),
+      'deprecated-features': deprecatedFeatures,
       'ram-nodes': ramNodes,
       khepri: () => khepriForTarget(today, hops, options),
       'boot-definitions': async (survey, own) => (await bootDefinitions(survey, own, mirroring.queueTypes)).map(inTime),
+    })),
+    ...(await preflight(withoutMirrors(today, mirroring.covers, intoFour, hops), first.options, {
+      unreplicated,
+      consumers: consumersOf(),
     })),
     ...ofMirroring.filter((verdict) => !affectsClients(verdict)),
   ];
@@ -82,27 +98,88 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
   const isThere = hops.length === 1 && nothingToDo(firstHop.plan);
   const all = [
     ...(flagsFirst ? [flagsFirst] : []),
-    ...hops.flatMap((hop) => (hop === intoFour ? [...mirroring.steps, hop] : hop)),
+    ...(restartFirst ? [restartFirst] : []),
+    ...hops.flatMap((hop, index) => [
+      ...(hop === intoFour ? mirroring.steps : []),
+      ...restartBeforeHop(today, hops[index - 1] ?? flagsFirst, hop),
+      hop,
+    ]),
   ];
-  const steps = isThere ? [] : all;
+  const fileLines = firstHop.plan.details ?? [`Installs ${options.put}`];
+  const steps = (isThere ? [] : all).map((step) =>
+    step === putIn ? { ...step, put: true as const, details: [...step.details, ...fileLines] } : step,
+  );
   const plan = {
     ...{ cluster: cluster.name, options, nodes: [], members: members.map(({ name }) => name) },
     ...{
       toDo: steps.map(({ state }) => state),
       way: { steps, overrides: options.overrides },
-      details: steps.flatMap(stepLines),
+      details: [
+        ...steps.flatMap(stepLines),
+        ...(steps.some(({ state }) => state === 'migrate') ? ['', conversionText()] : []),
+      ],
     },
+    ...(file && { putStamp: file.stamp }),
   };
+  const restartsInTime =
+    steps.some((step) => step.state === 'restart' && !step.put) ||
+    (intoFour !== undefined && needsKhepri(hops.at(-1)?.to ?? ''));
   const triesFirst = convertsFirst || flagsFirst?.flags.includes('khepri_db') === true;
-  return { plan, verdicts: withoutContradiction(verdicts), firstHop: firstHop.plan, triesFirst };
+  const remaining = withoutContradiction(verdicts).filter(
+    ({ message }) => !(message.includes('plugin rabbitmq_amqp1_0') && restartsInTime),
+  );
+  const rollout = await rolloutOf(remaining, options, convertsFirst ? today : undefined);
+  return { plan, verdicts: withSettingsFile(remaining, rollout), firstHop: firstHop.plan, triesFirst };
 }
 
-/** Versions before 3.13 do not know the permits, and a hop would apply corrected boot definitions too early. */
-function afterHop(verdict: Verdict, version: string): Verdict {
-  if (!/--boot-file|echo 'deprecated_features/.test(verdict.message)) return verdict;
+const correctsBootFile = ({ message }: Verdict): boolean => message.includes('--boot-file');
+
+/** A hop or restart before the conversion would apply corrected boot definitions too early. */
+function afterBoot(
+  verdict: Verdict,
+  { put = '', syncMirrors }: RunOptions,
+  version: string | false | undefined,
+): Verdict {
+  if (!correctsBootFile(verdict)) return verdict;
   const [problem, ...remedy] = verdict.message.split('\n');
-  const first = `Upgrade to ${version} before you type the commands below: ${commandToType('rolling-upgrade', [], { to: version, via: 'auto' })}`;
+  const first = version
+    ? `Upgrade to ${version} before you type the commands below: ${commandToType('rolling-upgrade', [], { to: version, via: 'auto', put: put || undefined })}`
+    : `Roll out the settings before you type the commands below: ${restartWith(put, syncMirrors)}`;
   return { ...verdict, message: [problem, first, ...remedy].join('\n') };
+}
+
+/**
+ * Chooses the command for the advised settings. `converting` is today's cluster if the conversion precedes all hops: its
+ * settings then cost a restart, which must also precede a corrected boot file.
+ */
+async function rolloutOf(
+  verdicts: readonly Verdict[],
+  options: RunOptions,
+  converting: Survey | undefined,
+): Promise<Rollout> {
+  const restarts = verdicts.some(
+    ({ settings = [] }) => settings.includes(relaxCheck) || settings.includes(denyGlobalQos),
+  );
+  if (converting === undefined || !restarts) return rolloutByUpgrade(options);
+  const syncs = (await mirrorSync(converting, { ...options, kind: 'restart' })).some(
+    ({ level }) => level === 'warning',
+  );
+  if (!verdicts.some(correctsBootFile)) return rolloutByUpgrade(options, syncs);
+  return { command: (file) => restartWith(file, syncs), put: options.put };
+}
+
+/** Today's queues as the hops will meet them: converted or without mirrors, and with Khepri if a turn follows that step. */
+function withoutMirrors(
+  today: Survey,
+  converts: ObjectFilter,
+  intoFour: Hop | undefined,
+  hops: readonly Hop[],
+): Survey {
+  const queues = today.queues
+    ?.filter((queue) => !converts('queues', queue))
+    .map((queue) => ({ ...queue, slave_nodes: [] }));
+  const khepri = needsKhepri(hops.at(-1)?.to ?? '') ? [{ name: 'khepri_db', state: 'enabled' }] : [];
+  return { ...today, ...(intoFour && { queues }), flags: [...khepri, ...(today.flags ?? [])] };
 }
 
 const isBefore = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
@@ -115,7 +192,9 @@ function optionsOfHops(targets: readonly string[], options: RunOptions): readonl
   return targets.map((target, index) => {
     const isLast = index === targets.length - 1;
     const wantedErlang = isLast ? options.erlang : undefined;
-    return hopOptions(options, { target, wantedErlang, khepri: options.khepri && index === lastWithMnesia }, isLast);
+    // The forecast of later hops starts from the survey of the first, which therefore has the file of --put.
+    const hop = { target, wantedErlang, khepri: options.khepri && index === lastWithMnesia, put: true } as const;
+    return hopOptions(options, hop, isLast);
   });
 }
 
@@ -126,15 +205,16 @@ function hopOf({ options, survey, erlang }: HopForecast, hasKhepri: boolean): Ho
   const before = erlangBefore(survey);
   const requiredFlags = flagsRequiredBefore(from, to);
   const khepri = options.khepri && !hasKhepri;
-  const details = [
-    `Packages: ${changes === undefined ? 'unknown' : changesText(changes)}`,
-    ...(changes !== undefined && erlang !== undefined && erlang === before ? [`Erlang stays ${erlang}`] : []),
-    ...(requiredFlags.length > 0 ? [`Needs the feature flags ${requiredFlags.join(', ')}`] : []),
-    `No return: a node cannot be rolled back once ${to} has booted on it.`,
+  const main = changes?.filter(({ name, from }) => from !== undefined && /rabbitmq-server|^erlang/.test(name)) ?? [];
+  const others = (changes?.length ?? 0) - main.length;
+  const flags =
     options.featureFlags === 'ask'
-      ? 'Then the new feature flags are listed, and enabled if you confirm. That cannot be undone.'
-      : 'Then all stable feature flags are enabled. That cannot be undone.',
-    ...(khepri ? [`Then ${khepriText}`] : []),
+      ? 'the new feature flags are enabled if you confirm'
+      : 'all stable feature flags are enabled';
+  const details = [
+    `Packages: ${changes === undefined ? 'unknown' : changesText(main)}${others > 0 ? `, and ${others} more` : ''}`,
+    ...(changes !== undefined && erlang !== undefined && erlang === before ? [`Erlang stays ${erlang}`] : []),
+    `Then ${flags}${khepri ? `, and ${khepriText}` : '.'}`,
   ];
   return {
     ...{ state: 'hop', from, to, target: candidate ?? options.target ?? '' },
@@ -145,7 +225,7 @@ function hopOf({ options, survey, erlang }: HopForecast, hasKhepri: boolean): Ho
 const erlangBefore = ({ members }: Survey): string | undefined =>
   answeringMembers(members)[0]?.overview?.erlang_version;
 
-const khepriText = 'khepri_db is enabled: all metadata moves from Mnesia to Khepri. That cannot be undone.';
+const khepriText = 'khepri_db moves all metadata to Khepri.';
 
 /** While the nodes run two versions, the flags of the newer one cannot be enabled. The hop does that at its end. */
 function flagsStep(today: Survey, hop: Hop | undefined, options: RunOptions): FlagsStep | undefined {
@@ -154,21 +234,18 @@ function flagsStep(today: Survey, hop: Hop | undefined, options: RunOptions): Fl
     .filter(({ name, state, stability }) => state === 'disabled' && stability === 'stable' && name !== 'khepri_db')
     .flatMap(({ name }) => name ?? []);
   const khepri = options.khepri && needsKhepri(hop.to) && !hasKhepri(today);
-  const details = [
-    ...(stable.length > 0 ? [`${stable.join(', ')}. That cannot be undone.`] : []),
-    ...(khepri ? [khepriText] : []),
-  ];
+  const details = [...(stable.length > 0 ? [stable.join(', ')] : []), ...(khepri ? [khepriText] : [])];
   const names = [...stable, ...(khepri ? ['khepri_db'] : [])];
   return names.length === 0 ? undefined : { state: 'flags', from: hop.from, flags: names, details };
 }
 
 /** The checks of an ordinary upgrade, without those that `planWay` runs for the whole way. */
 function firstHopChecks(flagsFirst: FlagsStep | undefined, convertsFirst: boolean): Readonly<Record<string, Check>> {
-  const { declarations: _, 'deprecated-features': __, 'ram-nodes': ___, ...checks } = rollingUpgradeChecks;
+  const ofWay = ['declarations', 'deprecated-features', 'ram-nodes', 'unreplicated', 'consumers'];
+  const omitted = [...ofWay, ...(convertsFirst ? ['mirrors', 'mirror-sync'] : [])];
   const isPlanned = (name = '') => name === 'khepri_db' || flagsFirst?.flags.includes(name);
-  const { mirrors: _mirrors, 'mirror-sync': _sync, ...withoutMirrors } = checks;
   return {
-    ...(convertsFirst ? withoutMirrors : checks),
+    ...Object.fromEntries(Object.entries(rollingUpgradeChecks).filter(([name]) => !omitted.includes(name))),
     flags: (survey, options) =>
       flags({ ...survey, flags: survey.flags?.filter(({ name }) => !isPlanned(name)) }, options),
   };

@@ -1,5 +1,7 @@
+import { existsSync } from 'node:fs';
 import { commandToType } from '../../advice.js';
 import { joinNames } from '../../checks/finding.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
 import { endMirroring, policyName } from '../../cluster/definitions/mirroring-policies.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -15,12 +17,13 @@ import type { Plan } from '../../runs/records/plan.js';
 import { type PoliciesStep, stepTitle, type WayStep } from '../../runs/records/way.js';
 import { planPartAbort, resumePart, startPart } from '../../runs/runner/part-runs.js';
 import { enableFlags } from '../../runs/steps/after-nodes.js';
+import { writeNotes } from '../../runs/steps/application-notes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
 import { runToolOrThrow } from '../../runs/steps/node-tool.js';
 import { noteApplications, watchApplications } from '../../runs/steps/watch-applications.js';
 import { remindOfRedeclarations } from '../migrate-queues/watch-clients.js';
 import { longerOutage, routingBlocker } from './mirrored-queues.js';
-import { hopOptions, migrationOptions, withVersion } from './part-options.js';
+import { hopOptions, migrationOptions, restartOptions, withVersion } from './part-options.js';
 import { planWay } from './plan.js';
 import { isStepDone, lowestVersion, remainingPolicies, wayProgress } from './progress.js';
 import { readRunningVersions } from './route.js';
@@ -35,7 +38,8 @@ async function takeSteps(engine: Engine): Promise<ClosingWords> {
   for (const [index, step] of steps.entries()) {
     const held = await openPart(engine, step);
     const number = index + 1;
-    if (held?.partOf ? held.partOf.step > number : await isDone(engine, step)) continue;
+    const restarted = engine.file(`restarted-in-step-${number}`);
+    if (held?.partOf ? held.partOf.step > number : existsSync(restarted) || (await isDone(engine, step))) continue;
     const title = `step ${number} of ${steps.length}, ${stepTitle(step)}`;
     engine.emit({ event: 'note', message: title });
     if (step.state === 'flags' || step.state === 'policies') await saveInitialDefinitions(engine);
@@ -47,15 +51,19 @@ async function takeSteps(engine: Engine): Promise<ClosingWords> {
       const own =
         step.state === 'hop'
           ? hopOptions(options, step, number === steps.length)
-          : migrationOptions(options, step.vhost);
+          : step.state === 'restart'
+            ? restartOptions(options, step)
+            : migrationOptions(options, step.vhost);
       const partOptions: RunOptions = { ...own, partOf: { run: engine.run, step: number } };
       const cluster = withVersion(engine.cluster);
-      const compare = (plan: Plan) => (step.state === 'migrate' ? longerOutage(step, plan) : []);
+      const compare = (plan: Plan) =>
+        step.state === 'migrate' ? longerOutage(step, plan) : changedFile(engine.plan, plan);
       const start = () => startPart(engine, { cluster, options: partOptions, state: step.state, timeout, compare });
       const resumed = held?.partOf?.step === number && (await resumePart(engine, held, cluster).catch(asPause(step)));
       const result = resumed && resumed.outcome !== 'aborted' ? resumed : await start().catch(asPause(step));
       engine.stopwatch.addWaited(result.waited ?? 0);
       pauseUnlessDone(result, step, title);
+      if (step.state === 'restart') writeNotes(restarted, {});
       // What `resume` allows applies to one run.
       options = { ...options, overrides };
     });
@@ -64,6 +72,13 @@ async function takeSteps(engine: Engine): Promise<ClosingWords> {
   const migrated = steps.flatMap((step) => (step.state === 'migrate' ? [step.vhost] : []));
   await remindOfRedeclarations(engine, migrated, withVersion(engine.cluster));
   return { message: `all steps are done, and ${await versionsText(engine)}` };
+}
+
+/** The operator has confirmed the settings that the file of `--put` had then. */
+function changedFile({ putStamp, options }: Plan, part: Plan): readonly Verdict[] {
+  if (part.putStamp === undefined || part.putStamp === putStamp) return [];
+  const message = `${options.put} has changed since the plan was made. Abort this upgrade, and repeat its command: ${commandToType('rolling-upgrade', ['abort'])}`;
+  return [{ check: 'settings', level: 'blocker', message }];
 }
 
 /** Returns the lock of this run's open part, if any. Throws Paused if another run has the cluster. */

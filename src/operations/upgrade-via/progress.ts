@@ -21,7 +21,8 @@ export async function wayProgress(cluster: Cluster, { way }: Plan, run: string):
   const standingOf = async (step: WayStep, index: number): Promise<NodeProgress | undefined> => {
     if (current !== undefined) return index < current ? 'done' : index === current ? 'half-way' : 'to-do';
     if (lowest === undefined) return undefined;
-    return (await isStepDone(cluster, step, lowest)) ? 'done' : 'to-do';
+    if (await isStepDone(cluster, step, lowest)) return 'done';
+    return step.state === 'restart' && step.from === lowest ? undefined : 'to-do';
   };
   const found = [];
   for (const [index, step] of steps.entries()) {
@@ -50,6 +51,9 @@ export async function isStepDone(cluster: Cluster, step: WayStep, lowest: string
       return (await listFeatureFlags(api)).every(
         ({ name = '', state }) => state === 'enabled' || !step.flags.includes(name),
       );
+    // The cluster shows no trace of it, so the run keeps a note.
+    case 'restart':
+      return false;
     case 'shovel-plugin':
       return (await listNodes(api, ['name', 'applications'])).every(({ applications = [] }) =>
         applications.some(({ name }) => name === 'rabbitmq_shovel'),

@@ -3,6 +3,7 @@ import { parentLock } from '../../runs/lock/lock-kind.js';
 import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { migrateQueuesSpec } from '../migrate-queues/spec.js';
+import { filesOfPut, rollingRestartSpec } from '../rolling-restart/spec.js';
 import { type UpgradeFlags, upgradeOptionsOf } from '../rolling-upgrade/options.js';
 import { rollingUpgradeSpec } from '../rolling-upgrade/spec.js';
 import { upgradeVia } from './procedure.js';
@@ -11,7 +12,11 @@ import { upgradeViaTexts } from './texts.js';
 export const upgradeViaSpec: OperationSpec<Plan, UpgradeFlags> = {
   kind: 'upgrade-via',
   options: upgradeOptionsOf,
-  states: ['hop', 'shovel-plugin', 'migrate', 'policies', ...rollingUpgradeSpec.states, ...migrateQueuesSpec.states],
+  states: [
+    ...(['hop', 'restart', 'shovel-plugin', 'migrate', 'policies', 'watch-alarms', 'put-back'] as const),
+    ...rollingUpgradeSpec.states,
+    ...migrateQueuesSpec.states,
+  ],
   overrides: {
     ...rollingUpgradeSpec.overrides,
     'moved-keys': 'with --migrate-queues: continue even if a consistent-hash exchange will send keys to other queues',
@@ -24,5 +29,6 @@ export const upgradeViaSpec: OperationSpec<Plan, UpgradeFlags> = {
   texts: upgradeViaTexts,
   procedure: upgradeVia,
   takesMembersOut: true,
-  parts: [rollingUpgradeSpec, migrateQueuesSpec],
+  programs: filesOfPut,
+  parts: [rollingUpgradeSpec, migrateQueuesSpec, rollingRestartSpec as OperationSpec],
 };

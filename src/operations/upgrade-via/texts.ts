@@ -2,11 +2,13 @@ import { counted } from '../../format/prose.js';
 import type { RunTexts } from '../../runs/progress/run-texts.js';
 import { turnText } from '../../runs/rolling/texts.js';
 import { upgradeTexts } from '../rolling-upgrade/texts.js';
+import { condense } from './condense.js';
 
 export const upgradeViaTexts: RunTexts = {
   ...upgradeTexts,
   course: (options) =>
-    `Each hop is a run of its own. It checks the cluster again${options.trial ? ' and tries its version in isolation' : ''}, and a new blocker pauses the upgrade before the hop changes a node. Each node in turn: ${turnText(options, ['upgraded'])} Your confirmation covers all steps.`,
+    `No finished step can be undone, and a node cannot go back once a new version has booted on it. Each hop checks the cluster again${options.trial ? ' and tries its version in isolation' : ''}; a new blocker pauses the upgrade. Each node in turn: ${turnText(options, ['upgraded'])} Your confirmation covers all steps.`,
+  condense,
   question: ({ cluster, options, way }) => {
     const outages = way?.steps.filter(({ state }) => state === 'migrate').length ?? 0;
     const closing =

@@ -28,7 +28,8 @@ const packages = objects(each(text, 'name version'));
 const changes = objects(each(text, 'name from to'));
 const verdict = {
   ...each(text, 'check level node message lasting override'),
-  names: texts,
+  ...each(texts, 'names settings'),
+  minor: orElse(boolean, false),
   queues: objects({ ...each(text, 'vhost name type'), messages: integer }),
   unchecked: orElse(boolean, false),
 };
@@ -137,7 +138,12 @@ const plan = single('json', {
     steps: objects({
       ...each(text, 'state from to target erlang wanted_erlang vhost'),
       ...each(texts, 'flags required_flags details'),
-      ...{ khepri: boolean, queues: integer, outage_seconds: number, policies: objects(each(text, 'kind vhost name')) },
+      ...{
+        ...each(boolean, 'khepri put'),
+        queues: integer,
+        outage_seconds: number,
+        policies: objects(each(text, 'kind vhost name')),
+      },
     }),
   }),
   ...each(integer, 'already_done replicas_missing'),

@@ -24,7 +24,7 @@ export function planText({ texts }: { readonly texts: RunTexts }, plan: Plan, ve
     plan.details?.join('\n') ?? '',
     plan.afterwards === undefined || nothingToDo(plan) ? '' : paragraph(afterwardsText(plan.afterwards, 'then')),
     nothingToDo(plan) ? '' : paragraph(texts.course(plan.options, plan)),
-    verdictsText(verdicts),
+    verdictsText(texts.condense?.(verdicts, plan) ?? verdicts),
   ];
   return folded(`${paragraphs.filter((text) => text !== '').join('\n\n')}\n`);
 }
@@ -70,17 +70,27 @@ function changesOf({ nodes }: Plan): string {
   return lines.join('\n');
 }
 
-/** Lists the blockers, each with its override if it has one, then the warnings, the checks without data and the passed ones. */
+/** With more warnings, the minor ones are only counted. */
+const fewWarnings = 5;
+
+/** Lists the passed checks, those without data and the warnings. The blockers come last, where the reader's eye rests. */
 export function verdictsText(verdicts: readonly Verdict[]): string {
   const withLevel = (level: Verdict['level']) => verdicts.filter((verdict) => verdict.level === level);
   const blockers = blockersIn(verdicts);
-  const warnings = groupByMessage(
+  const all = groupByMessage(
     withLevel('warning').filter(({ unchecked }) => !unchecked),
     verdictKey,
   );
+  const minor = all.length > fewWarnings ? all.filter(({ said }) => said.minor) : [];
+  const warnings = all.filter((one) => !minor.includes(one));
+  const notes = `${counted(minor.length, 'minor note')}, which -o json shows: ${[...new Set(minor.map(({ said }) => said.check))].join(', ')}`;
   const unchecked = withLevel('warning').filter(({ unchecked }) => unchecked);
   const passed = [...new Set(withLevel('ok').map(({ check }) => check))];
   const sections = [
+    ...(passed.length > 0 ? [[paragraph(`${counted(passed.length, 'check')} passed: ${passed.join(', ')}`)]] : []),
+    ...(minor.length > 0 ? [[paragraph(notes)]] : []),
+    ...(unchecked.length > 0 ? [uncheckedLines(unchecked)] : []),
+    ...(warnings.length > 0 ? [[counted(warnings.length, 'warning'), ...warnings.flatMap(verdictLines)]] : []),
     ...(blockers.length > 0
       ? [
           [
@@ -89,9 +99,6 @@ export function verdictsText(verdicts: readonly Verdict[]): string {
           ],
         ]
       : []),
-    ...(warnings.length > 0 ? [[counted(warnings.length, 'warning'), ...warnings.flatMap(verdictLines)]] : []),
-    ...(unchecked.length > 0 ? [uncheckedLines(unchecked)] : []),
-    ...(passed.length > 0 ? [[paragraph(`${counted(passed.length, 'check')} passed: ${passed.join(', ')}`)]] : []),
   ];
   return sections.map((section) => section.join('\n')).join('\n\n');
 }

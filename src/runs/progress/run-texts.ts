@@ -1,3 +1,4 @@
+import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { MembershipSummary } from '../../checks/survey/queue-copies.js';
 import { counted } from '../../format/prose.js';
 import type { NodePlan, Plan } from '../records/plan.js';
@@ -11,6 +12,8 @@ export interface RunTexts<P extends Plan = Plan> {
   readonly nodeProgress?: (node: NodePlan, plan: P) => string;
   /** Describes the run before the confirmation prompt. */
   readonly course: (options: P['options'], plan: P) => string;
+  /** Merges verdicts for the text of the plan. */
+  readonly condense?: (verdicts: readonly Verdict[], plan: P) => readonly Verdict[];
   readonly question: (plan: P) => string;
   readonly nothing: (plan: P) => string;
   readonly done: (plan: P, closing?: MembershipSummary) => { readonly message: string; readonly hint?: string };

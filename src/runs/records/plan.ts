@@ -75,6 +75,8 @@ export interface Plan {
   readonly afterwards?: FaultTolerance;
   /** For an upgrade in several hops. */
   readonly way?: Way;
+  /** With --put: the inode and time of the local file. A hash would let a reader of the plan guess its passwords. */
+  readonly putStamp?: string;
   /** Extra lines shown before the confirmation prompt. */
   readonly details?: readonly string[];
 }

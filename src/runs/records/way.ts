@@ -9,7 +9,7 @@ export interface Way {
   readonly overrides: readonly Override[];
 }
 
-export type WayStep = FlagsStep | Hop | PluginStep | MigrationStep | PoliciesStep;
+export type WayStep = FlagsStep | Hop | PluginStep | MigrationStep | PoliciesStep | RestartStep;
 
 interface Step {
   /** The RabbitMQ version that the cluster runs when the step begins. */
@@ -38,6 +38,13 @@ export interface Hop extends Step {
   readonly requiredFlags: readonly string[];
   /** It enables khepri_db after its last node. */
   readonly khepri: boolean;
+  /** It installs the file of `--put`. */
+  readonly put?: true;
+}
+
+/** A rolling restart that a later step needs. */
+export interface RestartStep extends Step, Pick<Hop, 'put'> {
+  readonly state: 'restart';
 }
 
 export interface PluginStep extends Step {
@@ -66,6 +73,8 @@ export function stepTitle(step: WayStep): string {
       return `enable ${counted(step.flags.length, 'feature flag')}`;
     case 'hop':
       return `upgrade ${step.from} → ${step.to}`;
+    case 'restart':
+      return `restart the nodes on ${step.from}`;
     case 'shovel-plugin':
       return 'enable the plugin rabbitmq_shovel';
     case 'migrate':

@@ -17,7 +17,9 @@ export const rollingTexts: RunTexts = {
   course: (options) => `Each node in turn: ${turnText(options)} ${endText(options)}`,
   question: (plan) => `Restart ${counted(nodesToDo(plan), 'node')} of ${plan.cluster}, one by one?`,
   nothing: () => 'no node needs a restart',
-  done: () => ({ message: 'every node is done' }),
+  done: (plan) => ({
+    message: `the run restarted ${counted(plan.nodes.length - (plan.alreadyDone ?? 0), 'node')}, and all replicas have caught up`,
+  }),
   advisesBringingBack: true,
 };
 

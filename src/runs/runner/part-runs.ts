@@ -39,11 +39,15 @@ export async function startPart(whole: Engine, part: NewPart): Promise<RunResult
   const { cluster, options } = part;
   const spec = partSpec(whole.spec, options.kind);
   const runNodes = await spec.nodes(cluster, options);
-  const planned = await planWhenSettled(whole, part, async () => {
+  const checked = await planWhenSettled(whole, part, async () => {
     const found = await spec.procedure.plan(cluster, runNodes, options);
     return { ...found, verdicts: [...found.verdicts, ...(part.compare?.(found.plan) ?? [])] };
   });
-  const { plan, verdicts } = planned;
+  const { plan } = checked;
+  const { tryPlan } = spec.procedure;
+  const tries = tryPlan !== undefined && !checked.verdicts.some(isBlocker);
+  const tried = tries ? await whole.withConsole((console) => tryPlan(console, runNodes, plan)) : [];
+  const verdicts = [...checked.verdicts, ...tried];
   const blockers = blockersIn(verdicts).length;
   if (blockers > 0) {
     for (const verdict of verdicts.filter(isBlocker)) whole.emit({ event: 'verdict', ...verdict });
@@ -62,7 +66,7 @@ export async function startPart(whole: Engine, part: NewPart): Promise<RunResult
     // Without the plan, the run itself shows the new warnings.
     if (!console.look.isBrief)
       console.print(`\n${planText(spec, plan, console.screen.warnings?.add(verdicts) ?? verdicts)}\n`);
-    return runPlan({ ...console, cluster }, spec, newRunId(console.clock.now()), runNodes, planned);
+    return runPlan({ ...console, cluster }, spec, newRunId(console.clock.now()), runNodes, { plan, verdicts });
   });
 }
 

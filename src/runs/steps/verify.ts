@@ -12,6 +12,7 @@ import {
 } from '../../checks/survey/baseline.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { Interrupted, TimedOut } from '../../errors.js';
+import { counted } from '../../format/prose.js';
 import { type Engine, Paused } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
 
@@ -122,7 +123,14 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
   const blocker = (names: readonly string[], what: string): Verdict[] =>
     names.length === 0 ? [] : [{ check, level: 'blocker', message: `${what}: ${joinNames(names)}` }];
   const versions = [...new Set(Object.values(after.versions))];
-  const summary = `${after.queues.length} durable queues (${before.queues.length} before), ${after.connections ?? 'an unknown number of'} connections (${before.connections ?? 'unknown'}), leaders ${leadersText(after)} (${leadersText(before)}), ${versions.join(' and ')}. Messages in these queues: ${after.messages ?? 'unknown'} (${before.messages ?? 'unknown'})`;
+  const amount = (noun: string, now: number | null, then: number | null) =>
+    `${now === null ? `an unknown number of ${noun}s` : counted(now, noun)}${now === then ? '' : ` (before the run: ${then ?? 'unknown'})`}`;
+  const summary = [
+    `the cluster runs ${versions.join(' and ')}, and has ${amount('durable queue', after.queues.length, before.queues.length)}`,
+    `with ${amount('message', after.messages, before.messages)}.`,
+    `Clients have ${amount('connection', after.connections, before.connections)}.`,
+    ...(Object.keys(after.leaders).length > 0 ? [`Leaders: ${leadersText(after)}`] : []),
+  ].join(' ');
   return [
     ...blocker(gone, 'queues that existed before are missing'),
     ...blocker(leaderless, 'queues have lost their leader'),
@@ -141,8 +149,8 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
 function messageDropWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
   if (after.messages === null || before.messages === null)
     return [{ check: 'verify', ...notChecked('the number of messages before or after the run is unknown') }];
-  if (after.messages >= before.messages / 2) return [];
-  const message = `the durable queues hold ${after.messages} messages, down from ${before.messages}. Consumers may have taken them, and a restart drops transient ones. Check the queues: ${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })}`;
+  if (after.messages >= (before.messages - (before.inFlight ?? 0)) / 2) return [];
+  const message = `the durable queues hold ${counted(after.messages, 'message')}, down from ${before.messages}. Consumers may have taken them, and a restart drops transient ones. Check the queues: ${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })}`;
   return [{ check: 'verify', level: 'warning', message }];
 }
 
@@ -170,5 +178,5 @@ function nameOf(identity: string): string {
 const leadersText = ({ leaders }: Baseline): string =>
   Object.entries(leaders)
     .toSorted()
-    .map(([node, count]) => `${node}: ${count}`)
-    .join(', ') || 'none';
+    .map(([node, count]) => `${count} on ${node}`)
+    .join(', ');

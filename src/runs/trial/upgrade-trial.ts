@@ -4,6 +4,7 @@ import { parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
 import { errorWithHint } from '../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
+import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import { seriesOf } from '../../checks/tables/upgrade-path.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
@@ -21,6 +22,7 @@ import { blockersIn } from '../progress/plan-text.js';
 import type { NodePlan } from '../records/plan.js';
 import { withoutLock } from '../steps/before-nodes.js';
 import { definitionSteps } from './agent.js';
+import { strictHider } from './config-files.js';
 import { notTried, toTrialVerdicts } from './judge.js';
 import { explainInterruption, runTrial, type TrialRequest } from './run-trial.js';
 import { requirementsScript } from './sandbox-scripts.js';
@@ -43,7 +45,7 @@ export async function passTrial(engine: Engine): Promise<void> {
   });
 }
 
-/** Tries the target version on all nodes that are not done, in parallel. Throws only if it is interrupted. */
+/** Tries the target version on all nodes that are not done, in parallel. Throws if it is interrupted, and the errors of `readSettingsFile`. */
 export async function trialVerdicts(
   scope: TrialScope,
   note?: (node: string, line: string) => void,
@@ -51,17 +53,21 @@ export async function trialVerdicts(
   const { plan, members, signal } = scope;
   const seconds = plan.options.timeouts.trial ?? defaultTimeouts.trial;
   const { steps, findings } = await readSteps(scope).catch(explainInterruption);
+  const content = plan.options.put && readSettingsFile(plan.options.put, plan.putStamp).content;
   const ofNodes = await Promise.all(
     members.map(async (member) => {
       const node = plan.nodes.find(({ name }) => name === member.name);
       if (node === undefined || node.standing === 'done') return [];
+      const put = node.settings && { path: node.settings.path, content: content ?? '' };
+      const hide = put === undefined ? (text: string) => text : strictHider([put]);
       const found = await tryMember(member, node, {
+        put,
         steps,
         seconds,
         signal,
         note: (line) => note?.(member.name, line),
       });
-      return found.map((finding) => ({ ...finding, node: member.name }));
+      return found.map((finding) => ({ ...finding, message: hide(finding.message), node: member.name }));
     }),
   ).catch(explainInterruption);
   return toTrialVerdicts([...findings, ...ofNodes.flat()], plan.options);

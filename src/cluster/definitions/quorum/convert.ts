@@ -192,6 +192,10 @@ export function reasonToStay({
   return isOfPlugin ? 'a plugin declares it' : undefined;
 }
 
+/** Returns the feature that a queue declares and that the quorum queues of this version lack, such as priorities. */
+export const lackingFeature = ({ arguments: args = {} }: Queue, version: string): string | undefined =>
+  convertSettings(args, 'argument', { version }).changes.find(({ effect }) => effect === 'blocks')?.reason;
+
 function draftPolicy(
   queue: Queue,
   source: 'policy' | 'operator policy',

@@ -24,20 +24,15 @@ export function clientFindings(
   );
   const queuesOf = (found: typeof affected) => found.map(({ queue = {} }) => queue);
   const untyped = plan.clients.find(({ declaration }) => declaration === 'no type');
-  const commands = untyped?.advice?.includes(relaxedCheckSetting)
-    ? ` To set it before this run:\n${relaxCommands()}`
-    : '';
   return [
     ...about(
       'blocker',
       queuesOf(affected.filter((consumer) => global.has(consumer.channel_details?.name))),
       'consumers use global prefetch, for which a quorum queue closes their connection',
       globalPrefetchAdvice(version),
-    ),
-    ...finding(
-      untyped?.advice !== undefined,
-      'warning',
-      `${refusalText(untyped?.outcome)}\n${untyped?.advice}${commands}`,
+    ).map(advising(denyGlobalQos, isAtLeast(version, '3.13.0'))),
+    ...finding(untyped?.advice !== undefined, 'warning', `${refusalText(untyped?.outcome)}\n${untyped?.advice}`).map(
+      advising(relaxCheck, untyped?.advice?.includes(relaxedCheckSetting) === true),
     ),
     ...about(
       'warning',
@@ -51,12 +46,20 @@ export function clientFindings(
 const refusalText = (outcome: string | undefined): string =>
   `clients that declare a converted queue without a type ${outcome === 'unknown' ? 'may' : 'will'} get error 406`;
 
+export const relaxCheck = `${relaxedCheckSetting} = true`;
+export const denyGlobalQos = 'deprecated_features.permit.global_qos = false';
+
+const advising =
+  (setting: string, applies = true) =>
+  (found: RunFinding): RunFinding =>
+    applies ? { ...found, settings: [setting] } : found;
+
 const relaxCommands = (): string => settingCommands(relaxedCheckSetting, 'true');
 
 /** A broker that denies global_qos refuses no client (rabbit_channel, basic.qos). */
 const globalPrefetchAdvice = (version: string): string =>
   isAtLeast(version, '3.13.0')
-    ? `Deny global_qos before this run. The broker then applies the prefetch to each consumer, and clients such as Celery work unchanged:\n${settingCommands('deprecated_features.permit.global_qos', 'false')}`
+    ? `Set ${denyGlobalQos} before the conversion. The broker then applies the prefetch to each consumer, and clients such as Celery work unchanged.`
     : 'Change them to a prefetch for each consumer (global=false), or upgrade to 3.13 first, where a setting does that for them.';
 
 /** Finds the users of global prefetch that are not connected now, such as a worker that is stopped for the window. */
@@ -64,7 +67,7 @@ export function loggedPrefetchVerdicts({ globalPrefetch, version }: MigrationSur
   const { logged = [], unread = [] } = globalPrefetch ?? {};
   const message = `clients have used global prefetch, and a converted queue will refuse such consumers with error 540. Logged by ${joinNames(logged)}\n${globalPrefetchAdvice(version)}`;
   const found = [
-    ...finding(logged.length > 0, 'warning', message),
+    ...finding(logged.length > 0, 'warning', message).map(advising(denyGlobalQos, isAtLeast(version, '3.13.0'))),
     ...(isAtLeast(version, '3.13.0')
       ? []
       : [
@@ -106,8 +109,8 @@ export function nextBootVerdicts(
         (plan) => convertedQueues(plan).length > 0 && new Map(planned).get(plan.into ?? plan.name) !== 'quorum',
       ),
     'warning',
-    `the files of ${joinNames(relaxedUntilBoot)} lack the relaxed check, so after the next start ${refusalText('refused')}\nTo keep it:\n${relaxCommands()}`,
-  );
+    `the files of ${joinNames(relaxedUntilBoot)} lack the relaxed check, so after the next start ${refusalText('refused')}`,
+  ).map(advising(relaxCheck));
   return [
     ...toVerdicts('clients', strictAgain, ''),
     ...bootVerdicts(boot, { from: version, planned: new Map(planned) }),

@@ -1,3 +1,4 @@
+import { withSettingsFile } from '../../../checks/preflight/advised-settings.js';
 import { toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import { federatedEntrances, refusedRetries } from '../../../cluster/queues/entrance.js';
@@ -7,7 +8,14 @@ import { loggedPrefetchVerdicts, nextBootVerdicts } from './client-checks.js';
 import { canMeasure, clusterVerdicts } from './cluster-checks.js';
 import { readRings, ringVerdicts } from './hash-rings.js';
 import { measureRoundTrip, measureSpeed, referenceSpeed, type Speed } from './speed.js';
-import { type MigrationSurvey, takeMigrationSurvey, type VhostSurvey, withMachineFacts } from './survey.js';
+import {
+  type MigrationSurvey,
+  type PlannedSettings,
+  takeMigrationSurvey,
+  type VhostSurvey,
+  withMachineFacts,
+  withPlannedSettings,
+} from './survey.js';
 import { vhostVerdicts } from './vhost-checks.js';
 import { convertedQueues, planVhost, type Selection, type VhostPlan } from './vhost-plan.js';
 import { exchangeShovelWarning } from './window-checks.js';
@@ -27,15 +35,18 @@ export interface PlanOptions {
   readonly measure?: { readonly signal: AbortSignal } | undefined;
   /** Turns the blockers with these overrides into warnings. */
   readonly overrides?: readonly Override[];
+  /** Set if the migration is a later step of an upgrade, whose plan gathers the advised settings. */
+  readonly ahead?: PlannedSettings | undefined;
 }
 
 /** Surveys the cluster and plans a migration: the report of `plan`, and the preflight of `run`. Throws API errors. */
 export async function planMigration(
   cluster: Cluster,
   selection: Selection,
-  { measure, overrides }: PlanOptions = {},
+  { measure, overrides, ahead }: PlanOptions = {},
 ): Promise<MigrationPlan> {
-  const survey = await withMachineFacts(cluster, await takeMigrationSurvey(cluster, selection.vhost));
+  const today = await withMachineFacts(cluster, await takeMigrationSurvey(cluster, selection.vhost));
+  const survey = withPlannedSettings(today, ahead);
   const speed =
     measure && canMeasure(survey)
       ? await measureSpeed(cluster.api, measure.signal)
@@ -49,7 +60,8 @@ export async function planMigration(
     const rings = await readRings(cluster, routes, { vhost: name, into: selection.into, queues });
     keys.push(...ringVerdicts(name, rings, overrides));
   }
-  const plan = { ...planned, verdicts: [...planned.verdicts, ...keys, ...toVerdicts('protocols', protocols, '')] };
+  const verdicts = [...planned.verdicts, ...keys, ...toVerdicts('protocols', protocols, '')];
+  const plan = { ...planned, verdicts: ahead === undefined ? withSettingsFile(verdicts) : verdicts };
   if (measure === undefined || speed.source === 'measured') return plan;
   const message =
     'the speed was not measured: that needs healthy nodes with the shovel plugin, quorum queues, and free disk and memory';

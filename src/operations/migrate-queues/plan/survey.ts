@@ -22,7 +22,7 @@ import { environmentOf } from '../../../checks/listeners.js';
 import { askEach } from '../../../checks/node-queries.js';
 import { type BootSurvey, bootSettingsOf, surveyBootDefinitions } from '../../../checks/survey/boot-definitions.js';
 import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../../checks/survey/next-boot.js';
-import { permitOf, settingsOf, settingsOfTerms } from '../../../checks/tables/config-settings.js';
+import { permitOf, type Setting, settingsOf, settingsOfTerms } from '../../../checks/tables/config-settings.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import type { VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
 import { relaxedCheckSetting } from '../../../cluster/definitions/quorum/redeclaration.js';
@@ -147,8 +147,7 @@ export async function withMachineFacts(cluster: Cluster, survey: MigrationSurvey
   const next = await askEach(members, async (member) => {
     const onDisk = await readSettingsOnNode(member, nodes.find(({ name }) => name === member.name)?.config_files);
     const all = settingsOf(joinFiles(nextBootFiles(onDisk)));
-    const relaxed = all.findLast(({ name }) => [relaxedCheckSetting, relaxedCheckKey].includes(name));
-    return [{ ...member, boot: bootSettingsOf(all), staysRelaxed: relaxed?.value === 'true' }];
+    return [{ ...member, boot: bootSettingsOf(all), staysRelaxed: relaxesCheck(all) }];
   });
   const { files, unread } = await surveyBootDefinitions(next.found);
   const unknown = next.unchecked.map(({ node: { name }, error }) => ({
@@ -165,6 +164,30 @@ export async function withMachineFacts(cluster: Cluster, survey: MigrationSurvey
     },
   };
 }
+
+/** The settings that an upgrade gives the nodes before their migration begins. */
+export type PlannedSettings = Pick<NodeSettings, 'relaxedCheck' | 'permitsGlobalQos'>;
+
+export const plannedSettingsOf = (settings: readonly Setting[]): PlannedSettings => ({
+  ...(relaxesCheck(settings) && { relaxedCheck: true }),
+  ...(permitOf(settings, 'global_qos') === false && { permitsGlobalQos: false }),
+});
+
+/** Forecasts the survey of nodes that run with these settings. Only the check of global prefetch reads the channels. */
+export function withPlannedSettings(survey: MigrationSurvey, planned: PlannedSettings = {}): MigrationSurvey {
+  return {
+    ...survey,
+    settings: survey.settings.map((own) => ({ ...own, ...planned })),
+    ...(planned.relaxedCheck && { relaxedUntilBoot: [] }),
+    ...(planned.permitsGlobalQos === false && {
+      globalPrefetch: { logged: [], unread: [] },
+      vhosts: survey.vhosts.map((vhost) => ({ ...vhost, channels: [] })),
+    }),
+  };
+}
+
+const relaxesCheck = (settings: readonly Setting[]): boolean =>
+  settings.findLast(({ name }) => [relaxedCheckSetting, relaxedCheckKey].includes(name))?.value === 'true';
 
 const relaxedCheckKey = 'rabbit.quorum_relaxed_checks_on_redeclaration';
 

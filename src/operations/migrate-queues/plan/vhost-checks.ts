@@ -86,7 +86,7 @@ function conversion({ version }: MigrationSurvey, { queues, notInherited }: Vhos
       'queues that clients declare later are quorum queues, and will not get the keys of these policies',
       'Give them a policy with --apply-to quorum_queues.',
     ),
-    ...about('warning', staying, 'mirrored queues stay classic, and will have no replicas on RabbitMQ 4'),
+    ...about('warning', staying, 'mirrored queues stay classic, and will have no replicas on RabbitMQ 4').map(asMinor),
     ...finding(
       !isAtLeast(version, '3.10.0'),
       'warning',
@@ -160,6 +160,8 @@ function limits(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
   ];
 }
 
+const asMinor = (found: RunFinding): RunFinding => ({ ...found, minor: true });
+
 const exceeds = (amount: number | null, limit: number): boolean => amount !== null && amount > limit;
 
 function overflow(
@@ -226,7 +228,7 @@ function expiry({ version }: MigrationSurvey, vhost: VhostSurvey, plan: VhostPla
       'warning',
       others,
       'queues are deleted with their messages if clients stay disconnected for longer than the queue TTL (expires)',
-    ),
+    ).map(asMinor),
   ];
 }
 

@@ -2,6 +2,7 @@ import type { Queue } from '../../../api/queues.js';
 import type { Binding } from '../../../api/topology.js';
 import {
   convertVhost,
+  lackingFeature,
   type QueueConversion,
   type VhostConversion,
 } from '../../../cluster/definitions/quorum/convert.js';
@@ -21,7 +22,7 @@ export interface Selection {
   readonly pattern?: string | undefined;
   /** The name of the queues' policy or operator policy. */
   readonly policy?: string | undefined;
-  /** Only the queues that a policy mirrors. */
+  /** Only the queues that a policy mirrors, without those that would lose a feature. */
   readonly mirrored?: boolean | undefined;
   /** The new virtual host. Without it, the queues are converted in place. */
   readonly into?: string | undefined;
@@ -53,10 +54,12 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
   const { version } = survey;
   const { into, policy, drop } = selection;
   const pattern = new RegExp(selection.pattern ?? '');
-  const selects = (name: string, policies: readonly string[], mirrored: boolean) =>
-    pattern.test(name) && (policy === undefined || policies.includes(policy)) && (mirrored || !selection.mirrored);
-  const { notInherited, ...conversion } = convertVhost(vhost, { version, drop, selects });
   const byName = new Map(vhost.queues.map((queue) => [queue.name, queue]));
+  const selects = (name: string, policies: readonly string[], mirrored: boolean) =>
+    pattern.test(name) &&
+    (policy === undefined || policies.includes(policy)) &&
+    (!selection.mirrored || (mirrored && lackingFeature(byName.get(name) ?? {}, version) === undefined));
+  const { notInherited, ...conversion } = convertVhost(vhost, { version, drop, selects });
   const queues = conversion.queues.map((queue) => {
     const { messages = null, message_bytes: bytes } = byName.get(queue.name) ?? {};
     return { ...queue, messages, bytes: typeof bytes === 'number' ? bytes : null };

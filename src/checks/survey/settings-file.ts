@@ -1,5 +1,4 @@
 import { readFileSync, statSync } from 'node:fs';
-import { commandToType } from '../../advice.js';
 import { DataError } from '../../errors.js';
 import { fileError } from '../../file-error.js';
 import { decodeText } from '../../text-input.js';
@@ -22,7 +21,7 @@ export function readSettingsFile(file: string, planned?: string): SettingsFile {
     const stamp = `${stats.ino}-${stats.mtimeMs}`;
     if (planned !== undefined && stamp !== planned) {
       throw new DataError(`${file} has changed since the plan was made`, {
-        hint: `Start again with the new file. If a run is open, abort it first: ${commandToType('rolling-restart', ['abort'])}`,
+        hint: 'Start again with the new file. If a run is open, abort it first.',
       });
     }
     return { content: decodeText(readFileSync(file), { name: file }), stamp };

@@ -1,0 +1,73 @@
+import { basename } from 'node:path';
+import { commandToType } from '../../advice.js';
+import { type Rollout, withSettingsFile } from '../../checks/preflight/advised-settings.js';
+import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
+import { readSettingsFile } from '../../checks/survey/settings-file.js';
+import { initialProgress } from '../../checks/survey/survey.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { Member } from '../../cluster/runs/member.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { PlanResult, Procedure } from '../../runs/engine/procedure.js';
+import { makePlan, rollingUpgradeChecks } from '../../runs/preflight/preflight.js';
+import { linesByNodes, machine } from '../rolling-restart/plan.js';
+import { planSettings, type SettingsPlan } from '../rolling-restart/settings-plan.js';
+
+/** Plans a rolling upgrade. Throws the errors of `makePlan` and `readSettingsFile`. */
+export const planUpgrade: Procedure['plan'] = async (cluster, { members }, options) => {
+  const { plan, verdicts } = await planWithFile(cluster, members, options, rollingUpgradeChecks);
+  // A way is open while its hop is blocked, so only a restart can bring the settings.
+  return { plan, verdicts: withSettingsFile(verdicts, options.partOf ? {} : rolloutByUpgrade(options)) };
+};
+
+/** Adds the file of `--put` to the plan of an upgrade. The survey already shows the nodes with that file. */
+export async function planWithFile(
+  cluster: Cluster,
+  members: readonly Member[],
+  options: RunOptions,
+  checks: Readonly<Record<string, Check>>,
+): Promise<PlanResult> {
+  const { put } = options;
+  if (put === undefined) return makePlan(cluster, members, options, { checks });
+  const { content, stamp } = readSettingsFile(put);
+  const plans = new Map<string, SettingsPlan>();
+  const settings: Check = async (survey, own) => {
+    const chosen = survey.members.filter(({ name }) => own.nodes?.includes(name) ?? true);
+    const found = chosen.map(async (surveyed): Promise<readonly RunFinding[]> => {
+      const { name: node } = surveyed;
+      const plan = await planSettings(surveyed, basename(put), content);
+      plans.set(node, plan);
+      if (plan.isSame || initialProgress(surveyed, own) !== 'done') return plan.findings;
+      const restart = commandToType('rolling-restart', [], { put, nodes: node });
+      return [
+        { level: 'blocker', node, message: `is already upgraded, so only a restart can install the file: ${restart}` },
+      ];
+    });
+    return toVerdicts('settings', (await Promise.all(found)).flat(), 'no other file overrides the new settings');
+  };
+  const { plan, verdicts } = await makePlan(cluster, members, options, { checks: { ...checks, machine, settings } });
+  const nodes = plan.nodes.map((node) => {
+    const file = plans.get(node.name)?.file;
+    return file === undefined ? node : { ...node, settings: file };
+  });
+  const details = linesByNodes(nodes.map(({ name }) => [name, plans.get(name)?.lines]));
+  return { plan: { ...plan, nodes, details, putStamp: stamp }, verdicts };
+}
+
+/** Advises the same upgrade with `--put`, if it can take that option. */
+export function rolloutByUpgrade(options: RunOptions, syncMirrors = false): Rollout {
+  const { target, erlang, via = [], migrateQueues, khepri, put, overrides } = options;
+  if (options.commands !== undefined || options.nodes !== undefined) return {};
+  const { hookBefore, hookAfter, backupDir, canary, soak, hold, timeouts, featureFlags, trial } = options;
+  const hasMore = hookBefore || hookAfter || backupDir || canary || soak || hold || Object.keys(timeouts).length > 0;
+  const command = (file: string) =>
+    hasMore
+      ? `Then repeat your command with --put ${file}${syncMirrors ? ' --sync-mirrors' : ''}`
+      : commandToType('rolling-upgrade', [], {
+          ...{ to: target, erlang, via: [via].flat().join(',') || undefined, 'migrate-queues': migrateQueues, khepri },
+          ...{ put: file, 'sync-mirrors': syncMirrors || options.syncMirrors, 'skip-trial': trial !== true },
+          ...{ 'feature-flags': featureFlags === 'ask' ? undefined : featureFlags },
+          ...{ 'keep-connections': options.keepConnections },
+          ...Object.fromEntries(overrides.map((name) => [`allow-${name}`, true])),
+        });
+  return { command, put };
+}
