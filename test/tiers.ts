@@ -79,6 +79,7 @@ export const sweepFiles = [
   'upgrade-hosts/refusals.test.ts',
   'upgrade-hosts/restart-options.test.ts',
   'upgrade-hosts/scale-',
+  'upgrade-hosts/second-company.test.ts',
   'upgrade-hosts/trial',
   'upgrade-hosts/tutorial.test.ts',
   'upgrade-hosts/via.test.ts',

@@ -1,6 +1,7 @@
 import type { Writable } from 'node:stream';
 import { DataError, Interrupted, UsageError } from '../errors.js';
 import type { OutStream } from '../format/outlet.js';
+import { folded } from '../format/prose.js';
 import { hideSecrets } from '../hide-secrets.js';
 import { onAbort } from '../on-abort.js';
 import { decodeLines } from '../text-lines.js';
@@ -87,7 +88,7 @@ export class Terminal {
         hint: `${question}\nAdd --yes to confirm. Nothing was changed.`,
       });
     }
-    return /^y(es)?$/i.test((await this.#ask(`${question} [y/N] `, true)).trim());
+    return /^y(es)?$/i.test((await this.#ask(`${folded(`${question} [y/N]`)} `, true)).trim());
   }
 
   /** Lines of stdin, one at a time; undefined at its end. */

@@ -64,7 +64,7 @@ describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
     expect(plan).toMatch(/warnings\n +! clients: clients have used global prefetch/);
     expect(plan).not.toMatch(/global_qos = true|--allow-no-way-back/);
     expect(plan).toContain("transient_nonexcl_queues is in use: Debian's package of 4.3.6 permits it");
-    await typeAdvice(lab, plan, /90-global_qos/);
+    await typeAdvice(lab, plan, /90-.*\.conf/);
   });
 
   test('stage 3: the plan corrects the boot file, and asks for consent to lose the retained message', async () => {

@@ -6,7 +6,14 @@ import { erlangRuntime, isErlangPackage } from '../../ssh/packages/erlang-packag
 import { comparePackageVersions, type Package } from '../../ssh/packages/package-manager.js';
 import { errorWithHint, joinNames } from '../finding.js';
 import { type MemberSurvey, pendingMembers, runningVersions, sourceVersion, targetVersion } from '../survey/survey.js';
-import { checkUpgradePath, isBeyondTables, type PathFacts, pathWarnings, seriesOf } from '../tables/upgrade-path.js';
+import {
+  checkUpgradePath,
+  isBeyondTables,
+  olderPatchWarnings,
+  type PathFacts,
+  pathWarnings,
+  seriesOf,
+} from '../tables/upgrade-path.js';
 import { distinctVersions } from '../versions.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
@@ -65,7 +72,13 @@ export const path: Check = (survey, options) => {
   const lower = pendingMembers(survey, options).flatMap(lowerRevision);
   if (lower.length > 0) return toVerdicts('path', lower, '');
   const fullStop = options.kind === 'upgrade-all-at-once';
-  const warnings = pathWarnings(from, to, fullStop).map((message): RunFinding => ({ level: 'warning', message }));
+  const warnings = pathWarnings(from, to, fullStop).map(
+    (message): RunFinding => ({
+      level: 'warning',
+      message,
+      ...(olderPatchWarnings(from, to).includes(message) && { minor: true }),
+    }),
+  );
   const judged = checkUpgradePath(from, to, { ...factsOf(survey), fullStop });
   if (judged.kind === 'unknown') {
     const message = `${from} → ${to} is unknown: this version of rabbitctl does not know RabbitMQ ${seriesOf(to)}. Update rabbitctl, or check in the release notes that RabbitMQ supports this upgrade`;

@@ -163,7 +163,7 @@ export function pathWarnings(from: string, to: string, fullStop = false): readon
 }
 
 /** Source: docs/upgrade.md, release notes 4.3.0: the newest patch of the old series first, then that of the new one. */
-function olderPatchWarnings(from: string, to: string): readonly string[] {
+export function olderPatchWarnings(from: string, to: string): readonly string[] {
   const older = [from, to].flatMap((version) => {
     const newest = newestPatch[seriesOf(version)];
     return newest !== undefined && isOlderThan(version, newest) ? [`${version} (${newest} has been released)`] : [];

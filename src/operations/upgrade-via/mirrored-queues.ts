@@ -20,6 +20,7 @@ import { duration } from '../../format/time-text.js';
 import type { MigrationStep, PoliciesStep, WayStep } from '../../runs/records/way.js';
 import type { MigrationRunOptions, MigrationRunPlan } from '../migrate-queues/options.js';
 import { parseMigration, readMigrations } from '../migrate-queues/plan/record.js';
+import { lockOutText } from '../migrate-queues/plan/report.js';
 import type { PlannedSettings } from '../migrate-queues/plan/survey.js';
 import { planRun } from '../migrate-queues/run-plan.js';
 import { migrationOptions, withVersion } from './part-options.js';
@@ -80,7 +81,7 @@ const check = 'mirroring';
 
 /** What the plan says once for all migrations. */
 export const conversionText = (): string =>
-  `Clients that are kept out get error 530, and some libraries then give up. Afterwards, a client that declares a converted queue with x-queue-type=classic gets error 406, unless the relaxed check is on. With the default type quorum, a new durable queue needs x-queue-type=classic if it has x-max-priority, x-queue-mode or no name. For the queues and policies: ${commandToType('migrate-queues plan')}`;
+  `${lockOutText} Afterwards, a client that declares a converted queue with x-queue-type=classic gets error 406, unless the relaxed check is on. With the default type quorum, a new durable queue needs x-queue-type=classic if it has x-max-priority, x-queue-mode or no name. For the queues and policies: ${commandToType('migrate-queues plan')}`;
 
 function mirroringBlocker(policies: readonly MirroringPolicy[]): Verdict {
   const queues = new Set(

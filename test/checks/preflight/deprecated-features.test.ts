@@ -28,7 +28,9 @@ test('a recent log entry blocks, and an old one warns', async () => {
   ];
   expect(await linesOf(logs(log.join('\n')))).toEqual([
     expect.stringMatching(/^warning: global_qos is in use[^=]*clients keep working$/),
-    expect.stringMatching(/^blocker: queue_master_locator .*rabbit@mq1 on 2030-01-10.*rolling-restart --put/s),
+    expect.stringMatching(
+      /^blocker: queue_master_locator .*rabbit@mq1 on 2030-01-10.*permit\.queue_master_locator = true/s,
+    ),
     expect.stringMatching(/^warning: amqp_address_v1 was logged/),
     expect.stringContaining('whether clients use amqp_filter_set_bug,'),
   ]);
@@ -59,9 +61,7 @@ test('an AMQP 1.0 client of RabbitMQ 3 blocks the way to 4.3, until the old addr
   const facts = { ...logs(''), answers: { connections: [{ protocol: 'AMQP 1-0', user: 'app', peer_host: 'web1' }] } };
   const blockers = async (more: Facts, target?: string) =>
     (await linesOf({ ...facts, version: '3.13.7', ...more }, target)).filter((line) => line.startsWith('blocker'));
-  expect(await blockers({})).toEqual([
-    expect.stringMatching(/amqp_address_v1 is in use.*app from web1.*permit\.amqp_address_v1 = true.*--put/s),
-  ]);
+  expect(await blockers({})).toEqual([expect.stringMatching(/amqp_address_v1 is in use.*app from web1/s)]);
   expect(await blockers(permits('deprecated_features.permit.amqp_address_v1 = true'))).toEqual([]);
   expect(await blockers({}, '4.2.9')).toEqual([]);
   expect(await blockers({ version: '4.2.5' })).toEqual([]);

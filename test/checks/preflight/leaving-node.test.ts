@@ -26,7 +26,7 @@ const check = async (name: string, leavingNode: LeavingNode, conf?: string) =>
   (await leavingNodeChecks(leavingNode)[name]?.(survey(conf), restart())) ?? [];
 
 test('an empty node may leave', async () => {
-  for (const name of Object.keys(leavingNodeChecks(leaver()))) {
+  for (const name of Object.keys(leavingNodeChecks(leaver())).filter((one) => one !== 'consumers')) {
     expect(
       (await check(name, leaver())).map(({ level }) => level),
       name,

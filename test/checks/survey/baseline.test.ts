@@ -47,7 +47,7 @@ test('reports the totals if nothing is missing', () => {
   const after = { ...before, versions, messages: 0, connections: 1, leaders: {}, queues: [...before.queues, '/\0new'] };
   expect(verdictLines(compareBaseline(before, after))).toEqual([
     'warning: the durable queues hold 0 messages, down from 7. Consumers may have taken them, and a restart drops transient ones. Check the queues: rabbitctl list_queues --all-vhosts name messages',
-    'ok: 3 durable queues (2 before), 1 connections (3), leaders none (rabbit@mq1: 2), 4.0.9. Messages in these queues: 0 (7)',
+    'ok: the cluster runs 4.0.9, and has 3 durable queues (before the run: 2) with 0 messages (before the run: 7). Clients have 1 connection (before the run: 3).',
   ]);
 });
 
@@ -90,6 +90,21 @@ test('mirrors that the restarts have left empty are reported', () => {
 test('does not take an unknown number of messages for a drop', () => {
   expect(verdictLines(compareBaseline(before, { ...before, messages: null }))).toEqual([
     expect.stringMatching(/^warning: not checked/),
-    expect.stringMatching(/unknown \(7\)$/),
+    expect.stringMatching(/an unknown number of messages \(before the run: 7\)/),
   ]);
+});
+
+test.each([
+  ['a message that a consumer is about to take', 1, true, false],
+  ['a message without a consumer', 1, false, true],
+  ['a backlog with a consumer', 5000, true, true],
+])('warns if %s is gone: %i, %s, %s', async (_, messages, hasConsumer, warns) => {
+  const queue = { ...durable, vhost: '/', name: 'orders', node: 'rabbit@mq1', messages };
+  const answers = { queues: [queue], overview: {}, consumers: hasConsumer ? [{ queue }] : [] };
+  const baseline = await takeBaseline({ api: api(answers, '4.0.5') } as unknown as Cluster, []);
+  expect(
+    verdictLines(compareBaseline(baseline, { ...baseline, messages: 0 }))
+      .join()
+      .includes('down from'),
+  ).toBe(warns);
 });

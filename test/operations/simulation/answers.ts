@@ -42,11 +42,19 @@ export function answerOf(world: World, node: SimulatedNode, method: string, path
     case 'bindings':
       return ok([]);
     case 'connections':
-      return ok(connections(world));
+      if (method === 'DELETE') return closeClient(world, rest[0]);
+      return ok([...connections(world), ...world.clients.map(({ name }) => ({ name, ...clientOfApp }))]);
     case 'config':
       return ok('[{rabbit,[{auth_backends,[rabbit_auth_backend_internal]}]}]');
     case 'consumers':
-      return ok(world.consumers.map((name) => ({ queue: { vhost: '/', name } })));
+      return ok([
+        ...world.consumers.map((name) => ({ queue: { vhost: '/', name } })),
+        ...world.clients.flatMap(({ name, node, queue }) =>
+          queue === undefined
+            ? []
+            : { queue: { vhost: '/', name: queue }, channel_details: { connection_name: name, node, ...clientOfApp } },
+        ),
+      ]);
     case 'vhosts':
       return ok([{ name: '/', cluster_state: Object.fromEntries(world.members.map(({ name }) => [name, 'running'])) }]);
     case 'feature-flags':
@@ -120,7 +128,7 @@ function seen(world: World, by: SimulatedNode, node: SimulatedNode, reportsDrain
   if (!serves(node) || !sees(by, node) || (node.isEmpty && by !== node))
     return { name: node.name, type: 'disc', running: false };
   return {
-    ...{ name: node.name, type: 'disc', running: true, enabled_plugins: ['rabbitmq_management'] },
+    ...{ name: node.name, type: 'disc', running: true, enabled_plugins: world.plugins },
     get uptime() {
       return world.timeline.now() - (node.broker?.startedAt ?? 0) * 1000;
     },
@@ -171,6 +179,15 @@ function queues(world: World) {
 }
 
 /** Each node has two clients, which disconnect soon after a drain, and a shovel's internal connection, which stays. */
+const clientOfApp = { vhost: '/', user: 'app', peer_host: '10.0.0.7' };
+
+function closeClient(world: World, name: string | undefined) {
+  const client = world.clients.find((one) => one.name === name);
+  world.clients = world.clients.filter((one) => one !== client);
+  client?.onClose?.();
+  return client === undefined ? notFound : { status: 204 };
+}
+
 function connections(world: World): readonly { readonly node: string; readonly type: string }[] {
   const now = world.timeline.now();
   return world.nodes.flatMap((node) => {

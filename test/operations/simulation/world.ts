@@ -164,6 +164,9 @@ export class World {
   clusterName = 'simulated';
   /** What applications do: the queue of each consumer, and the errors in a node's log, if it has one. */
   consumers: readonly string[] = [];
+  /** Named connections of the user app. `onClose` reacts if rabbitctl closes one. */
+  clients: { name: string; node: string; queue?: string | undefined; onClose?: () => void }[] = [];
+  readonly plugins = ['rabbitmq_management'];
   loggedErrors: (node: SimulatedNode) => readonly string[] | undefined = () => [];
   /** How long the server needs to import definitions. */
   importMs = 0;

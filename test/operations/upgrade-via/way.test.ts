@@ -1,9 +1,12 @@
+import { utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { lockParameter, planParameter } from '../../../src/cluster/runs/lock-record.js';
 import { Locked } from '../../../src/errors.js';
 import { runReport, runReportText } from '../../../src/runs/progress/history-text.js';
 import { recordedRuns } from '../../../src/runs/records/journal.js';
 import { runsTier } from '../../tiers.js';
+import { machineOf } from '../simulation/restart-work.js';
 import { endedOf, openScene, type Scene, type SceneOptions } from '../simulation/scene.js';
 import { killWayAtAnyStep } from './kills.js';
 import { addMirroredQueue, prepareWay, versionsIn, wayFrom } from './way-scene.js';
@@ -77,7 +80,7 @@ describe('the plan', () => {
       '  6.  upgrade 4.2.5 → 4.3.0',
     ]);
     expect(printed).toMatch(
-      /kept out for about 12.*ha, for classic_queues: {"max-length":5}.*khepri_db is enabled.* 6\. /s,
+      /kept out for about 12.*ha, for classic_queues: {"max-length":5}.*khepri_db moves all metadata.* 6\. /s,
     );
     expect([milestones(scene), scene.world.parameters.size]).toEqual([[], 0]);
   });
@@ -105,6 +108,73 @@ describe('the plan', () => {
     scene.world.policies.set('lost', { pattern: '.*', priority: -1, definition: { 'alternate-exchange': 'lost' } });
     const { code, printed } = await scene.use('plan');
     expect([code, printed]).toEqual([69, expect.stringContaining('changes their routing: lost')]);
+  });
+});
+
+describe('settings and restarts', () => {
+  const relaxed = 'quorum_queue.property_equivalence.relaxed_checks_on_redeclaration = true\n';
+  function fileWith({ one }: Scene, content: string): string {
+    const file = join(one.stateDirectory, '../50-limits.conf');
+    writeFileSync(file, content);
+    return file;
+  }
+  const settingsIn = ({ world }: Scene) => world.nodes.map((node) => machineOf(node).settings);
+  const titles = (printed: string) => printed.match(/(?<=^ {2}\d\. +)\w.*/gm);
+
+  it('a hop to 3.13 installs the file that the conversion needs, without a restart', async () => {
+    const scene = openMirrored();
+    expect((await scene.useWith('run', { put: fileWith(scene, relaxed) })).code).toBe(0);
+    expect(milestones(scene)).toEqual(wholeWay.toSpliced(2, 0, 'converted on 3.13.7'));
+    expect(settingsIn(scene)).toEqual([relaxed, relaxed, relaxed]);
+  });
+
+  it.each([
+    ['heartbeat = 45\n', []],
+    [relaxed, ['3.13.7-1']],
+  ])('on 3.13, %s costs these restarts: %j', async (content, restarts) => {
+    const scene = openMirrored('3.13.7-1');
+    const put = fileWith(scene, content);
+    expect((await scene.useWith('run', { put }, { killedIn: 'replace' })).killed).toBe(true);
+    expect((await scene.use('resume')).code).toBe(0);
+    expect(milestones(scene)).toEqual(['message_containers', ...restarts, 'converted on 3.13.7', ...wholeWay.slice(2)]);
+    expect(settingsIn(scene)).toEqual([content, content, content]);
+  });
+
+  it('pauses before it installs a file that has changed since the plan', async () => {
+    const scene = openMirrored('3.13.7-1');
+    const put = fileWith(scene, 'heartbeat = 45\n');
+    const change = () => utimesSync(put, 1, 1);
+    expect((await scene.useWith('run', { put }, { meanwhile: { policies: change } })).code).toBe(75);
+    expect([versionsIn(scene), JSON.stringify(scene.events)]).toEqual([
+      ['3.13.7'],
+      expect.stringContaining('has changed since'),
+    ]);
+  });
+
+  it('restarts between 4.2 and 4.3 after the plugin for AMQP 1.0, and does not ask the operator to', async () => {
+    const scene = open(wayFrom('3.13.7-1'));
+    scene.world.plugins.push('rabbitmq_amqp1_0');
+    const { printed } = await scene.use('plan');
+    expect(titles(printed)?.slice(1)).toEqual([
+      'upgrade 3.13.7 → 4.2.5',
+      'restart the nodes on 4.2.5',
+      'upgrade 4.2.5 → 4.3.0',
+    ]);
+    expect(printed).not.toContain('restart every node');
+    expect((await scene.use('run', { killedOn: '"step 4 of' })).killed).toBe(true);
+    expect((await scene.use('resume')).code).toBe(0);
+    expect(milestones(scene).slice(-3)).toEqual(['khepri_db', '4.2.5-1', '4.3.0-1']);
+  });
+
+  it('leaves a priority queue classic, and says what that means', async () => {
+    const scene = open(wayFrom('3.13.7-1', { migrateQueues: true }));
+    addMirroredQueue(scene);
+    Object.assign(scene.world.queues.at(-1) ?? {}, { arguments: { 'x-max-priority': 10 } });
+    const { code, printed } = await scene.use('run');
+    expect(printed).toContain(
+      'only one node will have the messages of orders, because quorum queues have no priorities',
+    );
+    expect([code, milestones(scene).join().includes('converted')]).toEqual([0, false]);
   });
 });
 

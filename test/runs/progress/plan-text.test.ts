@@ -73,7 +73,12 @@ it('lists blockers first, with their overrides, and merges identical ones', () =
     { check: 'ssh', level: 'blocker', node: 'rabbit@mq3', message: 'not reached' },
   ];
   const text = planText(specs[plan.options.kind], plan, verdicts);
-  expect(text.slice(text.indexOf('3 blockers'))).toBe(`3 blockers: nothing is changed while a blocker remains
+  expect(text.slice(text.indexOf('2 checks'))).toBe(`2 checks passed: path, alarms
+
+1 warning
+  ! disk rabbit@mq1, rabbit@mq2: little room
+
+3 blockers: nothing is changed while a blocker remains
   ✗ path: 4.0 → 4.3 is not supported
       Go 4.0 → 4.2 → 4.3.
       --allow-unsupported-path: continue even if RabbitMQ does not support this upgrade path
@@ -81,12 +86,16 @@ it('lists blockers first, with their overrides, and merges identical ones', () =
       Waiting does not help: the cause is the layout of the cluster.
       --allow-unavailable-queues: continue even if queues with too few replicas will be temporarily unavailable
   ✗ ssh rabbit@mq3: not reached
-
-1 warning
-  ! disk rabbit@mq1, rabbit@mq2: little room
-
-2 checks passed: path, alarms
 `);
+});
+
+it.each([
+  [4, 'there is a newer patch'],
+  [5, '1 minor note, which -o json shows: path\n\n5 warnings'],
+])('beside %i warnings, a minor one reads: %s', (count, expected) => {
+  const warnings = Array.from({ length: count }, (_, at) => ({ check: 'disk', level: 'warning', message: `${at}` }));
+  const minor = { check: 'path', level: 'warning', message: 'there is a newer patch', minor: true };
+  expect(planText(specs[plan.options.kind], plan, [...warnings, minor] as Verdict[])).toContain(expected);
 });
 
 it('a restart does not mention packages', () => {

@@ -1,0 +1,63 @@
+import { type Channel, connect } from 'amqplib';
+import { expect, onTestFinished, test } from 'vitest';
+import type { LabHost } from '../lab/lab-host.js';
+import { until } from '../lab/until.js';
+import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
+import { startApplication } from '../traffic/application.js';
+import { asAdministrator } from './as-administrator.js';
+import { clusterOfTwo } from './cluster-of-two.js';
+import type { Operator } from './operator.js';
+
+withLab('trixie', 'consumers whose queue ends with its node', (lab) => {
+  let [first, second, operator] = [] as unknown as [LabHost, LabHost, Operator];
+  clusterOfTwo(lab, (hosts) => ({ first, second, operator } = hosts));
+  const target = ({ address }: LabHost) => ({ hostname: address, username: lab().username, password: lab().password });
+  const consumed = async () =>
+    ((await asAdministrator(lab(), first)('GET', 'consumers')) as { queue: { name: string } }[]).map(
+      ({ queue }) => queue.name,
+    );
+  const awaitConsumer = (name: string) => until(`a consumer of ${name}`, async () => (await consumed()).includes(name));
+
+  /** Like NestJS, it ignores a cancel, and declares its queue on each new connection. */
+  const subscribing = (name: string) => async (channel: Channel) => {
+    await channel.assertQueue(name, { durable: false });
+    await channel.consume(name, () => {});
+  };
+
+  /** Creates a queue on the second node, and consumes from it through the first. */
+  async function consumeAcross(name: string, reconnects = true): Promise<void> {
+    const declaring = await connect(target(second));
+    await (await declaring.createChannel()).assertQueue(name, { durable: false });
+    await declaring.close();
+    if (reconnects) startApplication(target(first), subscribing(name));
+    else {
+      const connection = (await connect(target(first))).on('error', () => {});
+      onTestFinished(() => void Promise.allSettled([connection.close()]));
+      await subscribing(name)(await connection.createChannel());
+    }
+    await awaitConsumer(name);
+  }
+
+  test('a restart revives the one that reconnects, and pauses for the other until the advice is typed', async () => {
+    await consumeAcross('pricing');
+    await consumeAcross('deaf', false);
+    const paused = await operator.run('restart-node', second.node, '--yes', '--state-timeout', 'watch-clients=10');
+    expect(paused.code, paused.stdout + paused.stderr).toBe(75);
+    expect(paused.stdout).toContain('cancels the consumers of its classic queues');
+    expect(paused.stderr).toMatch(/user ops at [\d.]+: queue deaf no longer exists, and messages for it are dropped/);
+    await awaitConsumer('pricing');
+    const accept = /To go on without these consumers: rabbitctl (.*)/.exec(paused.stderr)?.[1];
+    const resumed = await operator.shell(`"$@" ${accept}`);
+    expect(resumed.code, resumed.stdout + resumed.stderr).toBe(0);
+  });
+
+  test.runIf(runsTier('all')).each(['stop-node', 'remove-node'])('%s revives one too', async (command) => {
+    await consumeAcross(command);
+    const overrides = command === 'remove-node' ? ['--allow-queue-loss'] : [];
+    const { code, stdout, stderr } = await operator.run(command, second.node, '--yes', ...overrides);
+    expect([code, stderr], stdout + stderr).toEqual([0, expect.stringContaining('closed 1 connection')]);
+    await awaitConsumer(command);
+    if (command === 'stop-node') expect(await operator.run('start-node', second.node)).toMatchObject({ code: 0 });
+  });
+});

@@ -1,0 +1,87 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { endedOf, openScene, type SceneOptions } from '../../operations/simulation/scene.js';
+
+vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
+vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
+  openMembers: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedMembers,
+  openOutsiders: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedOutsiders,
+}));
+vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
+  thisOwner: (await import('../../operations/simulation/owner.js')).thisSimulatedOwner,
+}));
+
+const [home, other] = ['rabbit@mq2', 'rabbit@mq1'];
+
+/** The queue `pricing` lives on the node that stops. Its consumer ignores the cancel, and a publisher shares its user. */
+function open(options: SceneOptions['options'], { returns = true, node = other, args = {} } = {}) {
+  const scene = openScene({ options: { kind: 'restart', nodes: [home], overrides: [], ...options } });
+  onTestFinished(() => scene.end());
+  const { world } = scene;
+  world.queues.push({ name: 'pricing', type: 'classic', members: [home], leader: home, arguments: args });
+  const closed: string[] = [];
+  const subscribe = () => void world.clients.push({ name: 'again', node: other, queue: 'pricing' });
+  const client = (name: string, queue?: string) => ({
+    ...{ name, node, queue },
+    onClose: () => void (closed.push(name) && queue && returns && subscribe()),
+  });
+  const consumer = client('consumer', 'pricing');
+  world.clients = [consumer, client('publisher')];
+  const cancel = () => void Object.assign(consumer, { queue: undefined });
+  const leave = () => void world.clients.splice(world.clients.indexOf(consumer) >>> 0, 1);
+  return { ...scene, closed, cancel, leave, subscribe, consumer };
+}
+
+it.each([
+  [{ kind: 'restart' }, 'prove-down'],
+  [{ kind: 'restart-node' }, 'prove-down'],
+  [{ kind: 'upgrade' }, 'prove-down'],
+  [{ kind: 'remove-node', overrides: ['queue-loss'] }, 'leave'],
+] as const)('%j names the consumer, and closes only its connection', async (options, state) => {
+  const scene = open(options);
+  const { code, printed } = await scene.use('run', { meanwhile: { [state]: scene.cancel } });
+  expect(printed).toContain('cancels the consumers of its classic queues: user app at 10.0.0.7 (pricing)');
+  expect([code, scene.closed], endedOf(scene)).toEqual([0, ['consumer']]);
+});
+
+it('closes the new connection of a consumer that the drain has moved', async () => {
+  const scene = open({}, { node: home });
+  const move = () => void Object.assign(scene.consumer, { name: 'moved', node: other });
+  const { code } = await scene.use('run', { meanwhile: { 'verify-drain': move, 'prove-down': scene.cancel } });
+  expect([code, scene.closed]).toEqual([0, ['consumer']]);
+});
+
+it('also does so after a kill, and before a long soak', async () => {
+  const scene = open({ soak: 600 });
+  await scene.use('run', { meanwhile: { 'prove-down': scene.cancel }, killedIn: 'start' });
+  await scene.use('resume', { killedIn: 'soak' });
+  expect(scene.closed).toEqual(['consumer']);
+});
+
+it.each([false, true])('pauses until the queue has a consumer; keeping connections: %s', async (keepConnections) => {
+  const scene = open({ keepConnections }, { returns: false });
+  expect((await scene.use('run', { meanwhile: { 'prove-down': scene.cancel } })).code).toBe(75);
+  expect(endedOf(scene)).toMatch(/user app at 10.0.0.7: queue pricing has no consumer.*--allow-lost-consumers resume/);
+  expect([(await scene.use('resume')).code, scene.closed]).toEqual([75, keepConnections ? [] : ['consumer']]);
+  scene.subscribe();
+  expect((await scene.use('resume')).code).toBe(0);
+});
+
+it('says that the queue is gone, and the override accepts that', async () => {
+  const scene = open({ overrides: ['missing-queues'] }, { returns: false });
+  const vanish = () =>
+    void (scene.world.queues.at(-1)?.name === 'pricing' && [scene.world.queues.pop(), scene.cancel()]);
+  await scene.use('run', { meanwhile: { 'prove-down': vanish } });
+  expect(endedOf(scene)).toContain('pricing no longer exists, and messages for it are dropped');
+  expect((await scene.use('resume', { changed: { timeouts: {}, overrides: ['lost-consumers'] } })).code).toBe(0);
+});
+
+it.each([
+  ['before the drain', {}, 'await-quorum'],
+  ['after the drain has disconnected it', { node: home }, 'verify-drain'],
+  ['with its temporary queue', { args: { 'x-expires': 60_000 } }, 'prove-down'],
+] as const)('only warns of a consumer that leaves %s', async (_, client, state) => {
+  const scene = open({}, client);
+  expect([(await scene.use('run', { meanwhile: { [state]: scene.leave } })).code, scene.closed]).toEqual([0, []]);
+  expect(endedOf(scene)).toContain('consumers have not come back to pricing');
+});
