@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Queue } from '../../src/api/queues.js';
+import { withSettingsFile } from '../../src/checks/preflight/advised-settings.js';
 import type { RoutingExchange } from '../../src/cluster/queues/routes.js';
 import plan from '../../src/commands/migrate-queues/plan.js';
 import { Unavailable } from '../../src/errors.js';
@@ -204,10 +205,11 @@ it('warns first of clients that will be refused, with the commands', () => {
   const settings = [{ node: 'rabbit@mq1', relaxedCheck: false }];
   const globalPrefetch = { logged: ['rabbit@mq1'], unread: [] };
   const { verdicts } = planned({}, { nodes: [node], settings, globalPrefetch }, { policy: 'ha' });
-  expect(verdicts[0]?.message).toMatch(/error 540.*global_qos = false' > (\S+)\n.*rolling-restart --put \1$/s);
-  expect(verdicts[1]?.message).toMatch(
-    /will get error 406.*redeclaration = true' > (\S+)\n.*rolling-restart --put \1$/s,
+  const [prefetch, untyped] = withSettingsFile(verdicts);
+  expect(prefetch?.message).toMatch(
+    /error 540.*global_qos = false' > (\S+)\n.*redeclaration = true' >> \1\n.*rolling-restart --put \1$/s,
   );
+  expect(untyped?.message).toContain('will get error 406');
 });
 
 const manyQueues = (count: number) =>

@@ -1,3 +1,4 @@
+import { getOverview, identityColumns } from '../../api/overview.js';
 import {
   type Cancellation,
   clientText,
@@ -57,7 +58,7 @@ export async function closeConnections(
   { cluster, clock, signal }: Watch,
   { connections }: Cancellation,
 ): Promise<string> {
-  const { rabbitmq } = await cluster.version();
+  const { rabbitmq_version: rabbitmq = '' } = await getOverview(cluster.api, identityColumns);
   const explanation = 'the node of your queue was stopped: reconnect and declare the queue again';
   const close = connectionCloser(cluster.api, { rabbitmq, explanation, clock, signal });
   await mapSideBySide(connections, ({ name = '' }) => close(name));
