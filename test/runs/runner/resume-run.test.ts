@@ -117,7 +117,7 @@ it('a disconnected owner notices the takeover and changes nothing more', async (
   const { world, one, other, use, sleep } = open();
   const options = { kind: 'upgrade', target: world.shape.new, soak: 0, parallelStage: 5, timeouts: {} } as const;
   const asked = { ...options, packages: 'apt', hold: false, coldBackup: false, overrides: [], khepri: false } as const;
-  const first = useTool(world, one, 'run', { ...asked, featureFlags: 'leave' }, { cutAt: 170, cutFor: 60_000 });
+  const first = useTool(world, one, 'run', { ...asked, featureFlags: 'leave' }, { cutAt: 176, cutFor: 60_000 });
   await world.timeline.until(first.life.cut);
   await sleep(1);
   const second = await use('resume --take-over', {}, other);
