@@ -136,3 +136,15 @@ export function queueConsumerItems(api: ManagementApi, vhost: string, columns: r
   const all = consumerItems(api, vhost, [...new Set([...columns, 'consumer_tag', 'channel_details'])]);
   return mapBatches(all, (batch) => batch.filter((consumer) => !isSubscription(consumer)));
 }
+
+/** Counts the consumers by `VHOST\0QUEUE`. Throws API errors. */
+export async function countConsumers(api: ManagementApi): Promise<Readonly<Record<string, number>>> {
+  const counts: Record<string, number> = {};
+  for await (const consumers of consumerItems(api, undefined, ['queue'])) {
+    for (const { queue } of consumers) {
+      const identity = `${queue?.vhost}\0${queue?.name}`;
+      counts[identity] = (counts[identity] ?? 0) + 1;
+    }
+  }
+  return counts;
+}

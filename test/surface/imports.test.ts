@@ -63,7 +63,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'clock.ts',
   ],
   amqp: ['cluster/', 'api/', 'errors.ts', 'file-error.ts', 'clock.ts', 'format/prose.ts'],
-  checks: belowChecks,
+  checks: [...belowChecks, 'items.ts', 'file-error.ts'],
   diagnosis: ['checks/', ...belowChecks],
   support: ['health/', 'doctor/', 'checks/', ...belowChecks, ...text, 'file-error.ts'],
   health: ['checks/', 'diagnosis/', 'watch/', 'clock.ts', ...belowChecks, ...text, 'nearest.ts'],

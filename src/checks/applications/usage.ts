@@ -1,4 +1,4 @@
-import { consumerItems } from '../../api/connections.js';
+import { countConsumers } from '../../api/connections.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { getFullOverview } from '../../api/overview.js';
 import { listQueues } from '../../api/queues.js';
@@ -41,16 +41,4 @@ export async function readLastingUsage(api: ManagementApi): Promise<Usage> {
       .map(({ vhost, name }) => `${vhost}\0${name}`),
   );
   return { ...usage, consumers: queues && Object.fromEntries(counts.filter(([queue]) => lasting.has(queue))) };
-}
-
-/** Counts the consumers by `VHOST\0QUEUE`. Throws API errors. */
-export async function countConsumers(api: ManagementApi): Promise<Readonly<Record<string, number>>> {
-  const counts: Record<string, number> = {};
-  for await (const consumers of consumerItems(api, undefined, ['queue'])) {
-    for (const { queue } of consumers) {
-      const identity = `${queue?.vhost}\0${queue?.name}`;
-      counts[identity] = (counts[identity] ?? 0) + 1;
-    }
-  }
-  return counts;
 }

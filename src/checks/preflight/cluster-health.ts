@@ -2,7 +2,6 @@ import { commandToType } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import { messagesText } from '../../cluster/message-counts.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
-import { isUnreplicated } from '../applications/exposed-consumers.js';
 import { asUnknown } from '../as-unknown.js';
 import { checkDeadReplicas, withDeadReplicas } from '../dead-replicas.js';
 import { type HealthFinding, joinNames, queueName, queueNames } from '../finding.js';
@@ -20,6 +19,7 @@ import {
 } from '../quorum.js';
 import { replicaAdvice } from '../replica-commands.js';
 import { alarmFinding, clusterAlarms } from '../resources.js';
+import { isUnreplicated } from '../survey/exposed-consumers.js';
 import { copiesIn, type MembershipChange, majorityOf, queuesWithoutSpare, queueTitle } from '../survey/queue-copies.js';
 import {
   hasKhepri,

@@ -1,12 +1,12 @@
+import { asUnknown } from '../as-unknown.js';
+import { joinNames, queueName } from '../finding.js';
 import {
   clientText,
   consumerTexts,
   exposedIn,
   isUnreplicated,
   listSubscriptions,
-} from '../applications/exposed-consumers.js';
-import { asUnknown } from '../as-unknown.js';
-import { joinNames, queueName } from '../finding.js';
+} from '../survey/exposed-consumers.js';
 import { pendingMembers } from '../survey/survey.js';
 import { answeringMembers, type Check, notChecked, toVerdicts } from './verdict.js';
 

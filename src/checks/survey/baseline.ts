@@ -1,3 +1,4 @@
+import { countConsumers } from '../../api/connections.js';
 import { getFullOverview, getOverview, identityColumns } from '../../api/overview.js';
 import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
@@ -5,7 +6,6 @@ import type { Cluster } from '../../cluster/cluster.js';
 import { countMessages, totalMessages } from '../../cluster/message-counts.js';
 import { listQueuesWithPolicies } from '../../cluster/queue-policies.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { countConsumers } from '../applications/usage.js';
 import { asUnknown } from '../as-unknown.js';
 import { hasStaleMirror, syncsAutomatically } from '../mirrors.js';
 import { isLeaderless } from '../queues.js';

@@ -1,6 +1,6 @@
-import { consumerTexts, readExposure } from '../../checks/applications/exposed-consumers.js';
 import { asUnknown } from '../../checks/as-unknown.js';
 import { joinNames } from '../../checks/finding.js';
+import { consumerTexts, readExposure } from '../../checks/survey/exposed-consumers.js';
 import { systemClock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { awaitCancelled, closeConnections } from '../../runs/steps/reconnect-consumers.js';

@@ -1,4 +1,5 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
+import { joinNames, queueName } from '../../checks/finding.js';
 import {
   type Cancellation,
   clientText,
@@ -8,8 +9,7 @@ import {
   listClients,
   listSubscriptions,
   stillMissing,
-} from '../../checks/applications/exposed-consumers.js';
-import { joinNames, queueName } from '../../checks/finding.js';
+} from '../../checks/survey/exposed-consumers.js';
 import { connectionCloser } from '../../cluster/connection-closer.js';
 import { TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';

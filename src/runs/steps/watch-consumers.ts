@@ -2,6 +2,8 @@
 import { rmSync } from 'node:fs';
 import { commandToType } from '../../advice.js';
 import { listQueueRecords } from '../../api/queues.js';
+import { asUnknown } from '../../checks/as-unknown.js';
+import { queueName } from '../../checks/finding.js';
 import {
   clientText,
   type ExposedConsumer,
@@ -9,9 +11,7 @@ import {
   listSubscriptions,
   readExposure,
   stillMissing,
-} from '../../checks/applications/exposed-consumers.js';
-import { asUnknown } from '../../checks/as-unknown.js';
-import { queueName } from '../../checks/finding.js';
+} from '../../checks/survey/exposed-consumers.js';
 import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
