@@ -36,6 +36,17 @@ export async function sshOptions(
 }
 
 /**
+ * The `ssh` arguments for the user's own master. They leave the route alone, because it is part of the socket's name
+ * (%C). If the master ends, ssh connects by itself, and must neither ask nor accept an unknown key.
+ */
+export const sharedMasterOptions = (settings: SshSettings, host: ResolvedHost): string[] => [
+  ...sshArguments(settings),
+  ...['ControlMaster=no', 'BatchMode=yes', 'StrictHostKeyChecking=yes', ...nonInteractiveOptions(host)].flatMap(
+    (option) => ['-o', option],
+  ),
+];
+
+/**
  * Uses a ProxyCommand, because a ProxyJump would not inherit rabbitctl's settings. `ProxyCommand=none` also disables
  * ProxyJump.
  */

@@ -14,11 +14,12 @@ import { type KillSignal, killArgv } from './kill.js';
 import { CommandLimits, StartWatchdog, trySshHint } from './limits.js';
 import { childExit, startChild } from './local.js';
 import type { ProcessIds } from './marks.js';
-import { connectionLost, explainOpenSsh, sshFailureCode, sshOptions } from './openssh-cli.js';
+import { connectionLost, explainOpenSsh, sharedMasterOptions, sshFailureCode, sshOptions } from './openssh-cli.js';
 import { commandLine } from './quote.js';
 import { commandName, redactedLine } from './redact.js';
 import { JoinedStream } from './route.js';
 import { inLoginSlot, Semaphore } from './semaphore.js';
+import { hasOpenMaster } from './shared-master.js';
 import type { ResolvedHost } from './ssh-config.js';
 import { localStream } from './terminal.js';
 
@@ -104,7 +105,7 @@ export class OpenSshHost implements Host {
     const opening = this.#master;
     this.#master = undefined;
     const master = await opening?.catch(() => undefined);
-    if (master === undefined) return;
+    if (master?.directory === undefined) return;
     await childExit(spawn('ssh', [...master.options, '-O', 'exit', '--', this.#settings.host], { stdio: 'ignore' }));
     await rm(master.directory, { recursive: true, force: true });
   }
@@ -114,7 +115,7 @@ export class OpenSshHost implements Host {
     const check = [...master.options, '-O', 'check', '--', this.#settings.host];
     if ((await childExit(spawn('ssh', check, { stdio: 'ignore' }))) === 0) return true;
     if ((await this.#master?.catch(() => undefined)) === master) this.#master = undefined;
-    await rm(master.directory, { recursive: true, force: true });
+    if (master.directory !== undefined) await rm(master.directory, { recursive: true, force: true });
     return false;
   }
 
@@ -133,8 +134,10 @@ export class OpenSshHost implements Host {
     return master;
   }
 
-  /** Starts the master; `-f` makes ssh return once it is logged in. */
+  /** Takes the user's open master, or starts one; `-f` makes ssh return once it is logged in. */
   async #connect(signal: AbortSignal): Promise<ControlMaster> {
+    if (await hasOpenMaster(this.#settings, signal))
+      return { options: sharedMasterOptions(this.#settings, this.#resolved) };
     const baseOptions = await sshOptions(this.#settings, this.#resolved, signal);
     const directory = await mkdtemp(join(tmpdir(), 'rabbitctl-ssh-')).catch((cause: unknown) => {
       throw fileError(cause, tmpdir(), 'write', 'ssh needs a control socket. Set TMPDIR to a writable directory.');
@@ -186,8 +189,8 @@ export class OpenSshHost implements Host {
 }
 
 interface ControlMaster {
-  /** Private directory (0700) for the control socket. */
-  readonly directory: string;
+  /** Private directory (0700) for the control socket. Absent for the user's own master, which stays open. */
+  readonly directory?: string;
   readonly options: readonly string[];
 }
 

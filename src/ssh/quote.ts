@@ -19,10 +19,27 @@ export function commandLine(argv: readonly string[], { cwd, env }: ShellEnvironm
     throw new DataError(`"${argv[0] ?? ''}" is not a valid program name`);
   const variables = Object.entries(env ?? {}).map(([name, value]) => `${checkVariableName(name)}=${value}`);
   const words = variables.length > 0 ? ['env', ...variables, ...argv] : argv;
-  const line = `${cwd === undefined ? '' : `cd ${quoteWord(asOperand(cwd))} && `}exec ${quoteWords(words)}`;
+  const line = `${cwd === undefined ? '' : `cd ${quoteWord(asOperand(cwd))} && `}exec ${quoteWords(onOneLine(words))}`;
   if (Buffer.byteLength(line) > maxArgumentBytes) throw commandTooLong(Buffer.byteLength(line));
   return line;
 }
+
+/**
+ * csh ends a quoted word at a line break and runs the next lines as commands. So a control character that no word has
+ * stands for the line breaks, and sh puts them back.
+ */
+function onOneLine(argv: readonly string[]): readonly string[] {
+  const text = argv.join('');
+  const sign = [...lineSigns].find((one) => !text.includes(one));
+  if (sign === undefined || !text.includes('\n')) return argv;
+  return ['sh', '-fc', decodeScript, sign, ...argv.map((word) => word.replaceAll('\n', sign))];
+}
+
+const lineSigns = '\x1f\x1e\x1d\x1c\x19\x18\x17\x16\x15\x14\x12\x10';
+
+/** Short, because Dropbear limits the line. The dot keeps the line breaks at the end of a word. */
+const decodeScript =
+  'IFS=$0;for _w do case $_w in *$0*)_w=$(printf "%s\\n" $_w.);_w=${_w%.};esac;set -- "$@" "$_w";shift;done;exec "$@"';
 
 /** An argv as one list of shell words. Throws DataError when one holds a NUL byte. */
 export function quoteWords(argv: readonly string[]): string {

@@ -3,6 +3,7 @@ import type { PassThroughResult, Sink } from '../format/result.js';
 import type { Host, Output } from './host.js';
 import { commandName } from './redact.js';
 import { runPastSudo, type SudoOptions } from './sudo/run-past-sudo.js';
+import { requiresTty, ttyRequired } from './sudo.js';
 import {
   pluginChangeScript,
   startErrorPattern,
@@ -196,6 +197,7 @@ function explainStartError(host: string, tool: string, startError: string): CliE
         hint: 'Omit --quiet, --silent, --timeout and --formatter.',
       });
   }
+  if (requiresTty(startError)) return ttyRequired(host, startError);
   if (/password|terminal/.test(startError)) {
     return new NotPermitted(`sudo on ${host} requires a password to run ${tool}`, {
       hint: `${startError}\n${sudoersHint}`,

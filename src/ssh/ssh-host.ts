@@ -12,6 +12,7 @@ import { CommandLimits, untilAborted } from './limits.js';
 import { commandName } from './redact.js';
 import { jumpHostOf } from './route.js';
 import { inLoginSlot } from './semaphore.js';
+import { hasOpenMaster } from './shared-master.js';
 import { type ResolvedHost, resolveHost } from './ssh-config.js';
 
 /** A machine over SSH. Nothing is read, loaded or connected before its first use. */
@@ -124,6 +125,8 @@ async function routeNeedsOpenSsh(
   signal: AbortSignal,
   hops = 0,
 ): Promise<string | undefined> {
+  // After a second factor, it is a script's only way in.
+  if (host.options.size > 0 && (await hasOpenMaster(settings, signal))) return 'a ControlMaster connection is open';
   const reason = await needsOpenSsh(host, settings.debug, signal);
   if (reason !== undefined) return reason;
   const jump = await jumpHostOf(settings, host, signal, hops);

@@ -76,6 +76,7 @@ function sudoError(host: string, errorLine: string, program: string, alternative
       hint: `Log in as root (ssh.user), or install sudo there.${alternative}`,
     });
   }
+  if (requiresTty(reason)) return ttyRequired(host, reason);
   const needsPassword = /password|terminal/.test(reason);
   return new NotPermitted(
     `sudo on ${host} ${needsPassword ? 'requires a password to run' : 'does not allow'} ${program}`,
@@ -84,6 +85,14 @@ function sudoError(host: string, errorLine: string, program: string, alternative
     },
   );
 }
+
+export const requiresTty = (sudoMessage: string): boolean => /must have a tty/.test(sudoMessage);
+
+/** A terminal would mix stdout with stderr and echo secrets, so rabbitctl asks for none. */
+export const ttyRequired = (host: string, sudoMessage: string): NotPermitted =>
+  new NotPermitted(`sudo on ${host} runs programs only on a terminal (requiretty)`, {
+    hint: `${sudoMessage}\nSwitch that off for the login user in /etc/sudoers.d on the host: Defaults:USER !requiretty\nOr log in as root (ssh.user).`,
+  });
 
 /** The shell function `become_rabbitmq`. */
 export const becomeRabbitmq = script('ssh/scripts/become-rabbitmq.sh');

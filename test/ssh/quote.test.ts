@@ -1,11 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DataError } from '../../src/errors.js';
 import { commandLine, quoteWords } from '../../src/ssh/quote.js';
+import { seeded } from '../properties.js';
 import { awkwardArguments } from './awkward.js';
 
-const shells = ['/bin/sh', '/bin/dash', '/bin/bash', '/bin/zsh', '/bin/ksh', '/usr/bin/fish'].filter(existsSync);
+const shells = ['/bin/sh', '/bin/dash', '/bin/bash', '/bin/zsh', '/bin/ksh', '/usr/bin/fish', '/usr/bin/tcsh'].filter(
+  existsSync,
+);
 
 describe('a command line', () => {
   it.each(shells)('is read back by %s as the same argv', (shell) => {
@@ -17,6 +21,16 @@ describe('a command line', () => {
   it.each(shells)('carries every ASCII byte through %s', (shell) => {
     const all = Array.from({ length: 127 }, (_, index) => String.fromCharCode(index + 1)).join('');
     expect(execFileSync(shell, ['-c', commandLine(['printf', '%s', all])], { encoding: 'utf8' })).toBe(all);
+  });
+
+  it('has no line break, which csh would not pass on', () => {
+    const word = fc.string({ unit: fc.constantFrom('\n', '\\', 'n', '\x1f', '%s', '.', "'", '!', '*', ' ', '0', 'é') });
+    const property = fc.property(fc.array(word, { minLength: 1 }), (words) => {
+      const line = commandLine(['printf', '%s\\0', ...words]);
+      expect(line).not.toContain('\n');
+      expect(execFileSync('/bin/sh', ['-c', line], { encoding: 'utf8' }).split('\0').slice(0, -1)).toEqual(words);
+    });
+    fc.assert(property, seeded(100));
   });
 
   it('sets directory and variables, odd ones too', () => {

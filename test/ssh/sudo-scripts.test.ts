@@ -54,9 +54,9 @@ function reportedModules({ wrapper, exact = '', ...files }: Record<string, strin
 }
 
 it.each([
-  ['silent modules', plainSudo, 6500],
-  ['Python', filteringSudo('pam_echo,+python'), 8000],
-  ['Perl', filteringSudo('pam_echo,'), 8600],
+  ['silent modules', plainSudo, 6650],
+  ['Python', filteringSudo('pam_echo,+python'), 8150],
+  ['Perl', filteringSudo('pam_echo,'), 8750],
 ])("the command line for a machine with %s leaves room in Dropbear's 9000 bytes", (_, functions, limit) => {
   for (const plain of [toolArgv('rabbitmqctl', ['status']), toolArgv('rabbitmq-plugins', ['set'])]) {
     const argv = plain.map((word, at) => (at === 2 ? `${functions}exact=1\n${word}` : word));

@@ -1,0 +1,13 @@
+import { execFile } from 'node:child_process';
+import type { SshSettings } from './host.js';
+import { sshArguments } from './ssh-config.js';
+
+/** True if the ControlPath of the user's ssh_config leads to a master that is logged in. It opens no connection. */
+export function hasOpenMaster(settings: SshSettings, signal: AbortSignal): Promise<boolean> {
+  const argv = [...sshArguments(settings), '-O', 'check', '--', settings.host];
+  return new Promise((resolve) => {
+    execFile('ssh', argv, { signal, timeout: 5000 }, (error, _stdout, stderr) =>
+      resolve(error === null && stderr.includes('Master running')),
+    );
+  });
+}
