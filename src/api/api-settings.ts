@@ -14,6 +14,8 @@ export interface HttpConnectionSettings {
   readonly tlsMinVersion?: TlsVersion;
   /** URL of an HTTP proxy, including its credentials. Not needed with a tunnel. */
   readonly proxy?: string;
+  /** Where the proxy was set, for errors: `environment http_proxy`. */
+  readonly proxyOrigin?: string;
   /** Opens a tunnel to the host and port. TLS, if any, runs over it. */
   readonly connect?: (host: string, port: number) => Promise<Duplex>;
   /** Timeout in ms for the TCP and TLS handshakes; default 10,000. */

@@ -2,7 +2,7 @@ import { stopwatch } from '../clock.js';
 import { CliError, ConfigError, Interrupted } from '../errors.js';
 import { type ApiSettings, type Endpoint, hostAndPort, parseEndpoint } from './api-settings.js';
 import { Authorization, basicAuthHeader } from './authorization.js';
-import { ApiUnavailable, LoginRefused } from './errors.js';
+import { ApiUnavailable, LoginRefused, ProxyFailed } from './errors.js';
 import {
   checkPath,
   decompressBody,
@@ -18,10 +18,17 @@ import {
 import { parseJson, printJson } from './json.js';
 import { type JsonBodyErrors, streamJsonArray, streamJsonObject } from './json-stream.js';
 import type { ManagementApi, Method, Path, RequestOptions } from './management-api.js';
+import { parseProxy, proxyAnswerError, withProxyOrigin } from './proxy.js';
 import { SlashCheckedApi } from './slash-check.js';
-import { explainRefusal } from './status-errors.js';
+import { explainRefusal, isProxyPage } from './status-errors.js';
 import type { Transport } from './transport.js';
-import { explainBodyError, explainRequestError, notJsonError, truncatedError } from './transport-errors.js';
+import {
+  explainBodyError,
+  explainRequestError,
+  notJsonError,
+  responseExcerpt,
+  truncatedError,
+} from './transport-errors.js';
 
 /**
  * Creates a client for the Management HTTP API at `settings.url`. It connects on the first request; `close` aborts
@@ -211,12 +218,18 @@ class Client implements ManagementApi {
   #explain(error: unknown, limit: RequestDeadline, response: HttpResponse | undefined): Error {
     if (limit.signal.aborted) return this.#connected ? limit.signal.reason : toConnectTimeout(limit.signal.reason);
     if (this.#closed) return new Interrupted(`${this.url} was closed while a request was in progress`);
-    return response === undefined
-      ? explainRequestError(error, this.#endpoint, this.#settings)
-      : explainBodyError(error, this.#endpoint);
+    const explained =
+      response === undefined
+        ? explainRequestError(error, this.#endpoint, this.#settings)
+        : explainBodyError(error, this.#endpoint);
+    const { proxyOrigin } = this.#settings;
+    return explained instanceof ProxyFailed && proxyOrigin ? withProxyOrigin(explained, proxyOrigin) : explained;
   }
 
   async #refusal(response: HttpResponse, text: string, path: Path, request: string, { login }: RequestOptions) {
+    const proxy = this.#endpoint.secure ? undefined : this.#settings.proxy;
+    if (proxy !== undefined && isProxyPage(response.status, getHeader(response, 'server'), text))
+      return proxyAnswerError(parseProxy(proxy).endpoint, this.#endpoint, response.status, responseExcerpt(text));
     const { credentialsGiven } = login ? { credentialsGiven: true } : this.#settings;
     const username = login?.username ?? (this.#settings.token ? undefined : this.#settings.username);
     const where = hostAndPort(this.#endpoint);

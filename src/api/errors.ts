@@ -34,6 +34,9 @@ export class ApiUnavailable extends Unavailable {
   }
 }
 
+/** The forward proxy failed or refused, which says nothing about the node behind it. */
+export class ProxyFailed extends ApiUnavailable {}
+
 /** Timed out before connecting: packets are dropped, or the machine is off. */
 export class NoConnectionInTime extends TimedOut {}
 

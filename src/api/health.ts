@@ -60,3 +60,13 @@ export async function healthCheckIfSupported(
     throw error;
   }
 }
+
+/**
+ * Reads `certfile_expires_on` of the certificate check: a date or the broker's complaint for each entry of the file. A
+ * complaint is `{"error": TEXT}`, alone or in the list; a node tool may print `["error", TEXT]`.
+ */
+export function expiryTexts(reported: unknown): readonly string[] {
+  if (Array.isArray(reported)) return reported.filter((item) => item !== 'error').flatMap(expiryTexts);
+  if (typeof reported === 'object' && reported !== null) return Object.values(reported).flatMap(expiryTexts);
+  return reported === undefined || reported === null ? [] : [String(reported)];
+}

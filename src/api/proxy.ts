@@ -2,7 +2,7 @@ import { ConfigError } from '../errors.js';
 import { hideLogin } from '../hide-secrets.js';
 import { type Endpoint, endpointFromUrl, hostAndPort } from './api-settings.js';
 import { basicAuthHeader } from './authorization.js';
-import { ApiUnavailable } from './errors.js';
+import { ProxyFailed } from './errors.js';
 
 /** An HTTP forward proxy. */
 export interface HttpProxy {
@@ -41,18 +41,18 @@ const percentDecode = (text: string): string =>
   });
 
 /** The error for a proxy that requires authentication (407). */
-export function proxyAuthError(proxy: string): ApiUnavailable {
-  return new ApiUnavailable('unreachable', `the proxy ${proxy} requires credentials, or refused the ones given`, {
+export function proxyAuthError(proxy: string): ProxyFailed {
+  return new ProxyFailed('unreachable', `the proxy ${proxy} requires credentials, or refused the ones given`, {
     reached: false,
     hint: 'put the user name and password in the proxy URL: http://USER:PASSWORD@PROXY:PORT',
   });
 }
 
 /** The error for a proxy that cannot be reached itself. */
-export function proxyUnreachableError(proxy: Endpoint, target: Endpoint, cause: unknown): ApiUnavailable {
+export function proxyUnreachableError(proxy: Endpoint, target: Endpoint, cause: unknown): ProxyFailed {
   const reason =
     cause instanceof Error ? cause.message || String((cause as NodeJS.ErrnoException).code) : String(cause);
-  return new ApiUnavailable('unreachable', `no connection to the proxy ${hostAndPort(proxy)}: ${reason}`, {
+  return new ProxyFailed('unreachable', `no connection to the proxy ${hostAndPort(proxy)}: ${reason}`, {
     reached: false,
     hint: bypassHint(target.host),
     cause,
@@ -60,13 +60,31 @@ export function proxyUnreachableError(proxy: Endpoint, target: Endpoint, cause: 
 }
 
 /** The error for a proxy that refuses CONNECT; `status` is undefined when its answer is not HTTP. */
-export function proxyRefusedError(proxy: Endpoint, where: string, status: number | undefined): ApiUnavailable {
+export function proxyRefusedError(proxy: Endpoint, where: string, status: number | undefined): ProxyFailed {
   if (status === 407) return proxyAuthError(hostAndPort(proxy));
   const reason = status === undefined ? 'it does not speak HTTP' : `HTTP ${status}`;
-  return new ApiUnavailable('unreachable', `the proxy ${hostAndPort(proxy)} did not connect to ${where}: ${reason}`, {
+  return new ProxyFailed('unreachable', `the proxy ${hostAndPort(proxy)} did not connect to ${where}: ${reason}`, {
     reached: false,
     hint: bypassHint(where.replace(/:\d+$/, '')),
   });
+}
+
+/**
+ * The error for a page that the proxy wrote in answer to a plain HTTP request. After a 5xx, the proxy may have passed
+ * the request on.
+ */
+export function proxyAnswerError(proxy: Endpoint, target: Endpoint, status: number, excerpt: string): ProxyFailed {
+  const message = `the proxy ${hostAndPort(proxy)} answered instead of ${hostAndPort(target)}: HTTP ${status}${excerpt && `, ${excerpt}`}`;
+  const reached = status >= 500;
+  return new ProxyFailed(reached ? 'server' : 'unreachable', message, { reached, hint: bypassHint(target.host) });
+}
+
+/** Names the variable or the place in the config file that chose the proxy. NO_PROXY does not override the file. */
+export function withProxyOrigin(error: ProxyFailed, origin: string): ProxyFailed {
+  const variable = /^environment (\w+_proxy)$/i.exec(origin)?.[1];
+  const message = error.message.replace(/the proxy \S+?(?=:? )/, (proxy) => `${proxy} (${variable ?? origin})`);
+  const hint = variable ? error.hint : error.hint?.replace(/NO_PROXY=\S+/, 'proxy = "none"');
+  return new ProxyFailed(error.why, message, { reached: error.reached, cause: error.cause, ...(hint && { hint }) });
 }
 
 const bypassHint = (host: string): string => `to bypass the proxy, set NO_PROXY=${host} or use --tunnel`;

@@ -100,6 +100,17 @@ export function explainRefusal(refusal: RefusedRequest): Error {
 }
 
 /**
+ * True if a refusal that came through a forward proxy is not RabbitMQ's. The broker's server is Cowboy, and its errors
+ * are JSON with a reason, or empty. It never answers 403, 502, 503 or 504 without a body.
+ */
+export function isProxyPage(status: number, server: string | undefined, text: string): boolean {
+  if (status < 400 || status === 401 || status === 407 || /cowboy/i.test(server ?? '')) return false;
+  const answer = parseErrorBody(text);
+  if (answer?.reason !== undefined || answer?.status === 'failed') return false;
+  return [403, 502, 503, 504].includes(status) || (answer === undefined && text.trim() !== '');
+}
+
+/**
  * Returns the tag that the request needs, or undefined if the refusal is not about a tag. The server names only the
  * first tag it checked (management for a user without tags), and none on endpoints open to policymakers.
  */

@@ -13,6 +13,7 @@ import { ConfigError } from '../errors.js';
 import { decodeAsciiFormat } from '../text-lines.js';
 import type { Endpoint, HttpConnectionSettings } from './api-settings.js';
 import { waitUntilConnected } from './connector.js';
+import { trustedCas } from './trusted-cas.js';
 
 /** On failure, closes the connection and rejects with the node:tls error, with the server's certificate as `certificate`. */
 export type TlsUpgrade = (connection: Duplex, signal: AbortSignal) => Promise<Duplex>;
@@ -50,19 +51,32 @@ async function startTls(connection: Duplex, options: ConnectionOptions, signal: 
   }
 }
 
+let lastContext: { readonly id: string; readonly context: SecureContext } | undefined;
+
 async function loadSecureContext(settings: HttpConnectionSettings): Promise<SecureContext> {
-  const [ca, cert, key] = await Promise.all([
+  const [ca, cert, ownKey] = await Promise.all([
     readPem('CA certificate', settings.ca),
     readPem('client certificate', settings.cert),
     readPem('client key', settings.key),
   ]);
+  const key = ownKey ?? cert;
+  if (ownKey === undefined && cert !== undefined && !cert.includes('PRIVATE KEY-----'))
+    throw new ConfigError(`the client certificate ${settings.cert} has no key`, {
+      hint: 'name the key with --key or with key in the config file, or put it into the certificate’s file',
+    });
+  const trusted = ca ?? (await trustedCas());
+  // A context with all of the system's CAs takes tens of milliseconds to build, and each connection needs one.
+  const id = JSON.stringify([trusted, cert, key, settings.tlsMinVersion]);
+  if (lastContext?.id === id) return lastContext.context;
   try {
-    return createSecureContext({
-      ...(ca && { ca }),
+    const context = createSecureContext({
+      ca: trusted,
       ...(cert && { cert }),
       ...(key && { key }),
       ...(settings.tlsMinVersion && { minVersion: settings.tlsMinVersion }),
     });
+    lastContext = { id, context };
+    return context;
   } catch (error) {
     const files = [settings.ca, settings.cert, settings.key].filter((file) => file !== undefined).join(', ');
     throw new ConfigError(`TLS cannot use ${files}: ${error instanceof Error ? error.message : error}`, {

@@ -1,5 +1,5 @@
 import { ApiUnavailable } from '../api/errors.js';
-import { healthCheckIfSupported } from '../api/health.js';
+import { expiryTexts, healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import type { Node } from '../cluster/cluster.js';
@@ -20,17 +20,28 @@ export interface StoredCertificate {
  * of the API and of the node tool.
  */
 export async function expiringInFiles(member: NamedNode, days: number): Promise<readonly StoredCertificate[]> {
+  const found = await reportedWithin(member, days);
+  if (!found.some(isOtherEntry)) return found;
+  // A key beside the certificate is in order. Only a list of all dates shows whether the file has a certificate.
+  const all = await reportedWithin(member, 3_000_000);
+  const hasCertificate = (file: string) => all.some((one) => one.file === file && !isOtherEntry(one));
+  return found.filter((one) => !isOtherEntry(one) || !hasCertificate(one.file));
+}
+
+/** The broker reports each PEM entry that is not a certificate as an error. */
+const isOtherEntry = ({ end }: StoredCertificate): boolean => /file provided contains an? \S+ entry/.test(String(end));
+
+async function reportedWithin(member: NamedNode, days: number): Promise<readonly StoredCertificate[]> {
   const { expired } = (await overHttp(member.node, days)) ?? (await viaNodeTool(member, days));
   return (Array.isArray(expired) ? expired.map(asRecord) : []).flatMap((listener) =>
-    ['certfile', 'cacertfile'].flatMap((kind) => {
-      const times = listener[`${kind}_expires_on`];
-      return (Array.isArray(times) ? times : []).map((time) => ({
+    ['certfile', 'cacertfile'].flatMap((kind) =>
+      expiryTexts(listener[`${kind}_expires_on`]).map((text) => ({
         file: typeof listener[kind] === 'string' ? listener[kind] : kind,
         port: Number(listener.port),
         isCa: kind === 'cacertfile',
-        end: parseTime(String(time)),
-      }));
-    }),
+        end: parseTime(text),
+      })),
+    ),
   );
 }
 

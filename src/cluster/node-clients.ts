@@ -67,6 +67,7 @@ export async function apiSettingsOf(
       serverName: api.serverName.value,
     }),
     ...omitUndefined({ tlsMinVersion: api.tlsMinVersion.value, proxy: api.proxy.value }),
+    ...(api.proxy.value !== undefined && { proxyOrigin: api.proxy.origin }),
     // Use the broker's loopback, so its management port need not be exposed.
     ...(api.tunnel.value && { connect: (_: string, port: number) => host.connect('localhost', port) }),
     ...omitUndefined({ deadline: timeoutInMs(timeout), debug: options.debug }),

@@ -1,4 +1,4 @@
-import { healthCheckIfSupported } from '../api/health.js';
+import { expiryTexts, healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
@@ -62,12 +62,14 @@ const padExpiryHours = (listener: Listener): Listener =>
   );
 
 const padHours = (value: unknown): readonly string[] =>
-  [value].flat().map((date) => String(date).replace(/ (?=\d:)/, ' 0'));
+  expiryTexts(value).map((date) => date.replace(/ (?=\d:)/, ' 0'));
 
 const describeExpiry = ({ port, protocol, ...files }: Listener): string => {
   const expiries = ['certfile', 'cacertfile'].flatMap((key) => {
-    const dates = [files[`${key}_expires_on`]].flat();
-    return dates.length === 0 ? [] : [`${files[key]} expires on ${dates.join(', ')}`];
+    const texts = expiryTexts(files[`${key}_expires_on`]);
+    const dates = texts.filter((text) => /^\d/.test(text));
+    const complaints = texts.filter((text) => !dates.includes(text)).map((text) => `${files[key]}: ${text}`);
+    return [...(dates.length === 0 ? [] : [`${files[key]} expires on ${dates.join(', ')}`]), ...complaints];
   });
   return `port ${port} (${protocol}): ${expiries.join('; ')}`;
 };

@@ -1,6 +1,7 @@
 import { afterAll, describe, expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { parseProxy } from '../../src/api/proxy.js';
+import { run } from '../cli/world.js';
 import { Authority } from './certificates.js';
 import { proxy } from './proxy-server.js';
 import { api, failure, json, noSecretIn, password, serve, serveRaw, serveSecurely } from './servers.js';
@@ -31,6 +32,24 @@ describe('through a proxy', () => {
     expect(await management.request('GET', path`queues/${'/'}`)).toEqual({ url: '/rabbit/api/queues/%2F', host });
     expect(seen[0]).toBe(`GET http://${host}/rabbit/api/queues/%2F`);
     stop();
+  });
+
+  test.each([403, 503])('names the proxy and its variable if the proxy answers %i itself', async (status) => {
+    const { port } = await serve((_request, response) => void response.writeHead(status).end('<p>Denied</p>'));
+    const env = { http_proxy: `http://127.0.0.1:${port}` };
+    for (const command of ['list_users', 'health']) {
+      const { code, stdout, stderr } = await run(['--api-only', '-n', 'rabbit@mq1.internal', command], { env });
+      expect(code).not.toBe(0);
+      expect(stdout).toBe('');
+      expect(stderr).toContain(`the proxy 127.0.0.1:${port} (http_proxy) answered instead of mq1.internal:15672`);
+      expect(stderr).toContain('NO_PROXY=mq1.internal');
+    }
+  });
+
+  test("passes on the broker's own refusal", async () => {
+    const { port } = await serve((_request, response) => json(response, { status: 'failed', reason: 'alarm' }, 503));
+    const management = api({ url: 'http://mq1.internal:15672', proxy: `http://127.0.0.1:${port}` });
+    expect(await failure(management.request('GET', path`health/checks/alarms`))).toMatchObject({ message: 'alarm' });
   });
 
   test('logs in to the proxy and reports a wrong login', async () => {

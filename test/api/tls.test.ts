@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { ConfigError } from '../../src/errors.js';
 import { savedForms } from '../saved-text.js';
@@ -35,6 +35,26 @@ describe('TLS', () => {
     const ca = `${authority.ca}.bundle`;
     writeFileSync(ca, Buffer.concat([stranger.ca, authority.ca].map((file) => save(readFileSync(file, 'utf8')))));
     expect(await ask({ url: `https://localhost:${port}`, ca })).toEqual({ node: 'a' });
+  });
+
+  test.each(['SSL_CERT_FILE', 'CURL_CA_BUNDLE', 'NODE_EXTRA_CA_CERTS'])(
+    'trusts %s, unless a CA is set',
+    async (name) => {
+      const { port } = await serveSecurely(good, (_request, response) => json(response, { node: 'a' }));
+      vi.stubEnv(name, authority.ca);
+      onTestFinished(() => void vi.unstubAllEnvs());
+      expect(await ask({ url: `https://localhost:${port}` })).toEqual({ node: 'a' });
+      expect(await failure(ask({ url: `https://localhost:${port}`, ca: stranger.ca }))).toMatchObject({ why: 'tls' });
+    },
+  );
+
+  test("takes the key from the certificate's file, and refuses a certificate without a key", async () => {
+    const demanding = { ...good, ca: readFileSync(authority.ca), requestCert: true };
+    const { port } = await serveSecurely(demanding, (_request, response) => json(response, { node: 'a' }));
+    const settings = { url: `https://localhost:${port}`, ca: authority.ca };
+    writeFileSync(authority.file('both.pem'), Buffer.concat([good.cert, good.key]));
+    expect(await ask({ ...settings, cert: authority.file('both.pem') })).toEqual({ node: 'a' });
+    expect((await failure(ask({ ...settings, cert: good.certFile }))).message).toContain('has no key');
   });
 
   test('refuses an unknown or a different CA', async () => {

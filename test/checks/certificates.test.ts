@@ -86,3 +86,15 @@ test('without a list of listeners, passes only a node that has no TLS', async ()
 test('warns of a listener that has no certificate', async () => {
   expect(await check([await serve({})])).toMatch(/^warning: port \d+ \(https\) refuses the TLS handshake/);
 });
+
+test("reads the broker's complaints about a file, and accepts a key beside the certificate", async () => {
+  const port = await serve(lasting);
+  const reporting = (certfile_expires_on: unknown) =>
+    failed({ expired: [{ port, certfile: '/c.pem', certfile_expires_on, cacertfile_expires_on: [] }] });
+  const withFile = (soon: unknown, all: unknown = soon) =>
+    check([port], { answers: { [fileCheck]: reporting(soon), [fileCheck.replace('30', '3000000')]: reporting(all) } });
+  const key = { error: "The certificate file provided contains a 'PrivateKeyInfo' entry" };
+  expect(await withFile({ error: 'no PEM' })).toBe('critical: the certificate in /c.pem cannot be used: no PEM');
+  expect(await withFile([key], ['2099-01-01 0:00:00', key])).toBe('');
+  expect(await withFile([key])).toContain(`cannot be used: ${key.error}`);
+});

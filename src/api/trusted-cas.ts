@@ -1,0 +1,34 @@
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { rootCertificates } from 'node:tls';
+
+/** The bundles of Debian and Alpine, Red Hat, SUSE, and of macOS and the BSDs. */
+const systemBundles = [
+  '/etc/ssl/certs/ca-certificates.crt',
+  '/etc/pki/tls/certs/ca-bundle.crt',
+  '/etc/ssl/ca-bundle.pem',
+  '/etc/ssl/cert.pem',
+];
+
+/**
+ * The CAs to trust without the setting `ca`, in PEM: those of the runtime, the system and the variables that curl reads.
+ * A file that cannot be read adds none, and the handshake then reports the unknown CA.
+ */
+export async function trustedCas(env: NodeJS.ProcessEnv = process.env): Promise<string[]> {
+  const directories = (env.SSL_CERT_DIR ?? '').split(':').filter(Boolean);
+  const inDirectories = await Promise.all(directories.map(hashedFiles));
+  // The runtime ignores NODE_EXTRA_CA_CERTS once it is given a list.
+  const named = [env.SSL_CERT_FILE, env.CURL_CA_BUNDLE, env.NODE_EXTRA_CA_CERTS].flatMap((file) => file || []);
+  const files = [...named, ...inDirectories.flat(), ...systemBundles];
+  const texts = await Promise.all(files.map((file) => readFile(file, 'latin1').catch(() => '')));
+  const found = [...texts, ...rootCertificates].flatMap((text) => text.match(certificatePattern) ?? []);
+  return [...new Map(found.map((pem) => [pem.replace(/\s/g, ''), pem])).values()];
+}
+
+const certificatePattern = /-----BEGIN (?:TRUSTED )?CERTIFICATE-----[^-]+-----END (?:TRUSTED )?CERTIFICATE-----/g;
+
+/** Like OpenSSL, takes only the names that `openssl rehash` makes. */
+async function hashedFiles(directory: string): Promise<readonly string[]> {
+  const names = await readdir(directory).catch(() => []);
+  return names.filter((name) => /^[\da-f]{8}\.\d+$/.test(name)).map((name) => join(directory, name));
+}
