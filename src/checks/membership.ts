@@ -12,16 +12,19 @@ export async function checkMembership(snapshot: Snapshot): Promise<Outcome> {
   const members = membersOf(snapshot.nodes);
   const compared = compareViews(snapshot.nodes, members);
   const dissenting = new Set(compared.flatMap(({ kind, node }) => (kind === 'members' ? [node] : [])));
+  const booting = snapshot.nodes.filter(({ isBooting }) => isBooting).map(({ name }) => name);
   const found = compared.filter((disagreement) => {
-    if (disagreement.kind === 'down') return members.includes(disagreement.node);
+    if (disagreement.kind === 'down')
+      return members.includes(disagreement.node) && !booting.includes(disagreement.node);
     // Nodes that still list a reset node cannot see it, but that is not a network partition.
     return disagreement.kind !== 'apart' || !(dissenting.has(disagreement.node) || dissenting.has(disagreement.from));
   });
   const drained = await firstNode(snapshot, 'maintenance', (via) => checkMaintenance(via, via.view));
-  const isOut = new Set([...found, ...drained.found].flatMap(({ node }) => node ?? []));
+  const isOut = new Set([...booting, ...[...found, ...drained.found].flatMap(({ node }) => node ?? [])]);
   const hanging = new Set(snapshot.nodes.filter(hangs).map(({ name }) => name));
   return mergeOutcomes([
     outcome([
+      ...booting.map(bootingFinding),
       ...found.map((disagreement) => disagreementFinding(disagreement, hanging)),
       ...configuredNonMembers(snapshot, members),
     ]),
@@ -30,6 +33,12 @@ export async function checkMembership(snapshot: Snapshot): Promise<Outcome> {
     checkReach(snapshot, members, isOut),
   ]);
 }
+
+const bootingFinding = (node: string): HealthFinding => ({
+  ...{ check: 'running', level: 'critical', node },
+  message: 'has not finished booting: it accepts no AMQP clients yet',
+  advice: `Wait for it: ${commandToType('await_startup', [], { node })}`,
+});
 
 /** Nodes that see each other again may still have separate databases. Only their lists of partitions show that. */
 function unknownPartitions({ nodes }: Snapshot, members: readonly string[]): readonly Outcome[] {

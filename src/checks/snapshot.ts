@@ -3,7 +3,9 @@ import type { ManagementApi } from '../api/management-api.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
 import { getFullOverview, type Overview } from '../api/overview.js';
 import { whoAmI } from '../api/users.js';
+import { hasBooted, listensForAmqp } from '../cluster/booted.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
+import { isServerError } from '../cluster/fallback.js';
 import { isAddressOf, nodesBehind } from '../cluster/load-balancer.js';
 import { hostOf } from '../config/addresses.js';
 import { CliError, Interrupted, Unavailable } from '../errors.js';
@@ -20,6 +22,8 @@ export interface NodeAnswers {
   readonly problem?: CliError;
   /** True if the node answered `whoami`, which needs no peer. Its other requests may be waiting for a peer. */
   readonly answersWhoami: boolean;
+  /** True if the node says that it has not ended its boot. */
+  readonly isBooting?: boolean;
   /** Why this client cannot send a request to this very node. Any responses came through a load balancer. */
   readonly indirect?: string;
   /** Why the node tool could not replace the statistics of this node. */
@@ -48,7 +52,7 @@ export const answering = (nodes: readonly NodeAnswers[]): readonly AnsweringNode
 /** Narrows a snapshot for checks that only the node itself can answer. */
 export const askedDirectly = (snapshot: Snapshot): Snapshot => ({
   ...snapshot,
-  nodes: snapshot.nodes.filter(({ indirect }) => indirect === undefined),
+  nodes: snapshot.nodes.filter(({ indirect, isBooting }) => indirect === undefined && !isBooting),
 });
 
 /** Returns a node's row from its own view, else from the first peer that sees it running. */
@@ -66,10 +70,23 @@ async function askNode(node: Node): Promise<NodeAnswers> {
   );
   try {
     const [overview, view] = await Promise.all([getFullOverview(api), listNodes(api, columns)]);
-    return { name, node, overview, view, answersWhoami: true };
+    const boot = listensForAmqp(overview.listeners, name) ? {} : await bootOf(node);
+    return { name, node, overview, view, answersWhoami: true, ...boot };
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    return { name, node, problem: error, answersWhoami: await answersWhoami };
+    // With Khepri, a node that still boots fails to list the members.
+    const boot = isServerError(error) ? await bootOf(node) : {};
+    return { name, node, problem: error, answersWhoami: await answersWhoami, ...boot };
+  }
+}
+
+/** Leaves a failed request to the checks of listeners and of reach, which report it. */
+async function bootOf(node: Node): Promise<Pick<NodeAnswers, 'isBooting'>> {
+  try {
+    return (await hasBooted(node)) === false ? { isBooting: true } : {};
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    return {};
   }
 }
 
@@ -142,7 +159,9 @@ async function askThroughBalancer(
 ): Promise<readonly NodeAnswers[]> {
   const balanced = nodes.filter(({ address }) => address.url === entry.url).map((node) => withApi(node, entry));
   const others = nodes.filter(({ address }) => address.url !== entry.url);
-  const [[shared], direct] = await Promise.all([askNodes(balanced.slice(0, 1)), askNodes(others)]);
+  const [[first], direct] = await Promise.all([askNodes(balanced.slice(0, 1)), askNodes(others)]);
+  // The balancer does not say which node is booting.
+  const shared = first && { ...first, isBooting: false };
   if (shared?.view === undefined)
     return [...balanced.map((node) => ({ answersWhoami: false, ...shared, name: node.name, node })), ...direct];
   const indirect = 'the load balancer chooses which node answers';
@@ -180,9 +199,10 @@ const ownChecks: readonly CheckName[] = ['listeners', 'quorum', 'metadata-store'
 /** Lists the checks that are missing for members that are down, do not answer, or could not be asked directly. */
 export const notAsked = (nodes: readonly NodeAnswers[]): readonly NotChecked[] =>
   membersOf(nodes).flatMap((node) => {
-    const { indirect, overview, view } = nodes.find(({ name }) => name === node) ?? {};
+    const { indirect, overview, view, isBooting } = nodes.find(({ name }) => name === node) ?? {};
     const lacking = (reason: string, ...more: readonly CheckName[]) =>
       [...more, ...ownChecks, ...(overview ? [] : ['versions' as const])].map((check) => ({ check, node, reason }));
+    if (isBooting) return lacking('the node has not finished booting', 'clock');
     if (rowOf(node, nodes) === undefined) return lacking(nodeIsDown, 'vhosts');
     if (indirect !== undefined) return lacking(indirect, 'reach', 'members', 'clock');
     return view === undefined ? lacking('the node does not answer', 'members', 'vhosts') : [];

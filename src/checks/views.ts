@@ -1,6 +1,7 @@
 import { commandOnMachine, commandToType } from '../advice.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
+import { hasBooted } from '../cluster/booted.js';
 import type { Member, RunNodes } from '../cluster/runs/member.js';
 import { type RunOptions, replacedNode } from '../cluster/runs/run-options.js';
 import { CheckFailed, CliError, TimedOut, Unavailable } from '../errors.js';
@@ -142,13 +143,18 @@ export async function checkPeers(
   const all = runNodes.members.map(({ name }) => name).toSorted();
   const leavingNode = replacedNode(options);
   const results = await Promise.allSettled(
-    peers.map(async (peer) => ({ peer, views: await viewWithPartitions(peer) })),
+    peers.map(async (peer) => {
+      const [views, isBooted] = await Promise.all([viewWithPartitions(peer), hasBooted(peer.node)]);
+      return { peer, views, isBooted };
+    }),
   );
   const answers = results.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   const first = answers[0];
   // If HTTP does not report drained nodes, one node tool call reports them for all members.
   const reportedDrained = first === undefined ? new Set<string>() : await drainedNodes(first.peer, first.views);
-  for (const { peer, views } of answers) {
+  for (const { peer, views, isBooted } of answers) {
+    // With Mnesia, the members report a node as running while it still boots.
+    if (isBooted === false) return `${peer.name} has not finished booting`;
     const staying = views.filter(({ name }) => name !== leavingNode);
     const drained = new Set([...reportedDrained, ...views.filter((view) => view.drained).map(({ name }) => name)]);
     if (leavingNode !== undefined) drained.delete(leavingNode);

@@ -86,6 +86,8 @@ export const features = {
   new_member_is_validated: { since: '3.11.16' },
   // quorum_status_command.ex, add_member_command.ex: the banners say queues and members, not quorum queues and replicas.
   members_of_any_queue: { since: '4.3.0' },
+  // rabbit_networking:active_listeners skips the nodes that still boot.
+  listeners_only_after_boot: { since: '3.12.0' },
   // rabbit_mgmt_wm_quorum_queue_status.
   quorum_status_over_http: { since: '3.13.7' },
   // rabbit_mgmt_wm_connections: later, even a list without statistics has a new connection only after some seconds.

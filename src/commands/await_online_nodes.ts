@@ -1,9 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ManagementApi } from '../api/management-api.js';
-import { type ClusterNode, listNodes } from '../api/nodes.js';
+import { listNodes } from '../api/nodes.js';
+import { getListeners } from '../api/overview.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
-import { DataError, TimedOut } from '../errors.js';
+import { hasBooted, listensForAmqp } from '../cluster/booted.js';
+import type { Cluster, Node } from '../cluster/cluster.js';
+import { CliError, DataError, Interrupted, NotOverHttp, TimedOut } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 const defaultTimeout = 300;
@@ -33,16 +35,14 @@ export default class AwaitOnlineNodes extends BaseCommand<typeof AwaitOnlineNode
   }
 
   async run(): Promise<Result> {
-    const { node, args, settings, signal } = this.context;
+    const { node, cluster, args, settings, signal } = this.context;
     const deadline = Date.now() + (settings.timeout.value ?? defaultTimeout) * 1000;
     for (;;) {
-      const members = await listMembersOrEmpty(node.api);
-      const running = members.filter((member) => member.running === true).length;
+      const members = await listMembersOrEmpty(node, cluster);
+      const running = members.filter((member) => member.state === 'running').length;
       if (running >= Number(args.count)) return nothing;
       if (Date.now() >= deadline || members.length === 0) {
-        const memberStates = members.map(
-          ({ name, running: isRunning }) => `${name}${isRunning === true ? '' : ' (down)'}`,
-        );
+        const memberStates = members.map(({ name, state }) => (state === 'running' ? name : `${name} (${state})`));
         throw new TimedOut(`timed out while waiting. Not enough nodes joined ${node.name}'s cluster.`, {
           ...{ node: node.name, exitCode: 70 },
           hint:
@@ -56,12 +56,37 @@ export default class AwaitOnlineNodes extends BaseCommand<typeof AwaitOnlineNode
   }
 }
 
+interface MemberState {
+  readonly name: string;
+  readonly state: 'running' | 'booting' | 'down';
+}
+
 /** Lists the members. Returns [] if the node does not answer within the command's timeout. */
-async function listMembersOrEmpty(api: ManagementApi): Promise<readonly ClusterNode[]> {
+async function listMembersOrEmpty(node: Node, cluster: Cluster): Promise<readonly MemberState[]> {
   try {
-    return await listNodes(api, ['name', 'running']);
+    if ((await hasBooted(node)) === false) return [{ name: node.name, state: 'booting' }];
+    const [rows, listeners] = await Promise.all([listNodes(node.api, ['name', 'running']), getListeners(node.api)]);
+    // With Mnesia, a member counts as running while it still boots.
+    const isBooting = async (name: string): Promise<boolean> => {
+      if (name === node.name || listensForAmqp(listeners, name)) return false;
+      if (listeners.length > 0) return !listeners.some((one) => one.node === name && one.protocol === 'clustering');
+      const [member] = await cluster.named([name]);
+      return member !== undefined && (await hasBooted(member).catch(ifNoAnswer)) === false;
+    };
+    return await Promise.all(
+      rows.map(async ({ name = '', running }): Promise<MemberState> => {
+        if (running !== true) return { name, state: 'down' };
+        return { name, state: (await isBooting(name)) ? 'booting' : 'running' };
+      }),
+    );
   } catch (error) {
     if (error instanceof TimedOut) return [];
     throw error;
   }
+}
+
+/** Without statistics only the member itself knows its listeners. If HTTP does not reach it, the node tool decides. */
+function ifNoAnswer(error: unknown): never {
+  if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+  throw new NotOverHttp(`HTTP does not show whether every member has finished booting: ${error.message}`);
 }

@@ -1,6 +1,7 @@
-import { getOverview } from '../api/overview.js';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { fallBackIfDisconnected } from '../cluster/fallback.js';
+import { isBooted } from '../cli/support/boot-end.js';
+import { TimedOut } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class AwaitStartup extends BaseCommand<typeof AwaitStartup> {
@@ -14,10 +15,20 @@ export default class AwaitStartup extends BaseCommand<typeof AwaitStartup> {
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 await_startup'];
 
-  // The management listener opens late in the boot, so an answer means that the node is up. Otherwise the node tool
-  // does the waiting.
+  // While the management listener is closed, the node tool does the waiting.
   async run(): Promise<Result> {
-    await fallBackIfDisconnected(getOverview(this.node.api));
+    const { node, settings, signal } = this.context;
+    const seconds = settings.timeout.value ?? 300;
+    const start = Date.now();
+    while (!(await isBooted(node))) {
+      const elapsed = Date.now() - start;
+      if (elapsed >= Math.max(seconds * 1000, this.flags.retry ?? 0))
+        throw new TimedOut(`${node.name} has not finished booting after ${Math.round(elapsed / 1000)} s`, {
+          node: node.name,
+          hint: 'To wait longer, raise --timeout.',
+        });
+      await sleep(500, undefined, { signal });
+    }
     return nothing;
   }
 }

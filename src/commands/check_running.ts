@@ -1,6 +1,6 @@
-import { getOverview } from '../api/overview.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { fallBackIfDisconnected } from '../cluster/fallback.js';
+import { bootMessage, isBooted } from '../cli/support/boot-end.js';
+import { CheckFailed, Unavailable } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 
 export default class CheckRunning extends BaseCommand<typeof CheckRunning> {
@@ -19,10 +19,14 @@ export default class CheckRunning extends BaseCommand<typeof CheckRunning> {
     return `Checking if RabbitMQ is running on node ${this.node.name} ...`;
   }
 
-  // The management listener opens at the end of the boot. While it is closed, the node tool distinguishes booting from
-  // stopped.
+  // While the management listener is closed, the node tool distinguishes booting from stopped.
   async run(): Promise<Result> {
-    await fallBackIfDisconnected(getOverview(this.node.api));
-    return value(`RabbitMQ on node ${this.node.name} is fully booted and running`);
+    const { node, cluster } = this.context;
+    if (await isBooted(node)) return value(bootMessage(node.name, true));
+    const message = bootMessage(node.name, false);
+    if (cluster.retry === undefined) throw new CheckFailed(message, { node: node.name });
+    const outage = new Unavailable(message, { node: node.name, reached: true });
+    cluster.retry.recordOutage(outage);
+    throw outage;
   }
 }

@@ -1,6 +1,5 @@
-import { getOverview } from '../api/overview.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { fallBackIfDisconnected } from '../cluster/fallback.js';
+import { bootMessage, isBooted } from '../cli/support/boot-end.js';
 import { type Result, value } from '../format/result.js';
 
 export default class IsRunning extends BaseCommand<typeof IsRunning> {
@@ -19,8 +18,8 @@ export default class IsRunning extends BaseCommand<typeof IsRunning> {
 
   // If the management listener is closed, the node tool distinguishes booting, stopped and down.
   async run(): Promise<Result> {
-    await fallBackIfDisconnected(getOverview(this.node.api));
-    const message = `RabbitMQ on node ${this.node.name} is fully booted and running`;
-    return value(this.context.outputFormat === 'json' ? { result: true, message } : message);
+    const result = await isBooted(this.node);
+    const message = bootMessage(this.node.name, result);
+    return value(this.context.outputFormat === 'json' ? { result, message } : message);
   }
 }

@@ -2,8 +2,9 @@ import { ApiRefused } from '../api/errors.js';
 import { path } from '../api/management-api.js';
 import { expectObject } from '../api/shapes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
+import { hasBooted } from '../cluster/booted.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { CheckFailed } from '../errors.js';
+import { CheckFailed, NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 
 const alternativesHint =
@@ -36,6 +37,7 @@ export default class NodeHealthCheck extends BaseCommand<typeof NodeHealthCheck>
   async run(): Promise<Result> {
     const { node, outputFormat } = this.context;
     if (!hasFeature((await this.version()).rabbitmq, 'node_health_check')) return nothing;
+    if ((await hasBooted(node)) === false) throw new NotOverHttp(`${node.name} has not finished booting`);
     const answer = await node.api.request('GET', path`healthchecks/node/${node.name}`).catch(recoverFailedResponse);
     const { status, reason } = expectObject<{ readonly status?: string; readonly reason?: unknown }>(node.api, answer);
     if (status !== 'ok') {

@@ -19,7 +19,8 @@ export async function withCauses(
   skipped: readonly string[],
 ): Promise<readonly HealthFinding[]> {
   const symptoms = found.filter(({ check }) => symptomChecks.includes(check) && !skipped.includes(check));
-  const suspects = [...new Set(symptoms.flatMap(subjectsOf))];
+  const isBooting = (name: string) => nodes.some((node) => node.name === name && node.isBooting);
+  const suspects = [...new Set(symptoms.flatMap(subjectsOf))].filter((name) => !isBooting(name));
   if (nodes.some(hangs)) return found;
   if (suspects.length === 0) return apiOnly ? found : withDeadReplicas(found, nodes);
   // Behind a load balancer, a view may come from any node.

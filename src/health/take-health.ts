@@ -1,3 +1,4 @@
+import { ProxyFailed } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { checkCertificates } from '../checks/certificates.js';
 import { checkClocks } from '../checks/clock.js';
@@ -60,7 +61,7 @@ export interface HealthOptions {
 
 /**
  * Queries all nodes in parallel and changes nothing. A node that does not answer becomes a finding.
- * Throws NotPermitted if every node refuses access, and errors for invalid settings.
+ * Throws NotPermitted if every node refuses access, ProxyFailed if the proxy lets no request through, and errors for invalid settings.
  */
 export async function takeHealth(cluster: Cluster, options: HealthOptions): Promise<HealthReport> {
   const entry = addressOfCluster(cluster);
@@ -78,7 +79,7 @@ export async function checkNodes(
   const skip = skippedChecks(options);
   const named: typeof groups = queues ? [[['queues', 'consumers'], (all) => checkNamedQueues(all, queues)]] : [];
   const nodes = await withToolFigures(await askNodesVia(known, entry), apiOnly, skip);
-  throwIfAllRefuseLogin(nodes);
+  throwIfNoneCanBeAsked(nodes);
   const snapshot: Snapshot = { cluster, limits, nodes, apiOnly };
   const wanted = [...named, ...groups].filter(([checks]) => checks.some((check) => !skip.includes(check)));
   const stored = findRuns(nodes);
@@ -129,10 +130,11 @@ async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
   }
 }
 
-function throwIfAllRefuseLogin(nodes: readonly NodeAnswers[]): void {
+/** A refused login and a proxy's failure say nothing about the nodes. */
+function throwIfNoneCanBeAsked(nodes: readonly NodeAnswers[]): void {
   const [first] = nodes;
-  if (nodes.every(({ problem }) => problem instanceof NotPermitted) && first?.problem !== undefined)
-    throw first.problem;
+  const isKeptOut = nodes.every(({ problem }) => problem instanceof NotPermitted || problem instanceof ProxyFailed);
+  if (isKeptOut && first?.problem !== undefined) throw first.problem;
 }
 
 function healthOfNodes(nodes: readonly NodeAnswers[]): readonly NodeHealth[] {
@@ -144,7 +146,7 @@ function healthOfNodes(nodes: readonly NodeAnswers[]): readonly NodeHealth[] {
     return {
       ...{
         name,
-        running: row !== undefined || own?.answersWhoami === true,
+        running: !own?.isBooting && (row !== undefined || own?.answersWhoami === true),
         answers: own?.view !== undefined && own.indirect === undefined,
       },
       ...{ version: own?.overview?.rabbitmq_version, erlang: own?.overview?.erlang_version },

@@ -1,5 +1,6 @@
 import { getOverview, identityColumns } from '../api/overview.js';
 import { type Clock, stopwatch } from '../clock.js';
+import { hasBooted } from '../cluster/booted.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { memberNames } from '../cluster/discovery.js';
 import { shortReason } from '../cluster/failover-api.js';
@@ -89,7 +90,10 @@ export class NodeProbe {
       const { node, rabbitmq_version } = await getOverview(api, identityColumns);
       if (node !== undefined && name.includes('@') && node !== name)
         throw new Unavailable(`${node} answers at this address`);
-      this.http = { answers: true, milliseconds: took(), problem: null };
+      const milliseconds = took();
+      // HTTP answers before the boot ends, and with Mnesia the members report the node as running by then.
+      const isBooting = this.http?.answers !== true && (await hasBooted(this.node)) === false;
+      this.http = { answers: !isBooting, milliseconds, problem: isBooting ? 'still booting' : null };
       this.version = rabbitmq_version;
       this.error = undefined;
     } catch (error) {

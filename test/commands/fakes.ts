@@ -48,6 +48,9 @@ export function fakeApi(answers: Answers, seen: Seen[] = []): ManagementApi {
 /** A user who may see everything over HTTP. */
 export const administrator: Answers = { 'GET whoami': { name: 'ops', tags: ['administrator'] } };
 
+/** A node that has ended its boot. */
+export const booted: Answers = { 'GET health/checks/protocol-listener/amqp': { status: 'ok' } };
+
 export interface Given {
   readonly args?: Readonly<Record<string, unknown>>;
   readonly flags?: Readonly<Record<string, unknown>>;

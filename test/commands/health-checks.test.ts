@@ -8,7 +8,7 @@ import checkProtocolListener from '../../src/commands/check_protocol_listener.js
 import checkRunning from '../../src/commands/check_running.js';
 import checkVirtualHosts from '../../src/commands/check_virtual_hosts.js';
 import { NotOverHttp } from '../../src/errors.js';
-import { instanceOf, runCommand } from './fakes.js';
+import { booted, instanceOf, runCommand } from './fakes.js';
 
 const failed = (answer: Readonly<Record<string, unknown>>) =>
   new ApiRefused('failed', { status: 503, answer: { status: 'failed', ...answer } });
@@ -155,7 +155,7 @@ it('check_local_alarms: leaves the answer to the node tool from 4.3 on', async (
   expect((await runCommand(checkLocalAlarms, { rabbitmq: '4.3.6' })).passed).toHaveLength(1);
 });
 
-it('check_running: passes if the node answers', async () => {
-  const { result } = await runCommand(checkRunning, { answers: { 'GET overview': { node: 'rabbit@mq1' } } });
+it('check_running: passes if the node has booted', async () => {
+  const { result } = await runCommand(checkRunning, { answers: booted });
   expect(result).toMatchObject({ value: 'RabbitMQ on node rabbit@mq1 is fully booted and running' });
 });

@@ -20,7 +20,7 @@ import nodeHealthCheck from '../../src/commands/node_health_check.js';
 import resetStatistics from '../../src/commands/reset_stats_db.js';
 import serverVersion from '../../src/commands/server_version.js';
 import { DataError, NotOverHttp, TimedOut } from '../../src/errors.js';
-import { requests, runCommand } from './fakes.js';
+import { booted, requests, runCommand } from './fakes.js';
 
 const failed = (answer: Readonly<Record<string, unknown>>) =>
   new ApiRefused('failed', { status: 503, answer: { status: 'failed', ...answer } });
@@ -97,7 +97,7 @@ describe('information about a node', () => {
   });
 
   it('is_running', async () => {
-    expect(await answerOf(isRunning, { answers: { 'GET overview': {} }, outputFormat: 'json' })).toMatchObject({
+    expect(await answerOf(isRunning, { answers: booted, outputFormat: 'json' })).toMatchObject({
       result: true,
     });
   });
@@ -113,9 +113,12 @@ describe('information about a node', () => {
 describe('waits', () => {
   it('await_online_nodes ends when enough nodes run, and treats a late answer as a timeout', async () => {
     const nodes = [{ name: 'rabbit@mq1', running: true }, { name: 'rabbit@mq2' }];
-    const enough = await runCommand(awaitOnlineNodes, { args: { count: '1' }, answers: { 'GET nodes': nodes } });
+    const enough = await runCommand(awaitOnlineNodes, {
+      args: { count: '1' },
+      answers: { ...booted, 'GET overview': {}, 'GET nodes': nodes },
+    });
     expect(enough.error).toBeUndefined();
-    const late = { 'GET nodes': new TimedOut('no answer') };
+    const late = { ...booted, 'GET overview': {}, 'GET nodes': new TimedOut('no answer') };
     const { error } = await runCommand(awaitOnlineNodes, { args: { count: '1' }, answers: late });
     expect(error).toMatchObject({ exitCode: 70, hint: 'The node did not answer in time.' });
   });
@@ -174,7 +177,7 @@ describe('checks', () => {
   });
 
   it('node_health_check reads the body, not the status, and sends no request since 4.0', async () => {
-    const answers = { 'GET healthchecks/node/rabbit%40mq1': { status: 'failed', reason: 'no channel' } };
+    const answers = { ...booted, 'GET healthchecks/node/rabbit%40mq1': { status: 'failed', reason: 'no channel' } };
     const { error } = await runCommand(nodeHealthCheck, { answers, rabbitmq: '3.10.8' });
     expect(error).toMatchObject({ exitCode: 70, message: expect.stringContaining('no channel') });
     expect((await runCommand(nodeHealthCheck, { rabbitmq: '4.0.5' })).seen).toEqual([]);

@@ -16,7 +16,7 @@ import status from '../../src/commands/status.js';
 import stopApp from '../../src/commands/stop_app.js';
 import version from '../../src/commands/version.js';
 import { NotOverHttp, NotPermitted, Unavailable, UsageError } from '../../src/errors.js';
-import { instanceOf, runCommand } from './fakes.js';
+import { booted, instanceOf, runCommand } from './fakes.js';
 
 it.each([
   ['start_app', startApp],
@@ -134,7 +134,7 @@ describe('cluster_status', () => {
 });
 
 it('ping and await_startup succeed on an HTTP answer, and otherwise use the node tool', async () => {
-  const answers = { 'GET overview': { node: 'rabbit@mq1' } };
+  const answers = { ...booted, 'GET overview': { node: 'rabbit@mq1' } };
   expect((await runCommand(ping, { answers })).result).toEqual({ kind: 'value', value: 'Ping succeeded' });
   expect((await runCommand(awaitStartup, { answers })).error).toBeUndefined();
   // A restarting node also closes open connections. Both commands must wait for it in that case too.

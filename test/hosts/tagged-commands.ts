@@ -55,10 +55,10 @@ const mirrorsNothing: Line = { result: 69 };
 /** Command lines that change nothing, separated by semicolons. */
 export const reads: Lines = {
   ...each(`
-    await_online_nodes 1; await_startup; check_for_quorum_queues_without_an_elected_leader .*;
+    await_online_nodes 1; check_for_quorum_queues_without_an_elected_leader .*;
     check_if_any_deprecated_features_are_used; check_if_metadata_store_is_initialized;
-    check_if_metadata_store_is_initialized_with_data; check_running; check_virtual_hosts; erlang_version;
-    export_definitions -; federation_status; get_messages tagged; has_reached_target_cluster_size; is_running;
+    check_if_metadata_store_is_initialized_with_data; check_virtual_hosts; erlang_version;
+    export_definitions -; federation_status; get_messages tagged; has_reached_target_cluster_size;
     list_bindings; list_channels name user; list_connections; list_consumers queue_name consumer_tag;
     list_deprecated_features; list_exchanges; list_global_parameters; list_node_auth_attempt_stats;
     list_operator_policies; list_parameters; list_permissions; list_policies; list_policies_that_match tagged;
@@ -77,7 +77,9 @@ export const reads: Lines = {
     { overHttp: '3.8.10' },
   ),
   // 3.8.9 lacks these HTTP health checks, so the commands read the node statistics, which need the monitoring tag.
-  ...each('alarms; check_alarms; check_port_listener 5672', { tag: { '3.8.9': 'monitoring' } }),
+  ...each('alarms; await_startup; check_alarms; check_port_listener 5672; check_running; is_running', {
+    tag: { '3.8.9': 'monitoring' },
+  }),
   check_local_alarms: { tag: { '3.8.9': 'monitoring' }, overHttpUntil: '4.3.0' },
   'list_user_limits --global': { tag: { '3.10.8': 'management', '4.0.5': 'management' } },
   // These versions show feature flags only to administrators.

@@ -3,6 +3,7 @@ import { getOverview, identityColumns } from '../../api/overview.js';
 import { explainFailedBoot } from '../../checks/failed-boot.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
 import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/views.js';
+import { hasBooted } from '../../cluster/booted.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';
 import { slowBootWarning } from '../../ssh/boot-time.js';
@@ -90,7 +91,7 @@ export const start: Step = {
 };
 
 /**
- * Waits until the node's own listener answers with the installed version. A rollback is then impossible, so the data
+ * Waits until the node has ended its boot and answers with the installed version. A rollback is then impossible, so the data
  * copy is dropped.
  */
 export const awaitBoot: Step = {
@@ -98,7 +99,7 @@ export const awaitBoot: Step = {
   isDone: () => false,
   perform: async (context) => {
     await context.wait(
-      withEmptyNodeCheck(context, () => hasBooted(context)),
+      withEmptyNodeCheck(context, () => checkBooted(context)),
       { every: 1000, helps: isRetryableAfterStart },
     );
     if ((await noteUp(context)) && wantsDataCopy(context)) await dropDataCopy(context);
@@ -117,7 +118,7 @@ export async function unmaskPackageUnit({ member, engine, warn }: NodeContext): 
   if (code !== 0) warn(`${brokerUnit} stays masked until the next reboot: ${stderr.trim()}`);
 }
 
-async function hasBooted({ member, engine, peers }: NodeContext): Promise<true | string> {
+async function checkBooted({ member, engine, peers }: NodeContext): Promise<true | string> {
   const answer = await getOverview(member.node.api, identityColumns).catch(async (error: unknown) => {
     if (error instanceof Unavailable && (await isSeenDrained(member, peers))) return undefined;
     throw error;
@@ -126,6 +127,7 @@ async function hasBooted({ member, engine, peers }: NodeContext): Promise<true |
     return `it has been drained; to revive it: ${commandToType('revive', [], { node: member.name })}`;
   const { node, rabbitmq_version: version } = answer;
   if (node !== member.name) return `${node} answers instead`;
+  if (!((await hasBooted(member.node)) ?? (await isApplicationRunning(member)))) return 'it has not finished booting';
   // A node that booted without its data does not count as up: the data copy still allows a rollback.
   if (peers.length > 0 && (await viewFrom(member)).length === 1) return 'it lists no other member';
   if (!engine.spec.upgradesPackages || version === undefined) return true;

@@ -23,6 +23,7 @@ export function healthCheck(
       return alarms.length === 0 ? fine : failed('There are alarms in effect in the cluster', { alarms });
     }
     case 'virtual-hosts':
+    case 'protocol-listener/amqp':
       return fine;
     case 'metadata-store/initialized/with-data':
       return since('4.0.6') ? fine : notFound;

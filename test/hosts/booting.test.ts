@@ -1,0 +1,115 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { LabHost } from '../lab/lab-host.js';
+import { rabbitVersionAt } from '../lab/management.js';
+import { until } from '../lab/until.js';
+import { withLab } from '../lab/with-lab.js';
+import { clusterOfTwo } from './cluster-of-two.js';
+import { Operator } from './operator.js';
+import { ensureAlone, outputOf } from './states.js';
+
+/** A lease makes the broker's open() wait, for at most 45 s a file. So the import takes minutes, and no CPU time. */
+const holdImport = `mkdir -p /run/boot-definitions
+for n in 1 2 3 4 5 6 7 8; do echo '{}' > /run/boot-definitions/$n.json; done
+echo 'load_definitions = /run/boot-definitions' >> /etc/rabbitmq/rabbitmq.conf
+systemd-run --collect --unit hold-import perl -e '$SIG{IO} = "IGNORE";
+  for my $name (glob "/run/boot-definitions/*") { open my $file, "<", $name; fcntl $file, 1024, 1 or die; push @held, $file }
+  sleep 1 while 1'`;
+
+const sh = async (host: LabHost, script: string) => outputOf(script, await host.run(['sh', '-ec', script]));
+const endImport = (host: LabHost) => host.run(['systemctl', 'stop', 'hold-import']);
+const awaitHttp = (host: LabHost) => until(`HTTP on ${host.name}`, () => rabbitVersionAt(host.address));
+
+async function bootUntilImport(host: LabHost): Promise<void> {
+  await host.stopBroker();
+  await sh(host, `${holdImport}\nsystemctl start --no-block rabbitmq-server`);
+  await awaitHttp(host);
+}
+
+async function acceptsAmqp({ address }: LabHost): Promise<boolean> {
+  const socket = connect(5672, address);
+  const isOpen = await once(socket, 'connect').then(Boolean, () => false);
+  socket.destroy();
+  return isOpen;
+}
+
+for (const suite of ['bullseye', 'bookworm', '3.12', '3.13', 'trixie', '4.1', '4.2', 'forky'])
+  withLab(suite, 'a single node that still boots', (lab) => {
+    let host: LabHost;
+    let operator: Operator;
+    const overHttp = (line: string) => operator.run('-n', host.node, '--api-only', ...line.split(' '));
+
+    beforeAll(async () => {
+      host = lab().host(`${lab().prefix}1`);
+      await ensureAlone(host);
+      operator = new Operator(lab(), { hosts: [host] });
+    });
+    afterAll(async () => {
+      operator.leave();
+      await endImport(host);
+      await host.reset();
+    });
+
+    test('is not called running, and the commands that wait end once AMQP is open', async () => {
+      await bootUntilImport(host);
+      const waits = ['await_startup', 'check_running --retry 5m', 'await_online_nodes 1'].map(async (line) => ({
+        ...{ line, ...(await overHttp(line)) },
+        isOpen: await acceptsAmqp(host),
+      }));
+      const theirs = await host.tool('rabbitmq-diagnostics', ['-n', host.node, 'check_running']);
+      expect(theirs.stderr).toContain('has not fully booted yet');
+      expect(await overHttp('check_running')).toMatchObject({
+        code: theirs.code,
+        stderr: expect.stringContaining('has not fully booted yet'),
+      });
+      expect(JSON.parse((await overHttp('is_running --formatter json')).stdout)).toMatchObject({ result: false });
+      expect(await overHttp('await_startup --timeout 3')).toMatchObject({ code: 75 });
+      expect(await overHttp('health')).toMatchObject({
+        code: 2,
+        stdout: expect.stringMatching(/0 of 1 node.*has not finished booting/s),
+      });
+      expect(await acceptsAmqp(host)).toBe(false);
+      await endImport(host);
+      for (const ended of await Promise.all(waits)) expect(ended).toMatchObject({ code: 0, isOpen: true });
+    });
+
+    test('is called running without an AMQP listener, once it has booted', async () => {
+      await host.stopBroker();
+      await sh(host, "echo 'listeners.tcp = none' >> /etc/rabbitmq/rabbitmq.conf");
+      await host.startBroker();
+      expect(await operator.run('-n', host.node, 'check_running', '--retry', '1m')).toMatchObject({ code: 0 });
+    });
+  });
+
+for (const suite of ['trixie', '4.2'])
+  withLab(suite, 'a member that still boots', (lab) => {
+    let cluster: { first: LabHost; second: LabHost; operator: Operator };
+    clusterOfTwo(lab, (taken) => {
+      cluster = taken;
+    });
+    afterAll(() => endImport(cluster.second));
+
+    test('is not counted as running, and a rolling restart waits for it', async () => {
+      const { first, second, operator } = cluster;
+      const run = (line: string, ...more: string[]) => operator.run('-n', first.node, ...line.split(' '), ...more);
+      await sh(second, holdImport);
+      const restart = operator.runAs(
+        { deadline: 600 },
+        ...['-n', first.node, 'rolling-restart', '--yes', '--nodes', second.node, '--allow-unavailable-queues'],
+        ...['--start-command', 'sudo systemctl start --no-block rabbitmq-server'],
+      );
+      const ended = restart.then(async (finished) => ({ ...finished, isOpen: await acceptsAmqp(second) }));
+      const stopped = until('the stop', async () => !(await acceptsAmqp(second)), { seconds: 300 });
+      expect(await Promise.race([stopped, restart])).toBe(true);
+      await until('the import', async () => (await sh(second, 'cat /proc/locks')).includes('BREAKING'), {
+        seconds: 300,
+      });
+      expect(await run('--api-only await_online_nodes 2 --timeout 15')).toMatchObject({ code: 70 });
+      expect((await run('--api-only health')).stdout).toMatch(/1 of 2 nodes.*has not finished booting/s);
+      expect((await run('rolling-restart status')).stdout).toContain('await-boot');
+      await endImport(second);
+      expect(await ended).toMatchObject({ code: 0, isOpen: true });
+      expect(await run('--api-only await_online_nodes 2')).toMatchObject({ code: 0 });
+    });
+  });
