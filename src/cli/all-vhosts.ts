@@ -1,4 +1,5 @@
 import type { Node } from '../cluster/cluster.js';
+import { toolNotice } from '../cluster/tool-notice.js';
 import { askEachVhost, sharingReads, vhostNames } from '../cluster/vhosts.js';
 import { requireOpenVhost } from '../cluster/visibility.js';
 import { CheckFailed, Defect, UsageError } from '../errors.js';
@@ -27,7 +28,7 @@ export async function listAllVhosts(instance: CommandInstance, invocation: Invoc
   } catch (httpError) {
     const reason = fallbackReason(httpError, command, settings.apiOnly.value);
     if (reason === undefined) throw httpError;
-    terminal.note(`Asking the node's own ${command.tool}: ${reason}`);
+    terminal.note(toolNotice(command.tool, reason));
     return byAnyTool(instance, invocation, httpError).catch((failure: unknown) =>
       answerOverHttpAlone(instance, invocation, { httpError, failure }, (alone) => overHttp(alone, invocation)),
     );

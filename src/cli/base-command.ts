@@ -6,6 +6,7 @@ import { CliError, Interrupted } from '../errors.js';
 import type { PassThroughResult, Result } from '../format/result.js';
 import { hideSecrets } from '../hide-secrets.js';
 import type { Arguments, Banner, CommandClass, CommandInstance, CommandSpec, Flags, Needs } from './command.js';
+import { usesPattern } from './command-syntax.js';
 import { adviceRoute, connect } from './connect.js';
 import type { Context, NodeToolOptions } from './context.js';
 import { reportFailure, withRequiredTag, withTargetHint } from './failure.js';
@@ -16,9 +17,9 @@ import { checkManyNodes } from './many-nodes.js';
 import { outputPlan } from './output-plan.js';
 import { type ParsedInput, parseInput } from './parse.js';
 import { abortOnHangUp, type CliProcess } from './process.js';
-import type { Tool } from './program.js';
+import { invokedTool, type Tool } from './program.js';
 import { Run } from './run.js';
-import { Terminal } from './terminal.js';
+import { type NoteLevel, Terminal } from './terminal.js';
 
 export type { Banner, Needs };
 
@@ -151,7 +152,7 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
     this.#input = input;
     Object.assign(this, { args: input.args, flags: input.flags });
     if (input.flags.help) return;
-    const terminal = new Terminal(proc);
+    const terminal = new Terminal(proc, noteLevel(command, input, proc));
     let plan = await outputPlan(command, input, proc);
     if (input.flags.output !== undefined)
       plan = (await import('./output-option.js')).withOutput(plan, input.flags.output, command, name, input);
@@ -203,6 +204,16 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
     stdout.write(new RabbitHelp(this.config, stdout).commandHelp(this.#name, this.#class));
     return 0;
   }
+}
+
+/**
+ * Under a node tool's name, a script gets no notes: configuration management reads them as rows, or as a failure. No
+ * tool has --pattern, whose notes name the objects that were kept.
+ */
+function noteLevel(command: CommandClass, { flags }: ParsedInput, { stderr }: CliProcess): NoteLevel {
+  if (flags.debug) return 'all';
+  if (invokedTool() !== undefined && stderr.isTTY !== true && !usesPattern(command, flags)) return 'none';
+  return flags.quiet || flags.silent ? 'quiet' : 'all';
 }
 
 /** A command that only reads and returns rows. */

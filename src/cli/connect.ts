@@ -1,9 +1,10 @@
 import type { AdviceRoute } from '../advice.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { openCluster } from '../cluster/open.js';
-import { isLoopback, splitUrl, thisMachine } from '../config/addresses.js';
+import { isLoopback, type LocalMachine, splitUrl, thisMachine } from '../config/addresses.js';
 import { emptyConfig, readConfig } from '../config/config-file.js';
-import { readVariable, type SettingsFlags } from '../config/flags-and-env.js';
+import { type Environment, readVariable, type SettingsFlags } from '../config/flags-and-env.js';
+import { findLocalBroker } from '../config/local-broker.js';
 import { resolveSettings, type Settings } from '../config/settings.js';
 import { UsageError } from '../errors.js';
 import { onAbort } from '../on-abort.js';
@@ -12,6 +13,7 @@ import type { GlobalFlags } from './flags/global.js';
 import { namedNodes, onManyNodes } from './many-nodes.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
+import { invokedTool } from './program.js';
 import { createRetry } from './retry.js';
 import type { Terminal } from './terminal.js';
 
@@ -28,7 +30,7 @@ export async function connect(
   const env = withoutSettings ? {} : proc.env;
   const config = withoutSettings ? emptyConfig : await readConfig(flags, env);
   const machine =
-    proc.machine ?? (await thisMachine(flags.longnames ?? readVariable(env, 'RABBITMQ_USE_LONGNAME') === 'true'));
+    proc.machine ?? (await (withoutSettings ? thisMachine(false) : describeMachine(flags.longnames, env)));
   const settings = resolveSettings({
     // A node tool would list the shards one by one.
     flags: {
@@ -55,6 +57,14 @@ export async function connect(
     ...(input.flags.debug ? { debug: (line: string) => terminal.note(line) } : {}),
   };
   return { settings, cluster: openCluster(settings, context, retry) };
+}
+
+async function describeMachine(longnames: boolean | undefined, env: Environment): Promise<LocalMachine> {
+  const broker = findLocalBroker(env);
+  const machine = await thisMachine(
+    longnames ?? (readVariable(env, 'RABBITMQ_USE_LONGNAME') === 'true' || broker.longnames),
+  );
+  return { ...machine, broker, actsAsTool: invokedTool() !== undefined };
 }
 
 /** Like `connect`, for another configured cluster or a node's cluster. Ignores the address and login from the command line. */

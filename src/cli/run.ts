@@ -1,10 +1,11 @@
 import type { Node } from '../cluster/cluster.js';
 import { isTemporary } from '../cluster/retry.js';
+import { toolNotice } from '../cluster/tool-notice.js';
 import { CliError, TimedOut } from '../errors.js';
 import { outlet } from '../format/outlet.js';
 import type { Result } from '../format/result.js';
 import { mapBatches } from '../items.js';
-import type { Banner, CommandClass, CommandInstance } from './command.js';
+import type { Banner, CommandInstance } from './command.js';
 import { takesSecret, usesPattern } from './command-syntax.js';
 import { createContext, type SharedState } from './create-context.js';
 import { acceptingRefusals } from './existence.js';
@@ -111,7 +112,7 @@ export class Run {
       const reason = this.#fallbackReason(error);
       if (reason === undefined) throw await withOldVersionHint(error, node);
       rejectListOptions(this.#listOptions, reason);
-      if (!reasons.has(reason)) terminal.note(fallbackNotice(command, reason));
+      if (!reasons.has(reason)) terminal.note(toolNotice(command.tool, reason));
       reasons.add(reason);
       return instance.fallback();
     }
@@ -194,7 +195,7 @@ export class Run {
   async #fallBackToNodeTool(node: Node | undefined, reason: string, httpError: unknown): Promise<number> {
     const { command, cluster, settings, plan, terminal } = this.#invocation;
     rejectListOptions(this.#listOptions, reason);
-    terminal.note(fallbackNotice(command, reason));
+    terminal.note(toolNotice(command.tool, reason));
     const first = node ?? (await cluster.answering());
     const others = node === undefined && !settings.nodeGiven ? cluster.nodes : [];
     const candidates = [...new Set([first, ...others])];
@@ -242,9 +243,6 @@ function allVhostsBanner({ command, input }: Invocation): string | undefined {
 
 /** Only the option of lists has a banner. A command that changes something handles --all-vhosts itself. */
 const listsAllVhosts = (invocation: Invocation): boolean => allVhostsBanner(invocation) !== undefined;
-
-const fallbackNotice = (command: CommandClass, reason: string): string =>
-  `Asking the node's own ${command.tool}: ${reason}`;
 
 /** Wraps streamed rows to call `onRows` before the first one is printed. */
 function notifyOnRows(result: Result, onRows: () => void): Result {

@@ -1,4 +1,5 @@
 import type { Writable } from 'node:stream';
+import { isToolNotice } from '../cluster/tool-notice.js';
 import { DataError, Interrupted, UsageError } from '../errors.js';
 import type { OutStream } from '../format/outlet.js';
 import { folded } from '../format/prose.js';
@@ -7,6 +8,9 @@ import { onAbort } from '../on-abort.js';
 import { decodeLines } from '../text-lines.js';
 import type { FullScreen, FullScreenEvents } from './full-screen.js';
 import type { CliProcess, Screen } from './process.js';
+
+/** Which of rabbitctl's own lines reach stderr. `quiet` omits the notice about asking the node tool. */
+export type NoteLevel = 'all' | 'quiet' | 'none';
 
 /** Handles all user input, from prompts or a pipe. */
 export class Terminal {
@@ -19,8 +23,11 @@ export class Terminal {
   #bufferedNotes: string[] | undefined;
   #data: Promise<Uint8Array> | undefined;
 
-  constructor(proc: CliProcess) {
+  readonly #notes: NoteLevel;
+
+  constructor(proc: CliProcess, notes: NoteLevel = 'all') {
     this.#proc = proc;
+    this.#notes = notes;
   }
 
   /** True if the user can see and answer prompts. */
@@ -38,6 +45,7 @@ export class Terminal {
   }
 
   note(line: string): void {
+    if (this.#notes === 'none' || (this.#notes === 'quiet' && isToolNotice(line))) return;
     if (this.#bufferedNotes === undefined) this.#proc.stderr.write(`${hideSecrets(line)}\n`);
     // Limit the buffer: --debug writes lines continuously.
     else if (this.#bufferedNotes.push(line) > 1000) this.#bufferedNotes.shift();

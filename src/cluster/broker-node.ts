@@ -2,7 +2,7 @@ import type { ApiSettings } from '../api/api-settings.js';
 import type { ManagementApi } from '../api/management-api.js';
 import type { Overview } from '../api/overview.js';
 import { shortHost } from '../config/addresses.js';
-import type { NodeSettings } from '../config/node-settings.js';
+import { builtIn, type NodeSettings } from '../config/node-settings.js';
 import type { ProcessContext } from '../config/settings.js';
 import { Unavailable } from '../errors.js';
 import type { Host, Output } from '../ssh/host.js';
@@ -28,6 +28,7 @@ export interface SharedNodeState extends SharedCredentials {
 /** A node built from its settings. Connects on first use. */
 export class BrokerNode implements Node {
   readonly host: Host;
+  readonly localHost: Host | undefined;
   readonly login: Node['login'];
   readonly apiSettings: () => Promise<ApiSettings>;
   readonly sudo: boolean | undefined;
@@ -50,6 +51,8 @@ export class BrokerNode implements Node {
     this.login = token.value === undefined ? login : undefined;
     const host = createNodeHost(settings, options);
     this.host = shared.apiOnly ? apiOnlyHost(host) : host;
+    const here = { ...settings, ssh: { ...settings.ssh, host: builtIn(undefined) } };
+    this.localHost = settings.ssh.hasLocalTools && !shared.apiOnly ? createNodeHost(here, options) : undefined;
     this.apiSettings = () => apiSettingsOf(settings, this.host, options, shared);
     const create = createApiFactory(settings, this.host, options, shared);
     const open = (url: string) =>
@@ -97,6 +100,7 @@ export class BrokerNode implements Node {
   async close(): Promise<void> {
     await this.api.close();
     await this.host.close();
+    await this.localHost?.close();
   }
 
   async #answeringName(): Promise<string | undefined> {

@@ -29,6 +29,8 @@ export interface Node {
   /** The API at this node's address, without an identity check. Sufficient for cluster-wide requests. */
   readonly address: ManagementApi;
   readonly host: Host;
+  /** This machine, if its node tools may reach the node through the cookie when `host` refuses the login. */
+  readonly localHost?: Host | undefined;
   /** The user of `api`; undefined with a token. */
   readonly login?: { username(): Promise<string>; password(): Promise<string> } | undefined;
   /** How `address` connects and logs in. AMQP connects in the same way. */

@@ -6,6 +6,7 @@ import { CheckFailed, CliError, Interrupted, NotFound, Unavailable } from '../er
 import { hasFeature } from './capabilities.js';
 import type { Node } from './cluster.js';
 import { isServerError } from './fallback.js';
+import { toolNotice } from './tool-notice.js';
 
 export interface ExportFallback {
   /** Nodes for the fallback, in order of preference. Undefined with --api-only. */
@@ -54,7 +55,7 @@ async function* streamExport(
     if (!isServerError(error)) throw error;
     const explained = await explainFailedExport(api, error);
     if (nodes === undefined) throw explained;
-    warn(`Asking the node's own rabbitmqctl: ${explained.message}`);
+    warn(toolNotice('rabbitmqctl', explained.message));
     yield* withInternalExchanges(api, [await exportViaNodeTool(await nodes(), explained, options)], warn, options);
   }
 }

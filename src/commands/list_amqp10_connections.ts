@@ -4,6 +4,7 @@ import { evaluateOnAnyNode } from '../cli/support/evaluate.js';
 import { pickColumns } from '../cli/support/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { onlyOnNodeColumns } from '../cluster/columns/http-column.js';
+import { toolNotice } from '../cluster/tool-notice.js';
 import { NotOverHttp } from '../errors.js';
 import { readList } from '../format/read-list.js';
 import type { Result } from '../format/result.js';
@@ -55,7 +56,7 @@ export default class ListAmqp10Connections extends BaseCommand<typeof ListAmqp10
     // The node tool asks every member, so the version of one node does not decide.
     const versions = (await evaluate(pluginVersions)).match(/\d+\.\d+\.\d+/g) ?? [];
     if (!versions.some((version) => hasFeature(version, 'amqp10_list_closes_connections'))) throw httpError;
-    note(`Asking the node's own rabbitmqctl: ${httpError.message}`);
+    note(toolNotice('rabbitmqctl', httpError.message));
     const names = flags.verbose ? Object.keys(columns) : [...new Set(args.columns)];
     const { rows } = readList(await evaluate(listSafely(names)), 'erlang');
     return { kind: 'rows', columns: names, rows, streamed: true };

@@ -6,6 +6,7 @@ import { fallbackReason } from '../cli/node-tool.js';
 import { erlangBinary, evaluateOnAnyNode } from '../cli/support/evaluate.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { hasPassword, hideInToolOutput, parseParameterValue, withoutPasswords } from '../cluster/links.js';
+import { toolNotice } from '../cluster/tool-notice.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { hideInJson } from '../hide-secrets.js';
@@ -45,7 +46,7 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
     } catch (error) {
       const reason = fallbackReason(error, SetParameter, settings.apiOnly.value);
       if (reason === undefined || given === typed) throw error;
-      note(`Asking the node's own rabbitmqctl: ${reason}`);
+      note(toolNotice('rabbitmqctl', reason));
       await withoutPasswords(given.text, this.#setThroughStdin(given.text, error));
     }
     return nothing;

@@ -3,6 +3,7 @@ import { accountName } from '../account.js';
 import { commandHere } from '../advice.js';
 import { DataError, type ErrorFacts } from '../errors.js';
 import type { PasswordSource, UsernameSource } from './layer.js';
+import type { LocalBroker } from './local-broker.js';
 
 /** The machine that this process runs on. */
 export interface LocalMachine {
@@ -11,6 +12,9 @@ export interface LocalMachine {
   readonly user: string;
   /** `hostname -f`; only --longnames needs it. */
   readonly fqdn?: string | undefined;
+  readonly broker?: LocalBroker;
+  /** True if rabbitctl runs under the name of a node tool. */
+  readonly actsAsTool?: boolean;
 }
 
 /**
@@ -95,7 +99,7 @@ export const shortHost = (host: string): string => (isAddress(host) ? host : (ho
 /** True if `host` is a name or address of this machine. */
 export function isThisMachine(host: string, machine: LocalMachine): boolean {
   const name = host.toLowerCase();
-  if (isLoopback(name)) return true;
+  if (isLoopback(name) || name === machine.broker?.nodeName?.split('@')[1]?.toLowerCase()) return true;
   const localName = machine.hostname.toLowerCase();
   // A dotted name must match in full: mq1.staging and mq1.production share the short name mq1.
   return (

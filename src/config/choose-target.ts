@@ -34,7 +34,9 @@ export function chooseTarget(
   outer: readonly Layer[],
 ): TargetChoice {
   const longnames =
-    outer.map((layer) => layer.general.longnames).find((setting) => setting !== undefined)?.value ?? false;
+    outer.map((layer) => layer.general.longnames).find((setting) => setting !== undefined)?.value ??
+    machine.broker?.longnames ??
+    false;
   // --url overrides the environment's cluster, whose password must not go to that address.
   const named = flags.url !== undefined && flags.cluster === undefined ? undefined : namedCluster(flags, env, config);
   const hasUrl = outer.some((layer) => layer.api.url !== undefined);

@@ -58,6 +58,8 @@ export interface NodeSshSettings {
   readonly configFile: OptionalSetting<string>;
   readonly acceptNewHostKeys: Setting<boolean>;
   readonly exec: OptionalSetting<readonly string[]>;
+  /** True if the node is on another machine, and the tools of this one may reach it through the cookie. */
+  readonly hasLocalTools?: true;
 }
 
 export interface NodeLayers {
@@ -67,12 +69,13 @@ export interface NodeLayers {
   readonly own: readonly Layer[];
   /** The cluster entry and [defaults]. */
   readonly shared: readonly Layer[];
+  readonly hasEntry?: boolean;
 }
 
 /** Resolves the settings of one node. The first layer that has a value wins. Pure. */
 export function nodeSettings(
   name: Setting<string | undefined>,
-  { fixed, own, shared }: NodeLayers,
+  { fixed, own, shared, hasEntry }: NodeLayers,
   machine: LocalMachine,
   env: Environment,
 ): NodeSettings {
@@ -96,6 +99,13 @@ export function nodeSettings(
   const resolvedUrl = port === undefined ? address : withPort(address, port.value);
   const tunnel = firstSetting(api, 'tunnel') ?? builtIn(false);
   const exec = firstSetting(ssh, 'exec');
+  const mayUseCookie = machine.broker?.hasTools === true && name.value !== undefined && exec === undefined;
+  // Under a tool's name rabbitctl does what the tool does, unless the user has set up another way.
+  const hasOtherWay = hasEntry || tunnel.value || ssh.some((values) => Object.values(values).some(Boolean));
+  const machineOfTools =
+    mayUseCookie && machine.actsAsTool && !hasOtherWay
+      ? { value: undefined, origin: 'the node tool of this machine' }
+      : (mapSetting(sshHost, fillHost) ?? defaultSshHost(name, address, exec !== undefined, machine));
   return {
     name,
     api: {
@@ -114,7 +124,8 @@ export function nodeSettings(
     },
     ssh: {
       ...resolveSsh(ssh),
-      host: mapSetting(sshHost, fillHost) ?? defaultSshHost(name, address, exec !== undefined, machine),
+      host: machineOfTools,
+      ...(mayUseCookie && machineOfTools.value !== undefined && { hasLocalTools: true }),
       exec: mapSetting(exec, (argv) => argv.map(fillHost)) ?? unset,
     },
   };

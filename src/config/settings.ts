@@ -60,9 +60,10 @@ export function resolveSettings({ flags, env, config, machine, commandTimeout }:
   const { entry, entryOrigin, node } = chooseTarget(flags, env, config, machine, outer);
   const shared = entry ? [entry.layer, config.defaults] : [config.defaults];
   const general = [...outer, ...shared].map((layer) => layer.general);
-  const longnames = firstSetting(general, 'longnames') ?? builtIn(false);
-  const target =
-    targetName(entry, node, outer, shared) ?? builtIn(completeNodeName('rabbit', machine, longnames.value));
+  const { broker } = machine;
+  const longnames =
+    firstSetting(general, 'longnames') ?? (broker?.longnames ? { value: true, origin: broker.file } : builtIn(false));
+  const target = targetName(entry, node, outer, shared) ?? localNode(machine, longnames.value);
 
   const settingsOf = (name: Setting<string | undefined>): NodeSettings => {
     const override = name.value === undefined ? undefined : entry?.overrides.get(name.value);
@@ -70,7 +71,7 @@ export function resolveSettings({ flags, env, config, machine, commandTimeout }:
     const nodeLayers = isTarget ? outer : outer.map((layer) => layerForOtherNodes(layer, machine));
     const own = override ? [...nodeLayers, override] : nodeLayers;
     const fixed = [...(isTarget ? outer : []), ...(override ? [override] : [])].some(hasFixedAddress);
-    return nodeSettings(name, { fixed, own, shared }, machine, env);
+    return nodeSettings(name, { fixed, own, shared, hasEntry: entry !== undefined }, machine, env);
   };
   const others = node === undefined && target.value !== undefined ? (entry?.nodes.slice(1) ?? []) : [];
   const chosen = settingsOf(target);
@@ -92,6 +93,13 @@ export function resolveSettings({ flags, env, config, machine, commandTimeout }:
     forMember: (name) => settingsOf({ value: name, origin: 'named by the cluster' }),
     warnings: [...config.warnings, ...overrideWarnings(entry, flags, outer)],
   };
+}
+
+/** The node that the tools of this machine take without --node. Without a name, the node or its tool is asked later. */
+function localNode(machine: LocalMachine, longnames: boolean): Setting<string | undefined> {
+  const { nodeName, file = '' } = machine.broker ?? {};
+  if (nodeName === undefined) return builtIn(completeNodeName('rabbit', machine, longnames));
+  return { value: nodeName === null ? undefined : completeNodeName(nodeName, machine, longnames), origin: file };
 }
 
 /** Returns `value: undefined` for the node that answers at the given address, and undefined for the local node. */

@@ -7,6 +7,7 @@ import { invokedTool, type Tool, tools } from '../../src/cli/program.js';
 import { inventory } from '../surface/inventory.js';
 import { broker } from './broker.js';
 import { builtTool } from './built-tool.js';
+import { nodeTool } from './own-tool.js';
 import { ended, runTool, start } from './run-tool.js';
 import { table } from './world.js';
 
@@ -67,6 +68,18 @@ describe('called by the name of a tool', () => {
       code: 0,
       stdout: 'user\ttags\nalice\t[]\n',
     });
+  });
+
+  it('a script gets no notes, unless it gives --debug', async () => {
+    const place = folder();
+    await links(place);
+    const { config } = nodeTool('http://127.0.0.1:1', { stdout: 'theirs\n', stderr: 'their warning\n' });
+    const words = ['--config', config, 'list_users'];
+    const theirs = { code: 0, stdout: 'theirs\n', stderr: 'their warning\n' };
+    expect(await called(join(place, 'rabbitmqctl'), ...words)).toMatchObject(theirs);
+    expect((await called(join(place, 'rabbitmqctl'), '--debug', ...words)).stderr).toContain('Asking the node');
+    expect((await runTool(tool, words)).stderr).toContain('Asking the node');
+    expect(await runTool(tool, ['-q', ...words])).toMatchObject(theirs);
   });
 
   it('each tool has the same commands as in RabbitMQ', () => {

@@ -72,6 +72,13 @@ export function balancerPackages(suite: string, report: Report = reportToStderr)
   );
 }
 
+/** Returns tcsh, for a login whose shell is not a POSIX one. */
+export function tcshPackages(suite: string, report: Report = reportToStderr): Promise<readonly string[]> {
+  return cachedPackages(suite, 'tcsh', report, (base, directory) =>
+    download(base, debianRelease(suite), ['tcsh'], directory),
+  );
+}
+
 /** Downloads packages of a suite, with the dependencies that the base system lacks. */
 async function download(base: BaseSystem, suite: string, names: readonly string[], directory: string): Promise<void> {
   const scratch = `${directory}.scratch`;

@@ -1,11 +1,12 @@
 import { setTimeout } from 'node:timers/promises';
 import { compareVersions } from '../../src/cluster/capabilities.js';
+import type { Operator } from '../hosts/operator.js';
 import type { Lab } from '../lab/lab.js';
 import { until } from '../lab/until.js';
 import type { Answer } from './answers.js';
-import { checkOutcome } from './check-outcome.js';
+import { checkOutcome, checkThroughLink } from './check-outcome.js';
 import { comparable, withoutEscapes } from './compare.js';
-import { canRunHere, runOurs, runOursHere } from './ours.js';
+import { canRunHere, runOurs, runOursHere, runThroughLink } from './ours.js';
 import type { HttpStep, Row, Step } from './row.js';
 import { ToolCrashed, ToolServer } from './tool-server.js';
 import { ToolSession } from './tool-session.js';
@@ -41,6 +42,8 @@ export class Bench {
   readonly #sessions = new Map<string, ToolSession>();
   readonly #servers = new Map<number, ToolServer>();
   readonly #isBatched: boolean;
+  /** Set if rabbitctl runs through the links in this operator's home. */
+  readonly #links: Operator | undefined;
   readonly #matchesRecording: (row: Row, tool: Side) => boolean;
   /** The number of batched rows that had to be repeated in new processes. */
   anew = 0;
@@ -54,10 +57,16 @@ export class Bench {
     {
       batched,
       matchesRecording,
-    }: { readonly batched: boolean; readonly matchesRecording: (row: Row, tool: Side) => boolean },
+      links,
+    }: {
+      readonly batched: boolean;
+      readonly links?: Operator | undefined;
+      readonly matchesRecording: (row: Row, tool: Side) => boolean;
+    },
   ) {
     this.lab = lab;
     this.#isBatched = batched;
+    this.#links = links;
     this.#matchesRecording = matchesRecording;
   }
 
@@ -103,7 +112,8 @@ export class Bench {
       );
       // One documented difference covers crashes in many rows, so it could hide a crash that the shared VM caused.
       const isOwnAnswer = outcome.tool.answer.code !== 70 || this.#matchesRecording(row, outcome.tool);
-      if (isOwnAnswer && isProven(row, this.lab.version, outcome)) return outcome;
+      const check = this.#links ? checkThroughLink : checkOutcome;
+      if (isOwnAnswer && isProven(() => check(row, this.lab.version, outcome))) return outcome;
     } catch (error) {
       if (!(error instanceof ToolCrashed)) throw error;
     }
@@ -137,8 +147,12 @@ export class Bench {
   }
 
   #ours(row: Row, argv: readonly string[], run: typeof runOurs = runOurs): Promise<Answer> {
+    const { node } = this.#host(row.host ?? 1);
+    if (this.#links) return runThroughLink(this.#links, node, [row.tool ?? 'rabbitmqctl', ...argv], row.stdin);
     const words = row.topic === undefined ? argv : [row.topic, ...argv];
-    return run(this.lab, this.#host(row.host ?? 1).node, words, row.stdin);
+    // -q hides the notice that shows a fallback, and --debug brings it back.
+    const isQuiet = argv.some((word) => /^(-l?[qs]|--quiet|--silent)/.test(word));
+    return run(this.lab, node, isQuiet ? ['--debug', ...words] : words, row.stdin);
   }
 
   /** Runs a setup step. Ignores a missing object; any other failure would weaken the row, so it throws. */
@@ -223,9 +237,9 @@ export class Bench {
   }
 }
 
-function isProven(row: Row, version: string, outcome: Outcome): boolean {
+function isProven(check: () => unknown): boolean {
   try {
-    checkOutcome(row, version, outcome);
+    check();
     return true;
   } catch {
     return false;

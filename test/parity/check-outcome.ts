@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import { compareVersions } from '../../src/cluster/capabilities.js';
 import type { Outcome } from './bench.js';
-import { differences } from './differences.js';
+import { type Difference, differences } from './differences.js';
 import type { RecordedRow } from './recorded.js';
 import type { Row } from './row.js';
 
@@ -13,14 +13,7 @@ export interface Shown {
 
 /** Classifies the outcome. Throws if the two sides differ unexpectedly. */
 export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome): Shown {
-  const onlyToolCrashes = tool.answer.code === 70 && ours.answer.code !== 70;
-  const documented = differences.find(
-    ({ rows, versions, crashesOn, explains }) =>
-      versions.includes(version) &&
-      (rows.some((argv) => String(argv) === String(row.argv)) ||
-        explains?.(tool.printed, ours.printed) ||
-        (onlyToolCrashes && crashesOn !== undefined && String(row.argv).includes(String(crashesOn)))),
-  );
+  const documented = differenceOf(row, version, { tool, ours });
   const stderrs = `\ntool: ${tool.answer.stderr}\nours: ${ours.answer.stderr}`;
   if (documented === undefined || documented.onlyEffect === true) expect(ours.printed, stderrs).toBe(tool.printed);
   else expect(ours.printed, 'listed in differences.ts, but equal').not.toBe(tool.printed);
@@ -30,13 +23,48 @@ export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome)
   const asked = /^Asking the node's own /m.test(ours.answer.stderr);
   expect(asked, `answered by the node's own tool: ${ours.answer.stderr}`).toBe(asksTool(row, version));
   // The wording on stderr may differ, but scripts rely on the JSON keys.
-  if (!asked)
-    expect(keysOfError(ours.answer.stderr), stderrs).toEqual(expect.arrayContaining(keysOfError(tool.answer.stderr)));
+  // The lines of --debug precede the error.
+  const error = ours.answer.stderr.slice(Math.max(0, ours.answer.stderr.search(/^\{/m)));
+  if (!asked) expect(keysOfError(error), stderrs).toEqual(expect.arrayContaining(keysOfError(tool.answer.stderr)));
   if (documented?.onlyEffect === true) expect(ours.effect, 'listed in differences.ts, but equal').not.toBe(tool.effect);
   else if (documented?.effectToo !== true) expect(ours.effect, `what is left behind${stderrs}`).toBe(tool.effect);
   if (documented !== undefined)
     return { outcome: 'documented difference', difference: differences.indexOf(documented) };
   return { outcome: asked ? "the node's own tool" : (row.only ?? 'equal') };
+}
+
+/**
+ * Compares a row that ran under the tool's name, with stderr. No notice shows which side answered, so a documented
+ * difference may be absent. Throws if the two sides differ unexpectedly.
+ */
+export function checkThroughLink(row: Row, version: string, { tool, ours }: Outcome): void {
+  const [theirs, here] = [tool.answer.stderr, ours.answer.stderr];
+  const stderrs = `\ntool: ${theirs}\nours: ${here}`;
+  const documented = differenceOf(row, version, { tool, ours });
+  if (documented === undefined) expect([ours.printed, ours.effect], stderrs).toEqual([tool.printed, tool.effect]);
+  else expect([documented.oursCode, tool.answer.code], stderrs).toContain(ours.answer.code);
+  if (here === theirs) return;
+  if (ours.answer.code === 0) {
+    // Only the tool may have crashed.
+    expect(here, stderrs).toBe(tool.answer.code === 0 ? theirs : '');
+    return;
+  }
+  // The wording of an error may differ, but no note precedes it, and JSON stays one document with the same keys.
+  if (documented === undefined) expect(theirs, stderrs).not.toBe('');
+  expect(here, stderrs).toMatch(/^(Error|\{)/);
+  if (documented === undefined && keysOfError(theirs).length > 0)
+    expect(Object.keys(JSON.parse(here)), stderrs).toEqual(expect.arrayContaining(keysOfError(theirs)));
+}
+
+function differenceOf(row: Row, version: string, { tool, ours }: Outcome): Difference | undefined {
+  const onlyToolCrashes = tool.answer.code === 70 && ours.answer.code !== 70;
+  return differences.find(
+    ({ rows, versions, crashesOn, explains }) =>
+      versions.includes(version) &&
+      (rows.some((argv) => String(argv) === String(row.argv)) ||
+        explains?.(tool.printed, ours.printed) ||
+        (onlyToolCrashes && crashesOn !== undefined && String(row.argv).includes(String(crashesOn)))),
+  );
 }
 
 function asksTool({ asksTool: asks }: Row, version: string): boolean {

@@ -1,10 +1,12 @@
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { compareVersions } from '../../src/cluster/capabilities.js';
+import { Operator } from '../hosts/operator.js';
+import { outputOf } from '../hosts/states.js';
 import type { Lab } from '../lab/lab.js';
 import { reportToStderr } from '../lab/report.js';
 import { runsTier } from '../tiers.js';
 import { Bench, type Outcome } from './bench.js';
-import { checkOutcome, type Shown } from './check-outcome.js';
+import { checkOutcome, checkThroughLink, type Shown } from './check-outcome.js';
 import { answersAlike, keysOf, type RecordedRow, record, recorded, recordedAnswer, recordedRow } from './recorded.js';
 import type { Row } from './row.js';
 import { nameOf } from './row-name.js';
@@ -29,6 +31,11 @@ const isRecording = process.env.RABBITCTL_PARITY_RECORD === '1';
 /** How long a suite waits for its lab, in ms. */
 const labTimeout = 3_600_000;
 
+/** How rabbitctl is called. Without a login, guest is deleted too, so the node tool gives most answers. */
+type Way = 'rabbitctl' | 'links' | 'links-without-login';
+const ways = (process.env.RABBITCTL_PARITY_WAYS?.split(',') ??
+  (runsTier('all') ? ['rabbitctl', 'links', 'links-without-login'] : ['rabbitctl'])) as readonly Way[];
+
 export interface RowsOptions {
   /** The rows may share a VM: a running tool sees every change that they make. */
   readonly batched?: true;
@@ -49,11 +56,18 @@ export interface RowGroups {
  * only for its own row.
  */
 export function describeRows(title: string, groups: RowGroups, options: RowsOptions = {}): void {
-  const suites = paritySuites(runsTier(options.slow ? 'all' : 'ci'));
+  for (const way of ways) {
+    if (way === 'rabbitctl') describeWay(title, groups, options, way);
+    else describe(`through the ${way}`, () => describeWay(title, groups, options, way));
+  }
+}
+
+function describeWay(title: string, groups: RowGroups, options: RowsOptions, way: Way): void {
+  const suites = paritySuites(way === 'rabbitctl' && runsTier(options.slow ? 'all' : 'ci'));
   const names = suites.map(({ name }) => name);
   // A suite may have none of these rows.
   const runs = suites
-    .map((suite, index) => new SuiteRun(title, suite, names.slice(0, index), groups, options))
+    .map((suite, index) => new SuiteRun(title, suite, names.slice(0, index), groups, { ...options, way }))
     .filter(({ rows }) => rows.length > 0);
   beforeAll(() => {
     for (const run of runs) run.start();
@@ -69,6 +83,7 @@ export function describeRows(title: string, groups: RowGroups, options: RowsOpti
         test(nameOf(row), async ({ task, skip }) => {
           const skipReason = await run.skipReason;
           if (skipReason) skip(skipReason);
+          if (way !== 'rabbitctl') return run.checkThroughLink(row);
           task.meta.parity = 'failed';
           const { outcome, difference } = await run.check(row);
           task.meta.parity = outcome;
@@ -87,7 +102,7 @@ class SuiteRun {
   readonly #hosts: number;
   readonly #reads: readonly Row[];
   readonly #writes: readonly Row[];
-  readonly #options: RowsOptions;
+  readonly #options: RowsOptions & { readonly way: Way };
   readonly #opened = promiseWithResolvers<OpenLab | undefined>();
   readonly #outcomes = new Map<Row, Promise<Outcome>>();
   readonly #keys: ReadonlyMap<Row, string>;
@@ -95,7 +110,13 @@ class SuiteRun {
   #finished: Promise<void> = Promise.resolve();
 
   /** `earlier` names the suites before this one in the run. Rows with the same recorded result there can be skipped. */
-  constructor(title: string, suite: Suite, earlier: readonly string[], groups: RowGroups, options: RowsOptions) {
+  constructor(
+    title: string,
+    suite: Suite,
+    earlier: readonly string[],
+    groups: RowGroups,
+    options: RowsOptions & { readonly way: Way },
+  ) {
     const { reads = [], writes = [] } = groups;
     this.#title = title;
     this.suite = suite;
@@ -147,11 +168,19 @@ class SuiteRun {
 
   async #run({ lab, isOwn }: OpenLab): Promise<void> {
     const known = recorded(lab.suite).rows;
+    const { way } = this.#options;
+    const anonymous = way === 'links-without-login';
+    const links = way === 'rabbitctl' ? undefined : new Operator(lab, { hosts: lab.hosts, anonymous });
+    if (links) outputOf('install-links', await links.run('install-links', links.home));
     const bench = new Bench(lab, {
+      links,
       batched: this.#options.batched === true && !startsEach,
       matchesRecording: (row, tool) => known[this.#keys.get(row) ?? '']?.tool === recordedAnswer(lab, tool),
     });
-    const prepared = this.#options.prepare?.(lab, { isOwn }) ?? Promise.resolve(async () => {});
+    const prepared = (this.#options.prepare?.(lab, { isOwn }) ?? Promise.resolve(async () => {})).then(async (end) => {
+      if (anonymous) await Promise.all(lab.hosts.map((host) => host.ctl('delete_user', 'guest')));
+      return end;
+    });
     this.#queue(this.#reads, prepared, 3, (row) => bench.read(row));
     const readsDone = Promise.allSettled([prepared, ...this.#outcomes.values()]).then(() => prepared);
     this.#queue(this.#writes, readsDone, 1, (row) => bench.write(row));
@@ -161,6 +190,13 @@ class SuiteRun {
     await bench.end();
     const end = await prepared;
     await end();
+    links?.leave();
+    if (anonymous) await lab.reset();
+  }
+
+  async checkThroughLink(row: Row): Promise<void> {
+    const outcome = await (this.#outcomes.get(row) ?? Promise.reject(new Error('this row was not run')));
+    checkThroughLink(row, this.suite.version ?? '', outcome);
   }
 
   async check(row: Row): Promise<Shown> {
@@ -176,7 +212,7 @@ class SuiteRun {
     if (this.suite.version === undefined) return;
     await this.#finished;
     const opened = await this.#opened.promise;
-    if (isRecording && opened !== undefined)
+    if (isRecording && this.#options.way === 'rabbitctl' && opened !== undefined)
       record(opened.lab.suite, opened.lab.version, this.#title, runsTier('all') && only === undefined, this.#passed);
   }
 

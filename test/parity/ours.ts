@@ -1,7 +1,9 @@
 import { createRequire } from 'node:module';
+import { join } from 'node:path';
 import { Readable, Writable } from 'node:stream';
 import type { Config } from '@oclif/core';
 import type { main as Main } from '../../src/cli/main.js';
+import { localEnvironment, type Operator } from '../hosts/operator.js';
 import { tryRun } from '../lab/child-process.js';
 import type { Lab } from '../lab/lab.js';
 import { program, programArgv } from '../program.js';
@@ -14,6 +16,13 @@ export const canRunHere = program.endsWith('.js');
 export function runOurs(lab: Lab, node: string, argv: readonly string[], stdin = ''): Promise<Answer> {
   const env = environment(lab, node);
   return tryRun(programArgv(argv), { env, input: stdin, deadline: 120 });
+}
+
+/** Runs rabbitctl under the name of a node tool. `operator` has the links in its home, and the config file. */
+export function runThroughLink(operator: Operator, node: string, argv: readonly string[], stdin = ''): Promise<Answer> {
+  const [tool = '', ...words] = argv;
+  const env = { ...localEnvironment(operator.home), RABBITCTL_CONFIG: operator.configFile, RABBITMQ_NODENAME: node };
+  return tryRun([join(operator.home, tool), ...words], { env, input: stdin, deadline: 120 });
 }
 
 /** Runs rabbitctl's entry point in this process, which is much faster than starting a new one. */

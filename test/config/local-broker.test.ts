@@ -1,0 +1,57 @@
+import { execFileSync } from 'node:child_process';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { emptyConfig } from '../../src/config/config-file.js';
+import { parseEnvConf } from '../../src/config/local-broker.js';
+import { resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
+import { seeded } from '../properties.js';
+
+test.each([
+  ['# NODENAME=rabbit\n', undefined, false],
+  ['NODENAME=app@localhost # Zulip\n', 'app@localhost', false],
+  ['export RABBITMQ_NODENAME="a"\nNODENAME=b\nUSE_LONGNAME=\'Yes\'', 'a', true],
+  ['NODENAME=rabbit@$(hostname -f)\nUSE_LONGNAME=true', null, true],
+  ['if [ -f /x ]; then\n  NODENAME=a\nfi', null, false],
+  ['. /etc/default/rabbitmq', null, false],
+])('reads %j', (text, nodeName, longnames) => {
+  expect(parseEnvConf(text)).toEqual({ nodeName, longnames });
+});
+
+test('a name that it reads is the one that sh assigns', () => {
+  const line = fc
+    .tuple(
+      fc.constantFrom('', 'export ', '# ', ' ', 'X=1 ', 'X_'),
+      fc.constantFrom('NODENAME', 'RABBITMQ_NODENAME'),
+      fc.constantFrom('a', 'b@h.x', '"c@h"', "'d'", '', '$X', 'e#f', 'g # h', 'i; true'),
+    )
+    .map(([before, name, value]) => `${before}${name}=${value}`);
+  const property = fc.property(fc.array(line, { maxLength: 3 }), (lines) => {
+    const { nodeName } = parseEnvConf(lines.join('\n'));
+    const script = `${lines.join('\n')}\nprintf %s "\${RABBITMQ_NODENAME:-$NODENAME}"`;
+    if (nodeName !== null) expect(nodeName ?? '').toBe(execFileSync('sh', ['-c', script], { encoding: 'utf8' }));
+  });
+  fc.assert(property, seeded(100));
+});
+
+function target(text: string, flags: SettingsFlags = {}, { env = {}, actsAsTool = false } = {}) {
+  const broker = { hasTools: true, file: 'env.conf', ...parseEnvConf(text) };
+  const machine = { hostname: 'mq1', fqdn: 'mq1.lan', user: 'me', broker, actsAsTool };
+  const [{ name, api, ssh }] = resolveSettings({ flags, env, config: emptyConfig, machine }).nodes;
+  return [name.value, new URL(api.url.value).hostname, ssh.host.value];
+}
+
+test('the local node is the one of the file, unless another is named', () => {
+  expect(target('NODENAME=app@alias')).toEqual(['app@alias', 'localhost', undefined]);
+  expect(target('USE_LONGNAME=true')).toEqual(['rabbit@mq1.lan', 'localhost', undefined]);
+  expect(target('USE_LONGNAME=true', { node: 'two' })).toEqual(['two@mq1.lan', 'localhost', undefined]);
+  expect(target('NODENAME=app@$HOSTNAME')).toEqual([undefined, 'localhost', undefined]);
+  expect(target('NODENAME=app', {}, { env: { RABBITMQ_NODENAME: 'other' } })[0]).toBe('other@mq1');
+});
+
+test("under a tool's name, the tool of this machine asks a member, unless SSH is set up", () => {
+  const node = 'rabbit@mq2';
+  expect(target('', { node }, { actsAsTool: true })).toEqual([node, 'mq2', undefined]);
+  expect(target('', { node, ssh: 'mq2' }, { actsAsTool: true })).toEqual([node, 'mq2', 'mq2']);
+  expect(target('', { node, tunnel: true }, { actsAsTool: true })).toEqual([node, 'mq2', 'mq2']);
+  expect(target('', { node })).toEqual([node, 'mq2', 'mq2']);
+});
