@@ -2,6 +2,7 @@ import { beforeAll, describe } from 'vitest';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
 import { describeBackups } from './migration/backups.js';
+import { describeHashKeys } from './migration/hash-keys.js';
 import { describeLosses } from './migration/losses.js';
 import { describeRoutes } from './migration/routes.js';
 import { describeMigration } from './migration/scenarios.js';
@@ -17,4 +18,5 @@ for (const suite of runsTier('all') ? ['3.13', 'trixie', '4.2', 'forky'] : ['tri
     describe('routes', () => describeRoutes(lab));
     describeStoredMigrations(lab);
     describeBackups(lab);
+    describeHashKeys(lab);
   });
