@@ -77,6 +77,7 @@ export const sweepFiles = [
   'upgrade-hosts/missing-data.test.ts',
   'upgrade-hosts/move-to-another-cluster.test.ts',
   'upgrade-hosts/not-starting.test.ts',
+  'upgrade-hosts/old-queues.test.ts',
   'upgrade-hosts/operations-',
   'upgrade-hosts/reboot.test.ts',
   'upgrade-hosts/refusals.test.ts',

@@ -9,6 +9,7 @@ import { type HealthFinding, joinNames, notChecked, type Outcome } from './findi
 import { judgeDefinitions, queuesAndPolicies } from './live-definitions.js';
 import { hiddenVhosts, hiddenVhostsReason } from './missing-data.js';
 import { firstNode, type NamedNode } from './node-queries.js';
+import { enablesRiskyFlag, type FlagRisk, judgeRiskyFlag, mayHaveOldQueues } from './old-queues.js';
 import { answering, type Snapshot } from './snapshot.js';
 import { unreportedFeatures } from './tables/version-requirements.js';
 
@@ -120,6 +121,7 @@ for log; do [ ! -f "$log" ] || readable=yes; done
 export function checkStableFlags(
   flags: readonly FeatureFlag[],
   versions: readonly (string | undefined)[],
+  risk: FlagRisk = {},
 ): readonly HealthFinding[] {
   // During an upgrade, the newer version's flags cannot be enabled yet.
   if (new Set(versions).size > 1) return [];
@@ -127,26 +129,33 @@ export function checkStableFlags(
   const names = disabled.flatMap(({ name }) => name ?? []);
   if (names.length === 0) return [];
   const message = `stable feature flags are off: ${joinNames(names)}`;
-  return [{ check: 'feature-flags', level: 'warning', names, message, advice: enableFlagsText(disabled) }];
+  return [{ check: 'feature-flags', level: 'warning', names, message, advice: enableFlagsText(disabled, risk) }];
 }
 
 /** Runs `checkStableFlags` on a snapshot. Sends no request during an upgrade. */
 export async function checkFeatureFlags(snapshot: Snapshot): Promise<Outcome> {
   const versions = answering(snapshot.nodes).map(({ overview }) => overview.rabbitmq_version);
   if (new Set(versions).size > 1) return notChecked(['feature-flags'], 'the nodes run different versions');
-  return firstNode(snapshot, 'feature-flags', async ({ node }) =>
-    checkStableFlags(await listFeatureFlags(node.api), versions),
-  );
+  return firstNode(snapshot, 'feature-flags', async ({ node }) => {
+    const flags = await listFeatureFlags(node.api);
+    const tools = snapshot.apiOnly ? [] : [node];
+    return checkStableFlags(flags, versions, mayHaveOldQueues(flags, versions[0]) ? await judgeRiskyFlag(tools) : {});
+  });
 }
 
 const khepriCaveat =
   'khepri_db moves all metadata to Khepri. This cannot be undone, and deletes the waiting messages of the delayed-message plugin and the retained messages of MQTT.';
 
-/** Returns the commands that enable the flags. Experimental flags (khepri_db before 4.2) need --experimental. */
-export function enableFlagsText(flags: readonly FeatureFlag[]): string {
+/**
+ * Returns the commands that enable the flags, or the remedy while they would ruin a queue. Experimental flags (khepri_db
+ * before 4.2) need --experimental.
+ */
+export function enableFlagsText(flags: readonly FeatureFlag[], risk: FlagRisk = {}): string {
+  const { obstacle, unchecked } = flags.some(({ name }) => enablesRiskyFlag(name)) ? risk : {};
+  if (obstacle !== undefined) return `Leave the flags off for now. ${obstacle}`;
   const commands = flags.map(({ name = 'NAME', stability }) =>
     commandToType('enable_feature_flag', [name], { experimental: stability === 'experimental' }),
   );
   const caveat = flags.some(({ name }) => name === 'khepri_db') ? `${khepriCaveat} ` : '';
-  return `${caveat}Turn ${flags.length === 1 ? 'it' : 'them'} on when all nodes are up:\n${commands.join('\n')}`;
+  return `${unchecked === undefined ? '' : `${unchecked}\n`}${caveat}Turn ${flags.length === 1 ? 'it' : 'them'} on when all nodes are up:\n${commands.join('\n')}`;
 }

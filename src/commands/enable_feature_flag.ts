@@ -1,7 +1,8 @@
-import { enableFeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
+import { enableFeatureFlag, type FeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text } from '../cli/flags/input.js';
+import { fallbackReason } from '../cli/node-tool.js';
 import { withPartialProgress } from '../cluster/explain-errors.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -32,27 +33,36 @@ export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureF
   }
 
   async run(): Promise<Result> {
-    const { cluster, flags } = this;
+    const { cluster, flags, settings, context } = this;
     const { feature_flag: name } = this.args;
     const optIn = flags['opt-in'] || flags.experimental;
-    if (name !== 'all') {
-      await enableOne(cluster.api, name, optIn);
-      return nothing;
-    }
-    if (optIn) {
+    if (name === 'all' && optIn) {
       throw new DataError('--opt-in (or --experimental) is not allowed when enabling all feature flags', {
         hint: 'Use --opt-in with the name of one feature flag.',
         exitCode: 64,
       });
     }
-    await enableAll(cluster.api);
+    const { guardFlag } = await import('../health/guard-flag.js');
+    const known = await listFeatureFlags(cluster.api).catch(async (error: unknown) => {
+      // The node tool, which answers instead of HTTP, has no such guard.
+      if (fallbackReason(error, EnableFeatureFlag, settings.apiOnly.value) !== undefined)
+        await guardFlag(context, name);
+      throw error;
+    });
+    await guardFlag(context, name, known);
+    await (name === 'all' ? enableAll(cluster.api, known) : enableOne(cluster.api, known, name, optIn));
     return nothing;
   }
 }
 
 /** Checks the opt-in on the client, like rabbitmqctl: the HTTP API enables experimental flags unconditionally. */
-async function enableOne(api: ManagementApi, name: string, optIn: boolean): Promise<void> {
-  const found = (await listFeatureFlags(api)).find((candidate) => candidate.name === name);
+async function enableOne(
+  api: ManagementApi,
+  known: readonly FeatureFlag[],
+  name: string,
+  optIn: boolean,
+): Promise<void> {
+  const found = known.find((candidate) => candidate.name === name);
   if (found === undefined) {
     throw new DataError(`Feature flag ${name} is not supported by the cluster`, {
       hint: 'list_feature_flags shows the supported flags.',
@@ -75,10 +85,8 @@ async function enableOne(api: ManagementApi, name: string, optIn: boolean): Prom
 }
 
 /** HTTP has no "all", so this enables the remaining stable flags one by one, as the server would. */
-async function enableAll(api: ManagementApi): Promise<void> {
-  const pending = (await listFeatureFlags(api)).filter(
-    ({ state, stability = 'stable' }) => state !== 'enabled' && stability === 'stable',
-  );
+async function enableAll(api: ManagementApi, known: readonly FeatureFlag[]): Promise<void> {
+  const pending = known.filter(({ state, stability = 'stable' }) => state !== 'enabled' && stability === 'stable');
   const enabled: string[] = [];
   for (const { name = '' } of pending) {
     try {

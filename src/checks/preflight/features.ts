@@ -15,6 +15,7 @@ import {
 } from '../features.js';
 import { errorWithHint, type HealthFinding, joinNames, queueName } from '../finding.js';
 import { askEach } from '../node-queries.js';
+import { type FlagRisk, judgeRiskyFlag, mayHaveOldQueues } from '../old-queues.js';
 import {
   type MemberSurvey,
   pendingMembers,
@@ -37,7 +38,7 @@ import {
 } from './verdict.js';
 
 /** Checks that all stable feature flags, and those that the target version requires, are enabled. */
-export const flags: Check = (survey, options) => {
+export const flags: Check = async (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   if (from === undefined) return [];
   const off = (survey.flags ?? []).filter(({ state }) => state === 'disabled');
@@ -46,7 +47,9 @@ export const flags: Check = (survey, options) => {
   const khepri = missing.filter(({ name }) => name === 'khepri_db');
   const needed = missing.filter((flag) => !khepri.includes(flag));
   const optional = off.filter((flag) => !missing.includes(flag));
-  const notOn = (some: readonly FeatureFlag[]) => checkStableFlags(some, runningVersions(survey)).map(asBlocker);
+  const tools = answeringMembers(survey.members).map(({ member }) => member.node);
+  const risk = mayHaveOldQueues(off, from) ? await judgeRiskyFlag(tools) : {};
+  const notOn = (some: readonly FeatureFlag[]) => checkStableFlags(some, runningVersions(survey), risk).map(asBlocker);
   const isUpgrading = isUpgrade(options.kind) && pendingMembers(survey, options).length > 0;
   const stable = notOn(optional.filter(({ name }) => name !== 'khepri_db'));
   // A target that does not require khepri_db supports Mnesia.
@@ -58,7 +61,7 @@ export const flags: Check = (survey, options) => {
   const found: RunFinding[] = [
     ...missingDataBlockers(survey, 'flags'),
     ...(khepri.length === 0 ? [] : [khepriOff(to ?? '', khepriRemedy)]),
-    ...(needed.length === 0 ? [] : [blocker(`${to} requires feature flags that are off: ${turnOn(needed)}`)]),
+    ...(needed.length === 0 ? [] : [requiredOff(to ?? '', needed, risk)]),
     ...stable.map(({ message }) => (isUpgrading && !isErlangOnly(options) ? blocker(message) : warning(message))),
     ...onMnesia.map(({ message }) => warning(message)),
   ];
@@ -80,9 +83,11 @@ const blocker = (message: string): RunFinding => ({ level: 'blocker', override: 
 
 const warning = (message: string): RunFinding => ({ level: 'warning', message });
 
-/** Returns the flag names and how to enable them. */
-function turnOn(flags: readonly FeatureFlag[]): string {
-  return `${flags.flatMap(({ name }) => name ?? []).join(', ')}. ${enableFlagsText(flags)}`;
+/** A broker may enable a required flag as it boots, so no option overrides this while a queue would be ruined. */
+function requiredOff(to: string, flags: readonly FeatureFlag[], risk: FlagRisk): RunFinding {
+  const names = flags.flatMap(({ name }) => name ?? []).join(', ');
+  const message = `${to} requires feature flags that are off: ${names}. ${enableFlagsText(flags, risk)}`;
+  return risk.obstacle === undefined ? blocker(message) : { level: 'blocker', message };
 }
 
 /** From 3.13: features in use that the target denies, unless every node permits them. */

@@ -3,6 +3,7 @@ import type { ClusterNode } from '../../api/nodes.js';
 import { getListeners } from '../../api/overview.js';
 import { enableFlagsText } from '../../checks/features.js';
 import { joinNames } from '../../checks/finding.js';
+import { mayHaveOldQueues, uncheckedText } from '../../checks/old-queues.js';
 import { khepriObstacle } from '../../checks/preflight/khepri.js';
 import { pluginChangesBetween } from '../../checks/tables/config-rules.js';
 import { checkUpgradePath, entersSpan, pathWarnings, seriesOf } from '../../checks/tables/upgrade-path.js';
@@ -51,6 +52,8 @@ function judgeHop({ from, to }: Hop, khepri: boolean): readonly Finding[] {
 const hasKhepri = ({ flags }: Facts): boolean =>
   flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
 
+const checkedLater = 'HTTP does not show that, so enable_feature_flag checks it over SSH';
+
 /** The stable and the required feature flags are on. `khepri` judges khepri_db. */
 export function flags({ from, to, hops, running, flags: all }: Facts): readonly Outcome[] {
   const required = flagsRequiredBefore(from, hops[0]?.to ?? to);
@@ -68,7 +71,10 @@ export function flags({ from, to, hops, running, flags: all }: Facts): readonly 
       level: from === to ? 'warning' : 'blocker',
       message: 'feature flags are off that must be on before an upgrade',
       objects: off.map(({ name = '' }) => ({ kind: 'feature_flag', name })),
-      advice: enableFlagsText(off),
+      advice: enableFlagsText(
+        off,
+        mayHaveOldQueues(off, running.at(-1)) ? { unchecked: uncheckedText(checkedLater) } : {},
+      ),
     });
   }
   const stops = hops.slice(1).map((hop) => hop.from);

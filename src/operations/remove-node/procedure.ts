@@ -20,6 +20,7 @@ import { preflight } from '../../runs/preflight/preflight.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
+import { mendAfterRemoval } from '../../runs/steps/mend-old-queues.js';
 import { verify } from '../../runs/steps/verify.js';
 
 /** Makes a member leave, or makes its peers forget it if it is down. */
@@ -49,6 +50,7 @@ export const removeNode: Procedure = {
   after: async (engine) => {
     await runClusterState(engine, 'verify', async (timeout) => {
       for (const node of engine.plan.nodes) await awaitForgotten(leavingNodeContext(engine, node, 'forget'));
+      await mendAfterRemoval(engine);
       await verify(engine, timeout);
       await recordMembershipSummary(engine);
     });

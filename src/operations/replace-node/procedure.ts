@@ -54,6 +54,7 @@ import { type RecordedRun, runsOf } from '../../runs/records/journal.js';
 import type { NodePlan, Plan } from '../../runs/records/plan.js';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
+import { mendAfterRemoval } from '../../runs/steps/mend-old-queues.js';
 import { verify } from '../../runs/steps/verify.js';
 import { joiningNodePlan, joinProgress } from '../add-node/procedure.js';
 import { leavingNodePlan, withoutLostQueues } from '../remove-node/procedure.js';
@@ -166,6 +167,7 @@ export const replaceNode: Procedure = {
         if (isOldNode(engine.plan.options, node)) await awaitForgotten(leavingNodeContext(engine, node, 'forget'));
         else await awaitSeenByAll(joiningNodeContext(engine, node));
       }
+      await mendAfterRemoval(engine);
       await verify(engine, timeout);
       await recordMembershipSummary(engine);
     });

@@ -4,6 +4,7 @@ import { path } from '../../api/management-api.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { listQueueRecords } from '../../api/queues.js';
 import { enableFlagsText } from '../../checks/features.js';
+import { riskyFlag } from '../../checks/old-queues.js';
 import { khepriObstacle, retainedLoss } from '../../checks/preflight/khepri.js';
 import { computeFaultTolerance, listAllCopies, replicasMissingOn } from '../../checks/survey/queue-copies.js';
 import { viewFrom } from '../../checks/views.js';
@@ -17,6 +18,7 @@ import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
 import { isUnreachable } from '../nodes/unreachable.js';
 import type { NodePlan } from '../records/plan.js';
 import { dropDataCopy, findDataCopy, wantsDataCopy } from './data-copy.js';
+import { mendOldQueues } from './mend-old-queues.js';
 import { verify } from './verify.js';
 import { watchApplications } from './watch-applications.js';
 
@@ -143,6 +145,12 @@ export async function enableFlags(
   const stable = disabled
     .filter(({ name, stability }) => stability === 'stable' && name !== 'khepri_db')
     .map(({ name }) => name);
+  // Also if the flags stay disabled, because the operator may enable them with another tool.
+  const risk = stable.includes(riskyFlag) ? await mendOldQueues(engine) : undefined;
+  if (risk !== undefined) {
+    const message = `feature flags left disabled: ${disabled.map(({ name }) => name).join(', ')}. ${risk}\nThen see what is left to do: ${commandToType('health')}`;
+    return engine.emit({ event: 'warning', message });
+  }
   if (stable.length > 0 && (await shouldEnable(engine, stable, options.featureFlags))) {
     for (const name of stable) await enable(engine, name, timeout);
   }
