@@ -196,12 +196,9 @@ async function searchFor(
         : defined.get(feature);
     if (feature === 'global_qos')
       found.push(
-        prefetchWarning(
-          to,
-          logged.length > 0
-            ? `global_qos is in use, as logged by ${where}`
-            : 'the broker cannot tell whether clients use global_qos',
-        ),
+        logged.length > 0
+          ? prefetchWarning(to, `global_qos is in use, as logged by ${where}`)
+          : { ...prefetchWarning(to, 'the broker cannot tell whether clients use global_qos'), minor: true },
       );
     else if (users !== undefined) found.push(await denied(feature, to, survey, users));
     else if (logged.some(({ isRecent }) => isRecent))
@@ -232,12 +229,8 @@ const allNodesSet = (feature: string, permit: boolean, { members }: Survey): boo
   members.every(({ files }) => files !== undefined && permitOf(settingsOf(files), feature) === permit);
 
 /** A broker that denies global_qos refuses no client. With a permit, quorum queues refuse such consumers. */
-const prefetchWarning = (to: string, evidence: string): RunFinding => ({
-  ...warning(
-    `${evidence}. ${to} applies a global prefetch to each consumer instead of the channel; clients keep working`,
-  ),
-  minor: true,
-});
+const prefetchWarning = (to: string, evidence: string): RunFinding =>
+  warning(`${evidence}. ${to} applies a global prefetch to each consumer instead of the channel; clients keep working`);
 
 /** Debian and Team RabbitMQ use the same version numbers, so only the maintainer identifies the build. */
 async function allGetDebianPackage({ members }: Survey, since: string): Promise<boolean> {

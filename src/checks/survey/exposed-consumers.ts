@@ -1,7 +1,9 @@
 // The stop of a node cancels the consumers of its classic queues. Many libraries ignore that on an open connection.
+
 import { type Connection, consumerItems, listConnections } from '../../api/connections.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listQueues, type Queue } from '../../api/queues.js';
+import { asRecord } from '../../api/shapes.js';
 import { collectItems } from '../../items.js';
 import { queueName } from '../finding.js';
 
@@ -18,8 +20,10 @@ export interface Subscription {
 
 export interface ExposedConsumer extends Subscription {
   readonly isDurable: boolean;
-  /** The queue ends with its client, which often returns with another one. */
-  readonly isTemporary: boolean;
+  /** How the queue ends without its client, which then often returns with another queue. */
+  readonly ends?: 'at once' | 'after a time' | undefined;
+  /** Set once the run knows that its stop has cancelled this consumer. */
+  readonly isCancelled?: true;
   /** The numbers of consumers that its queue, its connection and its user had. */
   readonly had: Readonly<Record<Scope, number>>;
 }
@@ -42,7 +46,16 @@ export async function readExposure(api: ManagementApi, node: string): Promise<Ex
   return { node, consumers, connections: open.flatMap(({ name = '', user }) => (users.has(user) ? name : [])) };
 }
 
-const queueColumns = ['type', 'node', 'durable', 'auto_delete', 'exclusive', 'arguments', 'slave_nodes'];
+const queueColumns = [
+  'type',
+  'node',
+  'durable',
+  'auto_delete',
+  'exclusive',
+  'arguments',
+  'slave_nodes',
+  'effective_policy_definition',
+];
 
 /** Lists the consumers without shovels and federation links, which recover by themselves. Throws API errors. */
 export async function listSubscriptions(api: ManagementApi): Promise<readonly Subscription[]> {
@@ -74,11 +87,19 @@ export function exposedIn(
   return all.flatMap((one) => {
     const queue = byKey.get(keys.queue(one));
     if (queue === undefined) return [];
-    const isTemporary =
-      queue.auto_delete === true || one.queue.startsWith('amq.') || queue.arguments?.['x-expires'] !== undefined;
     const had = { queue: count('queue', one), connection: count('connection', one), user: count('user', one) };
-    return { ...one, isDurable: queue.durable === true, isTemporary, had };
+    return { ...one, isDurable: queue.durable === true, ends: endOf(queue), had };
   });
+}
+
+function endOf({
+  name = '',
+  auto_delete,
+  arguments: args,
+  effective_policy_definition: policy,
+}: Queue): ExposedConsumer['ends'] {
+  if (auto_delete === true || name.startsWith('amq.')) return 'at once';
+  return (args?.['x-expires'] ?? asRecord(policy).expires) === undefined ? undefined : 'after a time';
 }
 
 const keys = {
@@ -104,8 +125,14 @@ export function stillMissing(
   left: 'fewer' | 'none' = 'fewer',
 ): readonly ExposedConsumer[] {
   const count = counterOf(now);
-  const hasOtherQueue = (one: ExposedConsumer) => one.isTemporary && count('user', one) >= one.had.user;
+  const hasOtherQueue = (one: ExposedConsumer) => one.ends !== undefined && count('user', one) >= one.had.user;
   return consumers.filter((one) => count('queue', one) < (left === 'none' ? 1 : one.had.queue) && !hasOtherQueue(one));
+}
+
+/** Removes the consumers that have left since the exposure was read, although nothing has closed their connection. */
+export function withoutLeavers(exposure: Exposure, now: readonly Subscription[]): Exposure {
+  const left = new Set(stillMissing(exposure.consumers, now, 'none').filter(({ node }) => node !== exposure.node));
+  return { ...exposure, consumers: exposure.consumers.filter((one) => !left.has(one)) };
 }
 
 /** What the stop has done to the missing consumers. */
@@ -135,10 +162,10 @@ export function findCancelled(
     const stuck = candidates.filter(
       ({ name }) => count('connection', { ...one, connection: name }) < one.had.connection,
     );
-    // The stop has only disconnected the consumer of a durable queue on the same node.
-    const isCancelled = one.isTemporary
-      ? same !== undefined && stuck.length > 0
-      : stuck.length > 0 || one.node !== node || !one.isDurable;
+    const isStuck = stuck.length > 0 && (same !== undefined || one.ends !== 'at once');
+    // A client that is gone may have given up at the cancel. The stop has only disconnected one on its own node.
+    const hasGivenUp = one.ends === undefined && (!one.isDurable || (one.node ?? node) !== node);
+    const isCancelled = one.isCancelled || isStuck || hasGivenUp;
     return { one, stuck, isCancelled };
   });
   return {

@@ -16,7 +16,14 @@ import { endRecord } from '../rolling-restart/restart-record.js';
 import { install } from './install.js';
 import { leftoverHoldWarnings } from './leftover-holds.js';
 import { planUpgrade } from './plan.js';
-import { hidingSettings, keepingFile, planUpgradeRollback, putFile, putsFile } from './put-settings.js';
+import {
+  hidingSettings,
+  isFileOnMachines,
+  keepingFile,
+  planUpgradeRollback,
+  putFile,
+  putsFile,
+} from './put-settings.js';
 
 /** Upgrades the nodes one after the other, while the cluster serves. */
 export const rollingUpgrade: Procedure = {
@@ -25,7 +32,7 @@ export const rollingUpgrade: Procedure = {
   checkEarlierRuns: async ({ stateDirectory }, plan) => leftoverHoldWarnings(stateDirectory, plan),
   before: async (engine) => {
     await stagePackages(engine);
-    await passTrial(engine);
+    if (!(await isFileOnMachines(engine))) await passTrial(engine);
     await saveInitialDefinitions(engine);
     await holdPackages(engine);
     if (putsFile(engine)) await prepareMachines(engine);

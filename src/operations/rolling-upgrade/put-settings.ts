@@ -13,6 +13,13 @@ import { readRecord, runOnRecord } from '../rolling-restart/restart-record.js';
 
 export const putsFile = ({ plan }: Pick<Engine, 'plan'>): boolean => plan.options.put !== undefined;
 
+/** The machines get the file after the trial. From then on the run needs no local file, so another machine can take over. */
+export async function isFileOnMachines(engine: Engine): Promise<boolean> {
+  const members = putsFile(engine) ? engine.plan.nodes.flatMap(({ name }) => memberNamed(engine, name) ?? []) : [];
+  const records = await Promise.all(members.map((member) => readRecord(engine, member)));
+  return records.some(({ isPrepared, left }) => isPrepared || left.length === 0);
+}
+
 const lacksFile = async ({ engine, member }: NodeContext): Promise<boolean> =>
   putsFile(engine) && (await readRecord(engine, member)).left.includes('put-settings');
 

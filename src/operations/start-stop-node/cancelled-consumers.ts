@@ -1,9 +1,14 @@
 import { asUnknown } from '../../checks/as-unknown.js';
 import { joinNames } from '../../checks/finding.js';
-import { consumerTexts, readExposure } from '../../checks/survey/exposed-consumers.js';
+import { consumerTexts, listSubscriptions, readExposure, stillMissing } from '../../checks/survey/exposed-consumers.js';
 import { systemClock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { awaitCancelled, closeConnections } from '../../runs/steps/reconnect-consumers.js';
+import {
+  awaitCancelled,
+  awaitConsumers,
+  closeConnections,
+  returningEarly,
+} from '../../runs/steps/reconnect-consumers.js';
 
 interface StopInput {
   readonly cluster: Cluster;
@@ -20,20 +25,20 @@ export async function announceConsumers({ cluster, flags, signal, note }: StopIn
   const exposure = await readExposure(cluster.api, node).catch(asUnknown);
   const consumers = exposure?.consumers.filter((one) => one.node !== node) ?? [];
   if (exposure === undefined || consumers.length === 0) return async () => {};
-  const keeps = flags['keep-connections'] === true;
   note(`warning: the stop cancels these consumers: ${joinNames(consumerTexts(consumers))}`);
-  note(keeps ? 'Their connections stay open.' : 'If they do not come back, rabbitctl closes their connections.');
   const watch = { cluster, signal, clock: systemClock, report: () => {} };
   const reconnect = async () => {
-    const cancelled = await awaitCancelled(watch, { ...exposure, consumers });
-    return cancelled.connections.length === 0
-      ? 'no cancelled consumer is still connected'
-      : closeConnections(watch, cancelled);
+    const early = await returningEarly(cluster, { ...exposure, consumers });
+    const cancelled = await awaitCancelled(watch, early);
+    if (cancelled.connections.length > 0) note(await closeConnections(watch, cancelled));
+    await awaitConsumers(watch, cancelled.consumers, 30);
+    return stillMissing(consumers, await listSubscriptions(cluster.api));
   };
   return async () => {
-    if (keeps) return;
-    const failed =
-      'warning: the connections of the cancelled consumers could not be closed: restart their applications';
-    note((await reconnect().catch(asUnknown)) ?? failed);
+    const missing = (flags['keep-connections'] ? undefined : await reconnect().catch(asUnknown)) ?? consumers;
+    if (missing.length === 0) return;
+    note(
+      `warning: restart these applications unless they consume again after start-node: ${joinNames(consumerTexts(missing))}`,
+    );
   };
 }

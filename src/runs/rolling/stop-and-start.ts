@@ -1,5 +1,6 @@
 import { commandToType } from '../../advice.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
+import { asUnknown } from '../../checks/as-unknown.js';
 import { explainFailedBoot } from '../../checks/failed-boot.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
 import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/views.js';
@@ -18,7 +19,7 @@ import { ifUnreachable } from '../nodes/unreachable.js';
 import { stateProvingBoot } from '../records/journal.js';
 import { startsNewVersion } from '../records/plan.js';
 import { dropDataCopy, findDataCopy, wantsDataCopy } from '../steps/data-copy.js';
-import { noteConsumers } from '../steps/watch-consumers.js';
+import { noteConsumers, reconnectConsumers } from '../steps/watch-consumers.js';
 
 /** Checks the other members again, then stops the broker through its service. */
 export const stop: Step = {
@@ -37,8 +38,8 @@ export const stop: Step = {
 export const proveDown: Step = {
   state: 'prove-down',
   isDone: (facts) => hasReachedPhase(facts, 'starting'),
-  perform: (context) =>
-    context.wait(
+  perform: async (context) => {
+    await context.wait(
       async () => {
         const { answer, probe } = await inspectStop(context);
         const warning = uncleanStop(probe);
@@ -46,7 +47,10 @@ export const proveDown: Step = {
         return answer;
       },
       { every: 1000 },
-    ),
+    );
+    // Messages for a deleted queue are dropped until a client declares it again. If this fails, `awaitRejoin` repeats it.
+    await reconnectConsumers(context.engine, context.report, true).catch(asUnknown);
+  },
 };
 
 /** Returns true if the broker is completely down, otherwise the reason. Probe errors propagate. */

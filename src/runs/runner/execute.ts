@@ -6,8 +6,8 @@ import { hasTurns, type TakeTurn } from '../engine/procedure.js';
 import type { RunResult } from '../records/event.js';
 import type { NodePlan } from '../records/plan.js';
 import { noteApplications, watchApplications } from '../steps/watch-applications.js';
-import { asLockHolder } from './guard-writes.js';
 import { watchConsumers } from '../steps/watch-consumers.js';
+import { asLockHolder } from './guard-writes.js';
 
 /**
  * Executes a plan from the cluster's current state: initial steps, each node's turn, final steps. The lock must already
@@ -84,7 +84,7 @@ async function runTurns(
     const member = memberNamed(engine, node.name);
     if (member === undefined) throw new Paused('gate', `${node.name} is no longer a member`, { node: node.name });
     await takeTurn(engine, member, node, (now) => progress.set(node.name, now));
-    await watchConsumers(engine);
+    await watchConsumers(engine, node.name);
     if (watches) await watchApplications(engine);
     await pauseAfterCanary(engine, progress, doneBefore);
   }

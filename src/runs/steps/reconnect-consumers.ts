@@ -1,3 +1,4 @@
+import { listFeatureFlags } from '../../api/feature-flags.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import {
@@ -27,8 +28,17 @@ const graceSeconds = 10;
 /** Waits briefly for the consumers of a node that was stopped, and returns those that stay cancelled. Throws API errors. */
 export async function awaitCancelled(watch: Watch, exposure: Exposure): Promise<Cancellation> {
   const { api } = watch.cluster;
-  if (await awaitConsumers(watch, exposure.consumers, graceSeconds)) return { consumers: [], connections: [] };
+  if (exposure.consumers.length === 0 || (await awaitConsumers(watch, exposure.consumers, graceSeconds)))
+    return { consumers: [], connections: [] };
   return findCancelled(exposure, await listSubscriptions(api), await listClients(api));
+}
+
+/** Keeps the consumers that can return while their node is down: Mnesia frees the name of a non-durable queue. Throws API errors. */
+export async function returningEarly({ api }: Watch['cluster'], exposure: Exposure): Promise<Exposure> {
+  const consumers = exposure.consumers.filter(({ isDurable }) => !isDurable);
+  const flags = consumers.length === 0 ? [] : await listFeatureFlags(api);
+  const hasKhepri = flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
+  return { ...exposure, consumers: hasKhepri ? [] : consumers };
 }
 
 /** Returns whether all consumers are back in time. */

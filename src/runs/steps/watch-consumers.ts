@@ -1,4 +1,5 @@
 // Follows the consumers that a node's stop cancels, from before its drain until they are back.
+
 import { rmSync } from 'node:fs';
 import { commandToType } from '../../advice.js';
 import { listQueueRecords } from '../../api/queues.js';
@@ -11,12 +12,14 @@ import {
   listSubscriptions,
   readExposure,
   stillMissing,
+  withoutLeavers,
 } from '../../checks/survey/exposed-consumers.js';
 import { commandOfRun } from '../../cluster/runs/lock-record.js';
+import type { Member } from '../../cluster/runs/member.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { readNotes, writeNotes } from './application-notes.js';
-import { awaitCancelled, awaitConsumers, closeConnections, type Watch } from './reconnect-consumers.js';
+import { awaitCancelled, awaitConsumers, closeConnections, returningEarly, type Watch } from './reconnect-consumers.js';
 
 /** Stored beside the journal. After `reconnected`, it has only the consumers that did not come back by themselves. */
 interface ConsumerNotes extends Exposure {
@@ -38,30 +41,39 @@ export async function noteConsumers(
 ): Promise<void> {
   if (engine.spec.overrides['lost-consumers'] === undefined || peers.length === 0) return;
   const noted = stage === 'stop' ? readNotes<ConsumerNotes>(fileOf(engine)) : undefined;
-  const read = () => engine.fromPeers(member, ({ node }) => readExposure(node.api, member.name)).catch(asUnknown);
-  const exposure = noted?.node === member.name ? noted : await read();
+  const read = async ({ node: { api } }: Member) =>
+    noted?.node === member.name ? withoutLeavers(noted, await listSubscriptions(api)) : readExposure(api, member.name);
+  const exposure = await engine.fromPeers(member, read).catch(asUnknown);
   if (exposure === undefined && stage === 'stop')
     warn('the cluster did not list its consumers, so the run cannot see those that this stop cancels');
   save(engine, exposure, stage);
 }
 
-/** Closes the connections of the cancelled consumers, once after a stop. Throws Locked and API errors. */
-export async function reconnectConsumers(engine: Engine, report: Watch['report']): Promise<void> {
+/**
+ * Closes the connections of the cancelled consumers. While the node `isDown`, it takes only those that can return
+ * without it. Throws Locked and API errors.
+ */
+export async function reconnectConsumers(engine: Engine, report: Watch['report'], isDown = false): Promise<void> {
   const notes = readNotes<ConsumerNotes>(fileOf(engine));
-  if (notes?.stage !== 'stop') return;
+  if (notes?.stage !== 'stop' || (isDown && engine.plan.options.keepConnections)) return;
   const watch = { cluster: engine.cluster, clock: engine.clock, signal: engine.signal, report };
-  const cancelled = await engine.stopwatch.waiting(() => awaitCancelled(watch, notes));
+  const due = isDown ? await returningEarly(engine.cluster, notes) : notes;
+  const cancelled = await engine.stopwatch.waiting(() => awaitCancelled(watch, due));
+  const known = new Set(cancelled.consumers);
+  const consumers = notes.consumers.map((one) => (known.has(one) ? { ...one, isCancelled: true as const } : one));
+  save(engine, { ...notes, consumers }, 'stop');
   if (cancelled.connections.length > 0 && !engine.plan.options.keepConnections) {
     await engine.lock.check();
     engine.emit({ event: 'note', message: await closeConnections(watch, cancelled) });
   }
-  save(engine, { ...notes, consumers: cancelled.consumers }, 'reconnected');
+  if (!isDown) save(engine, { ...notes, consumers: cancelled.consumers }, 'reconnected');
 }
 
-/** Waits for the cancelled consumers. Throws Paused if a queue stays without one, unless the operator accepts that. */
-export async function watchConsumers(engine: Engine): Promise<void> {
+/** Waits for the consumers that the stop of `node`, or any stop, has cancelled. Throws Paused if a queue stays without one, unless the operator accepts that. */
+export async function watchConsumers(engine: Engine, node?: string): Promise<void> {
   const { cluster, clock, signal, plan, stopwatch } = engine;
-  if ((readNotes<ConsumerNotes>(fileOf(engine))?.stage ?? 'drain') === 'drain') return;
+  const noted = readNotes<ConsumerNotes>(fileOf(engine));
+  if (noted === undefined || noted.stage === 'drain' || noted.node !== (node ?? noted.node)) return;
   const report = (reason: string) => engine.emit({ event: 'waiting', state: 'watch-clients', reason });
   await runClusterState(engine, 'watch-clients', async (timeout) => {
     await reconnectConsumers(engine, report);
@@ -73,7 +85,7 @@ export async function watchConsumers(engine: Engine): Promise<void> {
       const message = `the stop of ${notes.node} cancelled consumers that have not come back:\n${await lostText(engine, lost)}`;
       if (!plan.options.overrides.includes('lost-consumers')) {
         const accept = commandToType(commandOfRun(plan.options), ['resume'], { 'allow-lost-consumers': true });
-        const hint = `Restart these applications, then resume.\nTo go on without these consumers: ${accept}`;
+        const hint = `Restart these applications, then resume.\nTo accept lost consumers, also on the remaining nodes: ${accept}`;
         throw new Paused('watch-clients', message, { hint });
       }
       engine.emit({ event: 'override', override: 'lost-consumers', message: `accepted that ${message}` });

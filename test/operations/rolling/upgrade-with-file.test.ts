@@ -1,6 +1,7 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import type { Engine } from '../../../src/runs/engine/engine.js';
 import { machineOf } from '../simulation/restart-work.js';
 import { endedOf, openScene, statesOf } from '../simulation/scene.js';
 import { serves, versionOf } from '../simulation/world.js';
@@ -16,6 +17,12 @@ vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
 vi.mock('../../../src/checks/machine-inspection.js', async (original) => ({
   ...(await original<typeof import('../../../src/checks/machine-inspection.js')>()),
   readLogTail: async () => 'BOOT FAILED\nrefused: Hunter-2\n',
+}));
+
+vi.mock('../../../src/runs/trial/upgrade-trial.js', () => ({
+  missingTrialWarnings: async () => [],
+  // Like the real trial, it needs the local file.
+  passTrial: async ({ plan }: Engine) => void (plan.options.trial && readFileSync(plan.options.put ?? '')),
 }));
 
 const [oldText, newText] = ['heartbeat = 60\n', 'heartbeat = 45\nmy_plugin.word = Hunter-2\n'];
@@ -53,6 +60,14 @@ it('hides the secret that a node refuses, and abort brings back the old package 
   expect(printed + JSON.stringify([scene.events, [...scene.world.parameters]])).not.toContain('Hunter');
   expect((await scene.use('abort')).code).toBe(76);
   expect(scene.nodes()).toEqual(Array(3).fill(['4.0.5', oldText, true]));
+});
+
+it('needs no local file once the machines have it', async () => {
+  const scene = open();
+  await scene.useWith('run', { put: scene.put, trial: true }, { killedIn: 'install' });
+  rmSync(scene.put);
+  expect(await scene.use('resume --take-over', {}, scene.other), endedOf(scene)).toMatchObject({ code: 0 });
+  expect(scene.nodes()).toEqual(Array(3).fill(['4.0.9', newText, true]));
 });
 
 it('judges the nodes with the file', async () => {

@@ -51,7 +51,13 @@ it('closes the new connection of a consumer that the drain has moved', async () 
   expect([code, scene.closed]).toEqual([0, ['consumer']]);
 });
 
-it('also does so after a kill, and before a long soak', async () => {
+it('pauses for an expiring queue whose moved consumer stays away', async () => {
+  const scene = open({}, { node: home, returns: false, args: { 'x-expires': 60_000 } });
+  const move = () => void Object.assign(scene.consumer, { name: 'moved', node: other });
+  expect((await scene.use('run', { meanwhile: { 'verify-drain': move, 'prove-down': scene.cancel } })).code).toBe(75);
+});
+
+it('closes the connection also after a kill, and before a long soak', async () => {
   const scene = open({ soak: 600 });
   await scene.use('run', { meanwhile: { 'prove-down': scene.cancel }, killedIn: 'start' });
   await scene.use('resume', { killedIn: 'soak' });
@@ -78,6 +84,7 @@ it('says that the queue is gone, and the override accepts that', async () => {
 
 it.each([
   ['before the drain', {}, 'await-quorum'],
+  ['between the drain and the stop', {}, 'verify-drain'],
   ['after the drain has disconnected it', { node: home }, 'verify-drain'],
   ['with its temporary queue', { args: { 'x-expires': 60_000 } }, 'prove-down'],
 ] as const)('only warns of a consumer that leaves %s', async (_, client, state) => {
