@@ -148,6 +148,8 @@ export async function enableFlags(
   // Also if the flags stay disabled, because the operator may enable them with another tool.
   const risk = stable.includes(riskyFlag) ? await mendOldQueues(engine) : undefined;
   if (risk !== undefined) {
+    // The next steps of a way count on the flags.
+    if (engine.plan.options.via !== undefined && options.featureFlags === 'enable') throw new CheckFailed(risk);
     const message = `feature flags left disabled: ${disabled.map(({ name }) => name).join(', ')}. ${risk}\nThen see what is left to do: ${commandToType('health')}`;
     return engine.emit({ event: 'warning', message });
   }
