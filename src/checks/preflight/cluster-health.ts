@@ -212,7 +212,8 @@ export const unreplicated: Check = (survey, options) => {
   if (members.length === 1) return [];
   if (queues === undefined) return toVerdicts('unreplicated', [notChecked('the queues could not be listed')], '');
   const alone = queues.filter(isUnreplicated);
-  const khepri = hasKhepri(survey) ? ', and with Khepri, clients cannot declare them again until it is back' : '';
+  const khepri =
+    hasKhepri(survey) || options.khepri ? ', and with Khepri, clients cannot declare them again until it is back' : '';
   const found = pendingMembers(survey, options).flatMap(({ name }) => {
     const warning = (durable: boolean, text: string): readonly RunFinding[] => {
       const names = queueNames(alone.filter((queue) => queue.node === name && queue.durable === durable));

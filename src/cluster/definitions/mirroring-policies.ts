@@ -151,7 +151,7 @@ export function lackWarnings({ vhost, lacking }: MirroringPolicy): readonly stri
   return [...new Set(lacking.map(({ reason }) => reason))].map((reason) => {
     const names = someOf(lacking.filter((one) => one.reason === reason).map(({ name }) => name));
     const later = reason.includes('priorities') ? '. On 4.x, migrate-queues can convert them' : '';
-    return `In ${vhost}, only one node will have the messages of ${names}, because ${reason}${later}`;
+    return `${names} in ${vhost} will have no replica, because ${reason}${later}`;
   });
 }
 

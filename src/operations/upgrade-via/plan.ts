@@ -88,10 +88,14 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
       khepri: () => khepriForTarget(today, hops, options),
       'boot-definitions': async (survey, own) => (await bootDefinitions(survey, own, mirroring.queueTypes)).map(inTime),
     })),
-    ...(await preflight(withoutMirrors(today, mirroring.covers, intoFour, hops), first.options, {
-      unreplicated,
-      consumers: consumersOf(),
-    })),
+    ...(await preflight(
+      intoFour ? withoutMirrors(today, mirroring.covers) : today,
+      { ...first.options, khepri: options.khepri },
+      {
+        unreplicated,
+        consumers: consumersOf(),
+      },
+    )),
     ...ofMirroring.filter((verdict) => !affectsClients(verdict)),
   ];
 
@@ -168,19 +172,11 @@ async function rolloutOf(
   return { command: (file) => restartWith(file, syncs), put: options.put };
 }
 
-/** Today's queues as the hops will meet them: converted or without mirrors, and with Khepri if a turn follows that step. */
-function withoutMirrors(
-  today: Survey,
-  converts: ObjectFilter,
-  intoFour: Hop | undefined,
-  hops: readonly Hop[],
-): Survey {
-  const queues = today.queues
-    ?.filter((queue) => !converts('queues', queue))
-    .map((queue) => ({ ...queue, slave_nodes: [] }));
-  const khepri = needsKhepri(hops.at(-1)?.to ?? '') ? [{ name: 'khepri_db', state: 'enabled' }] : [];
-  return { ...today, ...(intoFour && { queues }), flags: [...khepri, ...(today.flags ?? [])] };
-}
+/** Today's queues as the hops from 3.13 on will meet them: converted, or without mirrors. */
+const withoutMirrors = (today: Survey, converts: ObjectFilter): Survey => ({
+  ...today,
+  queues: today.queues?.filter((queue) => !converts('queues', queue)).map((queue) => ({ ...queue, slave_nodes: [] })),
+});
 
 const isBefore = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
 

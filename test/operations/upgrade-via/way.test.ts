@@ -171,9 +171,7 @@ describe('settings and restarts', () => {
     addMirroredQueue(scene);
     Object.assign(scene.world.queues.at(-1) ?? {}, { arguments: { 'x-max-priority': 10 } });
     const { code, printed } = await scene.use('run');
-    expect(printed).toContain(
-      'only one node will have the messages of orders, because quorum queues have no priorities',
-    );
+    expect(printed).toContain('orders in / will have no replica, because quorum queues have no priorities');
     expect([code, milestones(scene).join().includes('converted')]).toEqual([0, false]);
   });
 });
