@@ -1,9 +1,8 @@
-import { commandToType } from '../../advice.js';
 import type { ObjectFilter } from '../../checks/features.js';
-import { type Rollout, restartWith, withSettingsFile } from '../../checks/preflight/advised-settings.js';
+import { withSettingsFile } from '../../checks/preflight/advised-settings.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';
-import { mirrorSync, unreplicated } from '../../checks/preflight/cluster-health.js';
+import { unreplicated } from '../../checks/preflight/cluster-health.js';
 import { consumersOf } from '../../checks/preflight/consumers.js';
 import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
@@ -26,13 +25,13 @@ import { changesText } from '../../runs/progress/words.js';
 import { nothingToDo } from '../../runs/records/plan.js';
 import { type FlagsStep, type Hop, stepTitle, type WayStep } from '../../runs/records/way.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
-import { denyGlobalQos, relaxCheck } from '../migrate-queues/plan/client-checks.js';
 import { affectsClients } from '../migrate-queues/plan/migration-plan.js';
-import { planWithFile, rolloutByUpgrade } from '../rolling-upgrade/plan.js';
+import { planWithFile } from '../rolling-upgrade/plan.js';
 import { erlangReach, forecastHops, type HopForecast, majorOf } from './forecast.js';
 import { conversionText, planMirroredQueues } from './mirrored-queues.js';
 import { hopOptions } from './part-options.js';
 import { restartBeforeHop, restartBeforeMigration, settingsForMigration } from './restarts.js';
+import { afterBoot, rolloutOf } from './rollout.js';
 import { chooseTargets, readRunningVersions } from './route.js';
 
 /** Plans every step, with all checks for the first hop, and those for the later ones that have their facts today. */
@@ -134,42 +133,6 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
   );
   const rollout = await rolloutOf(remaining, options, convertsFirst ? today : undefined);
   return { plan, verdicts: withSettingsFile(remaining, rollout), firstHop: firstHop.plan, triesFirst };
-}
-
-const correctsBootFile = ({ message }: Verdict): boolean => message.includes('--boot-file');
-
-/** A hop or restart before the conversion would apply corrected boot definitions too early. */
-function afterBoot(
-  verdict: Verdict,
-  { put = '', syncMirrors }: RunOptions,
-  version: string | false | undefined,
-): Verdict {
-  if (!correctsBootFile(verdict)) return verdict;
-  const [problem, ...remedy] = verdict.message.split('\n');
-  const first = version
-    ? `Upgrade to ${version} before you type the commands below: ${commandToType('rolling-upgrade', [], { to: version, via: 'auto', put: put || undefined })}`
-    : `Roll out the settings before you type the commands below: ${restartWith(put, syncMirrors)}`;
-  return { ...verdict, message: [problem, first, ...remedy].join('\n') };
-}
-
-/**
- * Chooses the command for the advised settings. `converting` is today's cluster if the conversion precedes all hops: its
- * settings then cost a restart, which must also precede a corrected boot file.
- */
-async function rolloutOf(
-  verdicts: readonly Verdict[],
-  options: RunOptions,
-  converting: Survey | undefined,
-): Promise<Rollout> {
-  const restarts = verdicts.some(
-    ({ settings = [] }) => settings.includes(relaxCheck) || settings.includes(denyGlobalQos),
-  );
-  if (converting === undefined || !restarts) return rolloutByUpgrade(options);
-  const syncs = (await mirrorSync(converting, { ...options, kind: 'restart' })).some(
-    ({ level }) => level === 'warning',
-  );
-  if (!verdicts.some(correctsBootFile)) return rolloutByUpgrade(options, syncs);
-  return { command: (file) => restartWith(file, syncs), put: options.put };
 }
 
 /** Today's queues as the hops from 3.13 on will meet them: converted, or without mirrors. */

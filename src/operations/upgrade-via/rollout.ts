@@ -1,0 +1,45 @@
+// Puts the advised settings and a corrected boot file into an order that works.
+import { commandToType } from '../../advice.js';
+import { type Rollout, restartWith } from '../../checks/preflight/advised-settings.js';
+import { mirrorSync } from '../../checks/preflight/cluster-health.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import type { Survey } from '../../checks/survey/survey.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { denyGlobalQos, relaxCheck } from '../migrate-queues/plan/client-checks.js';
+import { rolloutByUpgrade } from '../rolling-upgrade/plan.js';
+
+const correctsBootFile = ({ message }: Verdict): boolean => message.includes('--boot-file');
+
+/** A hop or restart before the conversion would apply corrected boot definitions too early. */
+export function afterBoot(
+  verdict: Verdict,
+  { put = '', syncMirrors }: RunOptions,
+  version: string | false | undefined,
+): Verdict {
+  if (!correctsBootFile(verdict)) return verdict;
+  const [problem, ...remedy] = verdict.message.split('\n');
+  const first = version
+    ? `Upgrade to ${version} before you type the commands below: ${commandToType('rolling-upgrade', [], { to: version, via: 'auto', put: put || undefined })}`
+    : `Roll out the settings before you type the commands below: ${restartWith(put, syncMirrors)}`;
+  return { ...verdict, message: [problem, first, ...remedy].join('\n') };
+}
+
+/**
+ * Chooses the command for the advised settings. `converting` is today's cluster if the conversion precedes all hops: its
+ * settings then cost a restart, which must also precede a corrected boot file.
+ */
+export async function rolloutOf(
+  verdicts: readonly Verdict[],
+  options: RunOptions,
+  converting: Survey | undefined,
+): Promise<Rollout> {
+  const restarts = verdicts.some(
+    ({ settings = [] }) => settings.includes(relaxCheck) || settings.includes(denyGlobalQos),
+  );
+  if (converting === undefined || !restarts) return rolloutByUpgrade(options);
+  const syncs = (await mirrorSync(converting, { ...options, kind: 'restart' })).some(
+    ({ level }) => level === 'warning',
+  );
+  if (!verdicts.some(correctsBootFile)) return rolloutByUpgrade(options, syncs);
+  return { command: (file) => restartWith(file, syncs), put: options.put };
+}
