@@ -216,6 +216,16 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     ],
     remedy: 'Use several bindings, or * for a single word.',
   },
+  // Seen on 4.3.6: a binding that 4.2.5 has stored makes the flag tie_binding_to_dest_with_keep_while_cond fail.
+  'reply-to-binding': {
+    kinds: ['bindings'],
+    since: '4.2.6',
+    find: ({ destination }) => [
+      String(destination).startsWith('amq.rabbitmq.reply-to.') && 'direct reply-to cannot be bound',
+    ],
+    remedy: () =>
+      `Delete such bindings before the upgrade, or a feature flag of 4.3 fails: ${commandToType('delete_binding', [], { vhost: 'VHOST', source: 'EXCHANGE', destination: 'QUEUE', 'routing-key': 'KEY' })}`,
+  },
   'hash-weight': {
     kinds: ['bindings'],
     since: '4.2.6',

@@ -63,6 +63,11 @@ test.each([
   expect(await warningsOf(from, to, { exchanges, bindings })).toEqual(warning ? [expect.stringMatching(warning)] : []);
 });
 
+test('names a binding to direct reply-to, which 4.2.5 stores', async () => {
+  const bindings = [{ vhost: '/', source: 'x', destination: 'amq.rabbitmq.reply-to.a.b', routing_key: 'k' }];
+  expect(await warningsOf('4.2.5', '4.3.6', { bindings })).toEqual([expect.stringMatching(/reply-to.*delete_binding/)]);
+});
+
 const link = (value: object) => ({ parameters: [{ vhost: '/', name: 'it', value }] });
 const policy = (definition: object, more = {}) => ({ policies: [{ name: 'it', pattern: '.', definition, ...more }] });
 const queueWith = (args: object) => ({ queues: [{ name: 'it', type: 'classic', durable: true, arguments: args }] });

@@ -14,6 +14,7 @@ it('every rule that predicts an outcome has a case for real brokers', () => {
   expect(Object.keys(refusalRules).filter((rule) => !met.includes(rule))).toEqual([
     'queue-type-flag',
     'default-exchange',
+    'reply-to-binding',
     'hash-weight',
   ]);
 });
