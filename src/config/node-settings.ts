@@ -211,10 +211,13 @@ const unset: Setting<undefined> = builtIn(undefined);
  * Explains how to name a remote cluster, for a user whose command went to this machine by default. `typedNode` is the
  * value of -n or RABBITCTL_NODE. Returns undefined if the user chose the target.
  */
-export function targetHint({ entry, config, nodes }: Settings, typedNode: string | undefined): string | undefined {
+export function targetHint(
+  { entry, config, nodes, isLocalByDefault }: Settings,
+  typedNode: string | undefined,
+): string | undefined {
   if (entry !== undefined) return undefined;
-  const { value: name, origin } = nodes[0].name;
-  if (origin === builtIn(name).origin) {
+  const { value: name } = nodes[0].name;
+  if (isLocalByDefault) {
     const ways = config.value === undefined ? '-n rabbit@HOST' : '-C CLUSTER, -n rabbit@HOST';
     return `No cluster is named, so this machine was asked. Use ${ways} or --url URL.`;
   }

@@ -26,6 +26,8 @@ export interface Settings {
   readonly listedNames: readonly string[];
   /** True if a node was named explicitly, which disables failover. */
   readonly nodeGiven: boolean;
+  /** True if nothing selects a node or an address, so the target is the node of this machine. */
+  readonly isLocalByDefault: boolean;
   /** Never use SSH. */
   readonly apiOnly: Setting<boolean>;
   /** Timeout in seconds; undefined means no limit. */
@@ -63,7 +65,8 @@ export function resolveSettings({ flags, env, config, machine, commandTimeout }:
   const { broker } = machine;
   const longnames =
     firstSetting(general, 'longnames') ?? (broker?.longnames ? { value: true, origin: broker.file } : builtIn(false));
-  const target = targetName(entry, node, outer, shared) ?? localNode(machine, longnames.value);
+  const selected = targetName(entry, node, outer, shared);
+  const target = selected ?? localNode(machine, longnames.value);
 
   const settingsOf = (name: Setting<string | undefined>): NodeSettings => {
     const override = name.value === undefined ? undefined : entry?.overrides.get(name.value);
@@ -83,6 +86,7 @@ export function resolveSettings({ flags, env, config, machine, commandTimeout }:
     nodes: [chosen, ...others.map((name) => settingsOf({ value: name, origin: target.origin }))],
     listedNames: entry?.nodes ?? [],
     nodeGiven: node !== undefined,
+    isLocalByDefault: selected === undefined,
     apiOnly: firstSetting(general, 'apiOnly') ?? builtIn(false),
     timeout:
       firstSetting(general, 'timeout') ??

@@ -74,7 +74,7 @@ export async function examine(
   const targets = names.length > 0 ? await cluster.named(names) : await everyNode(cluster);
   const inspected = new Map<Node, InspectedNode>();
   // Without a cluster, the default node is the local one, which is unrelated to the named nodes.
-  const standalone = names.length > 0 && settings.nodes[0].name.origin === 'built in';
+  const standalone = names.length > 0 && settings.isLocalByDefault;
   const peers = standalone ? [] : await everyNode(cluster);
   await Promise.all(
     [...new Set([...targets, ...peers])].map(async (node) => {
@@ -83,7 +83,11 @@ export async function examine(
   );
   let answers: Promise<readonly NodeAnswers[]> | undefined;
   const checkHttp = async (node: Node): Promise<Branch> => {
-    const own = await checkHttpAccess(node, settings.forMember(node.name));
+    // A node that does not answer may be known only by its URL.
+    const own = await checkHttpAccess(
+      node,
+      node.name.includes('@') ? settings.forMember(node.name) : settings.nodes[0],
+    );
     const hasOneUrl = entry !== undefined || peers.every(({ address }) => address.url === node.address.url);
     const isUnreached = own.items.some(
       ({ level, name }) => level === 'failed' && ['name', 'port', 'HTTP'].includes(name),

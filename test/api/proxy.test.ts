@@ -46,6 +46,13 @@ describe('through a proxy', () => {
     }
   });
 
+  test('doctor names the proxy, also for a node that is known only by its URL', async () => {
+    const { port } = await serve((_request, response) => void response.writeHead(403).end());
+    const env = { http_proxy: `http://127.0.0.1:${port}` };
+    const { stdout } = await run(['--api-only', '--url', 'http://mq1.internal:15672', 'doctor'], { env });
+    expect(stdout).toContain(`✗ HTTP: the proxy 127.0.0.1:${port} (http_proxy)`);
+  });
+
   test("passes on the broker's own refusal", async () => {
     const { port } = await serve((_request, response) => json(response, { status: 'failed', reason: 'alarm' }, 503));
     const management = api({ url: 'http://mq1.internal:15672', proxy: `http://127.0.0.1:${port}` });

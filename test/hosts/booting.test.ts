@@ -5,17 +5,17 @@ import type { LabHost } from '../lab/lab-host.js';
 import { rabbitVersionAt } from '../lab/management.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { clusterOfTwo } from './cluster-of-two.js';
 import { Operator } from './operator.js';
 import { ensureAlone, outputOf } from './states.js';
 
 /** A lease makes the broker's open() wait, for at most 45 s a file. So the import takes minutes, and no CPU time. */
-const holdImport = `mkdir -p /run/boot-definitions
+const startAndHold = `mkdir -p /run/boot-definitions
 for n in 1 2 3 4 5 6 7 8; do echo '{}' > /run/boot-definitions/$n.json; done
 echo 'load_definitions = /run/boot-definitions' >> /etc/rabbitmq/rabbitmq.conf
 systemd-run --collect --unit hold-import perl -e '$SIG{IO} = "IGNORE";
   for my $name (glob "/run/boot-definitions/*") { open my $file, "<", $name; fcntl $file, 1024, 1 or die; push @held, $file }
-  sleep 1 while 1'`;
+  sleep 1 while 1'
+systemctl start --no-block rabbitmq-server`;
 
 const sh = async (host: LabHost, script: string) => outputOf(script, await host.run(['sh', '-ec', script]));
 const endImport = (host: LabHost) => host.run(['systemctl', 'stop', 'hold-import']);
@@ -23,7 +23,7 @@ const awaitHttp = (host: LabHost) => until(`HTTP on ${host.name}`, () => rabbitV
 
 async function bootUntilImport(host: LabHost): Promise<void> {
   await host.stopBroker();
-  await sh(host, `${holdImport}\nsystemctl start --no-block rabbitmq-server`);
+  await sh(host, startAndHold);
   await awaitHttp(host);
 }
 
@@ -84,32 +84,34 @@ for (const suite of ['bullseye', 'bookworm', '3.12', '3.13', 'trixie', '4.1', '4
 
 for (const suite of ['trixie', '4.2'])
   withLab(suite, 'a member that still boots', (lab) => {
-    let cluster: { first: LabHost; second: LabHost; operator: Operator };
-    clusterOfTwo(lab, (taken) => {
-      cluster = taken;
-    });
-    afterAll(() => endImport(cluster.second));
-
-    test('is not counted as running, and a rolling restart waits for it', async () => {
-      const { first, second, operator } = cluster;
-      const run = (line: string, ...more: string[]) => operator.run('-n', first.node, ...line.split(' '), ...more);
-      await sh(second, holdImport);
+    test('is not counted as running, and a rolling restart waits for it', async ({ onTestFinished }) => {
+      const { hosts } = lab();
+      const [first, last] = [hosts[0], hosts.at(-1)] as [LabHost, LabHost];
+      const operator = new Operator(lab(), { hosts });
+      onTestFinished(async () => {
+        operator.leave();
+        await endImport(last);
+        await lab().reset();
+      });
+      await ensureAlone(...hosts);
+      await lab().formCluster();
+      const run = (line: string) => operator.run('-n', first.node, ...line.split(' '));
+      await last.run(['tee', '/run/start-and-hold'], { input: startAndHold });
       const restart = operator.runAs(
         { deadline: 600 },
-        ...['-n', first.node, 'rolling-restart', '--yes', '--nodes', second.node, '--allow-unavailable-queues'],
-        ...['--start-command', 'sudo systemctl start --no-block rabbitmq-server'],
+        ...['-n', first.node, 'rolling-restart', '--yes', '--nodes', last.node],
+        ...['--start-command', 'sudo sh -e /run/start-and-hold'],
       );
-      const ended = restart.then(async (finished) => ({ ...finished, isOpen: await acceptsAmqp(second) }));
-      const stopped = until('the stop', async () => !(await acceptsAmqp(second)), { seconds: 300 });
-      expect(await Promise.race([stopped, restart])).toBe(true);
-      await until('the import', async () => (await sh(second, 'cat /proc/locks')).includes('BREAKING'), {
-        seconds: 300,
-      });
-      expect(await run('--api-only await_online_nodes 2 --timeout 15')).toMatchObject({ code: 70 });
-      expect((await run('--api-only health')).stdout).toMatch(/1 of 2 nodes.*has not finished booting/s);
+      const ended = restart.then(async (finished) => ({ ...finished, isOpen: await acceptsAmqp(last) }));
+      const isImporting = async () => (await sh(last, 'cat /proc/locks')).includes('BREAKING');
+      expect(await Promise.race([until('the import', isImporting, { seconds: 300 }), restart])).toBe(true);
+      const awaitAll = `--api-only await_online_nodes ${hosts.length}`;
+      expect(await run(`${awaitAll} --timeout 15`)).toMatchObject({ code: 70 });
+      const counted = new RegExp(`${hosts.length - 1} of ${hosts.length} nodes.*has not finished booting`, 's');
+      expect((await run('--api-only health')).stdout).toMatch(counted);
       expect((await run('rolling-restart status')).stdout).toContain('await-boot');
-      await endImport(second);
+      await endImport(last);
       expect(await ended).toMatchObject({ code: 0, isOpen: true });
-      expect(await run('--api-only await_online_nodes 2')).toMatchObject({ code: 0 });
+      expect(await run(awaitAll)).toMatchObject({ code: 0 });
     });
   });
