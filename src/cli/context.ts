@@ -63,6 +63,8 @@ export interface NodeToolOptions {
   readonly input?: string;
   /** Gives the tool a terminal, forwarding keys, window size and Ctrl-C. */
   readonly terminal?: boolean;
+  /** The tool reads the password only if it gets no options, so rabbitctl applies -q, -s and --timeout itself. */
+  readonly withoutOptions?: boolean;
   /** Another command of the same tool. */
   readonly command?: string;
   /** Replaces the user's arguments after the command name. */

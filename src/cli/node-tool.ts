@@ -53,9 +53,11 @@ export function forwardToNodeTool(
     input: explicitInput,
     terminal = false,
     command: toolCommand = name,
-    forward = input.forward,
+    forward: given = input.forward,
+    withoutOptions = false,
   }: ForwardOptions,
 ): PassThroughResult {
+  const forward = withoutOptions ? withoutOwnOptions(given) : given;
   const password = input.secret ?? secret;
   if (
     explicitInput === undefined &&
@@ -78,7 +80,36 @@ export function forwardToNodeTool(
     // A backstop for a tool that ignores its timeout, or a dead connection.
     ...(seconds === undefined ? {} : { deadline: (seconds + 15) * 1000 }),
   });
-  return { ...tool, start: (sink) => tool.start(sink).catch((error) => successWithoutData(error, command)) };
+  const shown = withoutOptions ? withoutLines(tool, unwantedLines(input)) : tool;
+  return { ...tool, start: (sink) => shown.start(sink).catch((error) => successWithoutData(error, command)) };
+}
+
+function withoutOwnOptions(words: readonly string[]): readonly string[] {
+  const end = words.includes('--') ? words.indexOf('--') : words.length;
+  const isOwn = (word: string, at: number) => /^--(quiet|silent|timeout)$/.test(word) || words[at - 1] === '--timeout';
+  return words.filter((word, at) => at >= end || !isOwn(word, at));
+}
+
+/** The prompt for a password that the user gave as an argument, and with -q also the banner and add_user's reminder. */
+function unwantedLines({ flags, secret }: ParsedInput): RegExp | undefined {
+  if (flags.quiet || flags.silent) return /^(.* \.\.\.|.*[Pp]assword: |Done\. .*)\n/gm;
+  return secret === undefined ? undefined : /^.*[Pp]assword: \n/gm;
+}
+
+function withoutLines(tool: PassThroughResult, unwanted: RegExp | undefined): PassThroughResult {
+  if (unwanted === undefined) return tool;
+  return {
+    ...tool,
+    start: async (sink) => {
+      const chunks: Uint8Array[] = [];
+      const code = await tool.start((stream, chunk) =>
+        stream === 'stdout' ? void chunks.push(chunk) : sink(stream, chunk),
+      );
+      const rest = Buffer.concat(chunks).toString().replace(unwanted, '');
+      if (rest !== '') await sink('stdout', Buffer.from(rest));
+      return code;
+    },
+  };
 }
 
 /** A change or a check has no data, so it keeps exit code 0 if its stdout is withheld. Rethrows any other error. */

@@ -31,6 +31,10 @@ export default class AddUser extends BaseCommand<typeof AddUser> {
     return `Adding user "${this.args.username}" ...`;
   }
 
+  override fallback(): Result {
+    return this.nodeTool({ withoutOptions: true });
+  }
+
   async run(): Promise<Result> {
     const { cluster, args, flags, outputFormat, readSecret } = this.context;
     const password = args.password ?? (await readSecret('Password: '));

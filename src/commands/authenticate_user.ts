@@ -21,6 +21,10 @@ export default class AuthenticateUser extends BaseCommand<typeof AuthenticateUse
     return `Authenticating user "${this.args.username}" ...`;
   }
 
+  override fallback(): Result {
+    return this.nodeTool({ withoutOptions: true });
+  }
+
   async run(): Promise<Result> {
     const { username, password: passwordArg } = this.args;
     // Basic authentication ends a name at its first colon.

@@ -22,6 +22,10 @@ export default class ChangePassword extends BaseCommand<typeof ChangePassword> {
     return `Changing password for user "${this.args.username}" ...`;
   }
 
+  override fallback(): Result {
+    return this.nodeTool({ withoutOptions: true });
+  }
+
   async run(): Promise<Result> {
     const { cluster, args, readSecret } = this.context;
     const password = args.newpassword ?? (await readSecret('Password: ', 70));

@@ -194,7 +194,7 @@ function explainStartError(host: string, tool: string, startError: string): CliE
       });
     case `${startFailurePrefix} no-password-beside-options`:
       return new Unavailable(`${tool} on ${host} reads a password from stdin only when it has no options`, {
-        hint: 'Omit --quiet, --silent, --timeout and --formatter.',
+        hint: 'Omit --formatter, or configure a login for HTTP.',
       });
   }
   if (requiresTty(startError)) return ttyRequired(host, startError);

@@ -218,3 +218,15 @@ describe('secrets', () => {
     expect(ran.stderr + ran.stdout).not.toContain('s3cret');
   });
 });
+
+it.each([
+  ['add_user', 'Adding user "a" ...\nPassword: \nDone. Do not forget the permissions.\n', ''],
+  ['change_password', 'Changing password for user "a" ...\nPassword: \n', ''],
+  ['authenticate_user', 'Authenticating user "a" ...\nPassword: \nSuccess\n', 'Success\n'],
+])('%s -q gives the tool no option, which would keep it from reading the password', async (name, theirs, stdout) => {
+  const { config, calls } = nodeTool('http://127.0.0.1:1', { stdout: theirs });
+  const ran = await run(['--config', config, '-q', '--timeout', '30', name, 'a', 'secret']);
+  expect(ran).toEqual({ code: 0, stdout, stderr: '' });
+  expect(calls().at(-1)).toMatchObject({ words: ['--node', 'rabbit@mq1', name, 'a'], stdin: 'secret\n' });
+  expect((await run(['--config', config, name, 'a', 'secret'])).stdout).toBe(theirs.replace('Password: \n', ''));
+});

@@ -12,13 +12,18 @@ import { ensureAlone, outputOf } from './states.js';
 const startAndHold = `mkdir -p /run/boot-definitions
 for n in 1 2 3 4 5 6 7 8; do echo '{}' > /run/boot-definitions/$n.json; done
 echo 'load_definitions = /run/boot-definitions' >> /etc/rabbitmq/rabbitmq.conf
-systemd-run --collect --unit hold-import perl -e '$SIG{IO} = "IGNORE";
-  for my $name (glob "/run/boot-definitions/*") { open my $file, "<", $name; fcntl $file, 1024, 1 or die; push @held, $file }
-  sleep 1 while 1'
+cat > /run/hold-import.pl <<'END'
+$SIG{IO} = "IGNORE";
+for my $name (glob "/run/boot-definitions/*") { open my $file, "<", $name; fcntl $file, 1024, 1 or die; push @held, $file }
+open my $done, ">", "/run/import-is-held";
+sleep 1 while 1;
+END
+systemd-run --collect --unit hold-import perl /run/hold-import.pl
+timeout 60 sh -c 'until [ -e /run/import-is-held ]; do sleep 0.2; done'
 systemctl start --no-block rabbitmq-server`;
 
 const sh = async (host: LabHost, script: string) => outputOf(script, await host.run(['sh', '-ec', script]));
-const endImport = (host: LabHost) => host.run(['systemctl', 'stop', 'hold-import']);
+const endImport = (host: LabHost) => host.run(['sh', '-c', 'systemctl stop hold-import; rm -f /run/import-is-held']);
 const awaitHttp = (host: LabHost) => until(`HTTP on ${host.name}`, () => rabbitVersionAt(host.address));
 
 async function bootUntilImport(host: LabHost): Promise<void> {
@@ -100,11 +105,13 @@ for (const suite of ['trixie', '4.2'])
       const restart = operator.runAs(
         { deadline: 600 },
         ...['-n', first.node, 'rolling-restart', '--yes', '--nodes', last.node],
-        ...['--start-command', 'sudo sh -e /run/start-and-hold'],
+        ...['--start-command', 'sudo sh -e /run/start-and-hold', '--version-command', `echo ${lab().version}`],
+        ...['--stop-command', 'sudo systemctl stop rabbitmq-server'],
       );
       const ended = restart.then(async (finished) => ({ ...finished, isOpen: await acceptsAmqp(last) }));
-      const isImporting = async () => (await sh(last, 'cat /proc/locks')).includes('BREAKING');
-      expect(await Promise.race([until('the import', isImporting, { seconds: 300 }), restart])).toBe(true);
+      const isImporting = async () =>
+        (await last.run(['test', '-e', '/run/import-is-held'])).code === 0 && rabbitVersionAt(last.address);
+      expect(await Promise.race([until('the import', isImporting, { seconds: 300 }), restart])).toBe(lab().version);
       const awaitAll = `--api-only await_online_nodes ${hosts.length}`;
       expect(await run(`${awaitAll} --timeout 15`)).toMatchObject({ code: 70 });
       const counted = new RegExp(`${hosts.length - 1} of ${hosts.length} nodes.*has not finished booting`, 's');

@@ -34,11 +34,15 @@ withLab('trixie', 'in place of the node tools', (lab) => {
       `rabbitmq_user { 'app': password => 'secret', tags => ['monitoring'] }`,
     );
     const apply = `cd; "$@" install-links "$HOME" >/dev/null && PATH=$HOME:$PATH puppet apply --detailed-exitcodes user.pp`;
+    const expectExit = async (wanted: number) => {
+      const { code, stdout, stderr } = await operator.shell(apply, 600);
+      expect(code, stdout + stderr).toBe(wanted);
+    };
     // 2 means that Puppet changed something.
-    expect(await operator.shell(apply, 600)).toMatchObject({ code: 2 });
+    await expectExit(2);
     expect(await toolSays(host, 'list_users')).toContain('app\t[monitoring]');
     await toolSays(host, 'authenticate_user', 'app', 'secret');
-    expect(await operator.shell(apply, 600)).toMatchObject({ code: 0 });
+    await expectExit(0);
   });
 
   describe('on a machine of the cluster', () => {
@@ -61,7 +65,7 @@ withLab('trixie', 'in place of the node tools', (lab) => {
       for (const name of ['rabbitmqctl', 'rabbitctl']) {
         const answer = { code: 0, stdout: `${second.node}\n`, stderr: '' };
         expect(await typed(`${name} -n ${second.node} eval 'node().'`)).toEqual(answer);
-        expect(await typed(`${name} -n ${second.node} -q add_user ${name} secret`)).toMatchObject({ code: 0 });
+        expect(await typed(`${name} -n ${second.node} -q add_user ${name} secret`)).toEqual({ ...answer, stdout: '' });
         await toolSays(second, 'authenticate_user', name, 'secret');
       }
       // This would change the files of the wrong machine.

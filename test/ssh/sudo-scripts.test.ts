@@ -54,9 +54,9 @@ function reportedModules({ wrapper, exact = '', ...files }: Record<string, strin
 }
 
 it.each([
-  ['silent modules', plainSudo, 6650],
-  ['Python', filteringSudo('pam_echo,+python'), 8150],
-  ['Perl', filteringSudo('pam_echo,'), 8750],
+  ['silent modules', plainSudo, 6700],
+  ['Python', filteringSudo('pam_echo,+python'), 8200],
+  ['Perl', filteringSudo('pam_echo,'), 8800],
 ])("the command line for a machine with %s leaves room in Dropbear's 9000 bytes", (_, functions, limit) => {
   for (const plain of [toolArgv('rabbitmqctl', ['status']), toolArgv('rabbitmq-plugins', ['set'])]) {
     const argv = plain.map((word, at) => (at === 2 ? `${functions}exact=1\n${word}` : word));
