@@ -13,11 +13,13 @@ export async function hasBooted(node: Pick<Node, 'name' | 'api' | 'version'>): P
   const protocols = await protocolsOf(node);
   if (protocols === undefined) return undefined;
   if (protocols.some(isAmqp)) return true;
+  const listsOnlyAfterBoot = async () => hasFeature((await node.version()).rabbitmq, 'listeners_only_after_boot');
+  // Older versions list the HTTP listener at once, unless a peer has deleted the node's entries after a partition.
+  if (protocols.length === 0) return (await listsOnlyAfterBoot()) ? false : undefined;
   // The broker lists this listener just before it opens AMQP. A node may have no AMQP listener at all.
   if (!protocols.includes('clustering')) return false;
   const inService = await healthCheckIfSupported(node.api, path`health/checks/is-in-service`);
-  if (inService !== undefined) return inService.ok || undefined;
-  return hasFeature((await node.version()).rabbitmq, 'listeners_only_after_boot') || undefined;
+  return (inService?.ok ?? (await listsOnlyAfterBoot())) || undefined;
 }
 
 /** True if the listeners of an overview prove that this node has ended its boot. */

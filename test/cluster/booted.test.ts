@@ -16,6 +16,7 @@ test.each<readonly [string, string, Answers, boolean | undefined]>([
   ['AMQP', '4.0.5', booted, true],
   ['only AMQP over TLS', '4.0.5', listening('clustering', 'amqp/ssl'), true],
   ['no listener yet', '4.0.5', listening(), false],
+  ['entries that a peer has deleted', '3.10.8', listening(), undefined],
   ['only the listeners of plugins', '4.2.5', listening('http', 'mqtt'), false],
   ['no AMQP, and in service', '4.2.5', { ...listening('clustering'), [inService]: { status: 'ok' } }, true],
   ['no AMQP, and not in service', '4.2.5', { ...listening('clustering'), [inService]: failed({}) }, undefined],
@@ -30,7 +31,11 @@ test.each<readonly [string, string, Answers, boolean | undefined]>([
 });
 
 test('health reports a node that boots, and does not count it as running', async () => {
-  const report = await healthOf([{}, {}, { answers: { ...listening(), 'GET overview': { node: 'rabbit@mq3' } } }]);
+  const report = await healthOf([
+    {},
+    {},
+    { answers: { ...listening('http'), 'GET overview': { node: 'rabbit@mq3' } } },
+  ]);
   expect(findingLines(report)).toEqual([
     'critical running rabbit@mq3: has not finished booting: it accepts no AMQP clients yet',
   ]);
