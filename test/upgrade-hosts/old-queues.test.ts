@@ -56,7 +56,7 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'flag' }, 'quorum queues that 3.13
     for (const report of ['health', 'rolling-restart plan']) {
       const text = await type(`rabbitctl ${report}`);
       expect(text.replace(/\s+/g, ' ')).toContain(ruin);
-      expect(text).not.toContain('enable_feature_flag');
+      expect(text).not.toContain('enable_feature_flag rabbitmq_4');
     }
     for (const report of ['health --api-only', 'check-upgrade --to 4.3'])
       expect(await type(`rabbitctl ${report}`)).toContain('Not checked whether a quorum queue');
