@@ -22,6 +22,8 @@ export interface ExposedConsumer extends Subscription {
   readonly isDurable: boolean;
   /** How the queue ends without its client, which then often returns with another queue. */
   readonly ends?: 'at once' | 'after a time' | undefined;
+  /** What its connection shares with the client's later ones. */
+  readonly client?: string | undefined;
   /** Set once the run knows that its stop has cancelled this consumer. */
   readonly isCancelled?: true;
   /** The numbers of consumers that its queue, its connection and its user had. */
@@ -43,7 +45,12 @@ export async function readExposure(api: ManagementApi, node: string): Promise<Ex
   const consumers = exposedIn(all, queues, [node]);
   const users = new Set(consumers.map(({ user }) => user));
   const open = consumers.length === 0 ? [] : await listClients(api);
-  return { node, consumers, connections: open.flatMap(({ name = '', user }) => (users.has(user) ? name : [])) };
+  const clients = new Map(open.map((one) => [one.name, clientOf(one)]));
+  return {
+    node,
+    consumers: consumers.map((one) => ({ ...one, client: clients.get(one.connection) })),
+    connections: open.flatMap(({ name = '', user }) => (users.has(user) ? name : [])),
+  };
 }
 
 const queueColumns = [
@@ -69,7 +76,10 @@ export async function listSubscriptions(api: ManagementApi): Promise<readonly Su
 }
 
 export const listClients = (api: ManagementApi): Promise<readonly Connection[]> =>
-  listConnections(api, ['name', 'vhost', 'user', 'peer_host']);
+  listConnections(api, ['name', 'vhost', 'user', 'peer_host', 'protocol', 'client_properties']);
+
+const clientOf = ({ vhost, user, peer_host, protocol, client_properties: properties }: Connection): string =>
+  [vhost, user, peer_host, protocol, asRecord(properties).product].join('\0');
 
 /** True for a queue that no other node can serve. An exclusive one ends with its connection anyway. */
 export const isUnreplicated = ({ type, exclusive, slave_nodes: mirrors }: Queue): boolean =>
@@ -151,14 +161,14 @@ export function findCancelled(
 ): Cancellation {
   const count = counterOf(now);
   const [known, byName] = [new Set(before), new Map(open.map((one) => [one.name, one]))];
-  const newOfClient = new Map<string, Connection[]>();
+  const newOfClient = new Map<string | undefined, Connection[]>();
   for (const one of open.filter(({ name = '' }) => !known.has(name) && !name.startsWith('<'))) {
-    const client = [one.vhost, one.user, one.peer_host].join('\0');
+    const client = clientOf(one);
     if (newOfClient.get(client)?.push(one) === undefined) newOfClient.set(client, [one]);
   }
   const judged = stillMissing(consumers, now).map((one) => {
     const same = byName.get(one.connection);
-    const candidates = same ? [same] : (newOfClient.get([one.vhost, one.user, one.host].join('\0')) ?? []);
+    const candidates = same ? [same] : (newOfClient.get(one.client) ?? []);
     const stuck = candidates.filter(
       ({ name }) => count('connection', { ...one, connection: name }) < one.had.connection,
     );

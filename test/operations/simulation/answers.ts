@@ -43,7 +43,10 @@ export function answerOf(world: World, node: SimulatedNode, method: string, path
       return ok([]);
     case 'connections':
       if (method === 'DELETE') return closeClient(world, rest[0]);
-      return ok([...connections(world), ...world.clients.map(({ name }) => ({ name, ...clientOfApp }))]);
+      return ok([
+        ...connections(world),
+        ...world.clients.map(({ name, protocol }) => ({ name, protocol, ...clientOfApp })),
+      ]);
     case 'config':
       return ok('[{rabbit,[{auth_backends,[rabbit_auth_backend_internal]}]}]');
     case 'consumers':

@@ -165,7 +165,7 @@ export class World {
   /** What applications do: the queue of each consumer, and the errors in a node's log, if it has one. */
   consumers: readonly string[] = [];
   /** Named connections of the user app. `onClose` reacts if rabbitctl closes one. */
-  clients: { name: string; node: string; queue?: string | undefined; onClose?: () => void }[] = [];
+  clients: { name: string; node: string; protocol?: string; queue?: string | undefined; onClose?: () => void }[] = [];
   readonly plugins = ['rabbitmq_management'];
   loggedErrors: (node: SimulatedNode) => readonly string[] | undefined = () => [];
   /** How long the server needs to import definitions. */

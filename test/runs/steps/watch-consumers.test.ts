@@ -46,9 +46,13 @@ it.each([
 
 it('closes the new connection of a consumer that the drain has moved', async () => {
   const scene = open({}, { node: home });
-  const move = () => void Object.assign(scene.consumer, { name: 'moved', node: other });
+  const stream = { name: 'stream', node: other, protocol: 'stream' };
+  const move = () => {
+    Object.assign(scene.consumer, { name: 'moved', node: other });
+    scene.world.clients.push(stream);
+  };
   const { code } = await scene.use('run', { meanwhile: { 'verify-drain': move, 'prove-down': scene.cancel } });
-  expect([code, scene.closed]).toEqual([0, ['consumer']]);
+  expect([code, scene.closed, scene.world.clients.includes(stream)]).toEqual([0, ['consumer'], true]);
 });
 
 it('pauses for an expiring queue whose moved consumer stays away', async () => {
