@@ -1,3 +1,4 @@
+import { parseJson } from '../api/json.js';
 import { path } from '../api/management-api.js';
 import type { ClusterNode } from '../api/nodes.js';
 import { expectList } from '../api/shapes.js';
@@ -7,6 +8,7 @@ import { readStoppedMachine } from '../checks/survey/stopped-machine.js';
 import { latestInLog, reasonInLog } from '../checks/tables/boot-failures.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { addressOfCluster, nodesBehind } from '../cluster/load-balancer.js';
+import { lockRecordOf } from '../cluster/runs/lock-record.js';
 import { isFullName } from '../config/addresses.js';
 import { CheckFailed, CliError, Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { nodeBroker } from '../ssh/broker-service.js';
@@ -110,10 +112,10 @@ async function factsOf(node: Node, { apiOnly = false, answers }: Sources, balanc
   };
 }
 
-/** Asks a node for its view. A node that waits for a lost peer counts as silent after 15 s. */
-async function askHttp({ api }: Node): Promise<HttpAnswer> {
+/** Asks a node for its view. A node that waits for a lost peer counts as silent after `deadline` ms. */
+export async function askHttp({ api }: Node, deadline = 15_000): Promise<HttpAnswer> {
   try {
-    const options = { query: { columns: 'name,running,partitions' }, deadline: 15_000 };
+    const options = { query: { columns: 'name,running,partitions' }, deadline };
     return { view: expectList<ClusterNode>(api, await api.request('GET', path`nodes`, options)) };
   } catch (error) {
     return { problem: asProblem(error) };
@@ -146,6 +148,7 @@ async function readMachine(node: Node): Promise<MachineFacts> {
   const { members, ranWith, khepri } = stopped;
   const data = { clusterIds: all('cluster'), members, ranWith, ...(khepri !== undefined && { khepri }) };
   const [cookie] = all('cookie');
+  const [lock] = all('lock').map((text) => lockRecordOf(parseJson(text), [name]));
   const lastLogged = latestInLog(log, logEvents);
   const hasEndedInBoot = probe.result !== undefined && probe.boot !== undefined && probe.boot.seconds === undefined;
   const hasBootFailed = lastLogged === 'failed' || probe.bootLoop === true || hasEndedInBoot;
@@ -165,6 +168,8 @@ async function readMachine(node: Node): Promise<MachineFacts> {
     ...(probe.bootLoop && { bootLoop: true }),
     ...(bootFailure !== undefined && { bootFailure }),
     ...(damaged !== undefined && all('raft').includes(damaged) && { damaged }),
+    ...(all('given-up').length > 0 && { givenUp: all('given-up') }),
+    ...(lock?.kind === 'repair-node' && { repair: lock }),
   };
 }
 

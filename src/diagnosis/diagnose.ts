@@ -2,6 +2,7 @@ import { goneForGoodAdvice, hasLostMajority } from '../checks/lost-majority.js';
 import { headOf, hostOf, shortHost } from '../config/addresses.js';
 import { brokerUnit } from '../ssh/broker-service.js';
 import { isMajority, type MachineFacts, type NodeFacts, ownMembers, runs, usesKhepri, viewOf } from './facts.js';
+import { givenUpBy, isGivenUp } from './given-up.js';
 import type { Incident } from './incident.js';
 import * as incidents from './incident-texts.js';
 import { compareData, largestSide, type Side, sideOf } from './sides.js';
@@ -10,9 +11,13 @@ import { compareData, largestSide, type Side, sideOf } from './sides.js';
  * Says why a node is not a working member of its cluster, from the facts about it and the other nodes. Undefined if
  * they show nothing wrong with this node: of two sides that do not see each other, the smaller one has the incident.
  */
-export function diagnose(name: string, all: readonly NodeFacts[]): Incident | undefined {
-  const node = all.find((one) => one.name === name);
+export function diagnose(name: string, facts: readonly NodeFacts[]): Incident | undefined {
+  const node = facts.find((one) => one.name === name);
   if (node === undefined) return undefined;
+  const survivor = givenUpBy(node, facts);
+  if (survivor !== undefined && isGivenUp(node, facts)) return incidents.givenUp(node, survivor.name);
+  // Nodes that were given up may run again, and outnumber the survivor.
+  const all = facts.filter((one) => !isGivenUp(one, facts));
   const own = sideOf(node, all);
   const related = all.filter((other) => other !== node && !own?.names.includes(other.name) && areRelated(node, other));
   const scene = { node, all, peers: largestSide(related, all) };
@@ -42,13 +47,19 @@ const minorityOf = ({ node, peers }: Scene): Side | undefined =>
 function asLastSurvivor({ node, all }: Scene, incident: Incident | undefined): Incident | undefined {
   if (incident === undefined || !['waiting', 'paused', 'stopped', 'boot-failure'].includes(incident.cause))
     return incident;
+  const members = survivedMembers(node, all);
+  if (members === undefined) return incident;
+  return { ...incident, advice: `${incident.advice}\n${goneForGoodAdvice([node.name], members)}` };
+}
+
+/** Returns the members if this node is the only one of them that shows usable data. */
+function survivedMembers(node: NodeFacts, all: readonly NodeFacts[]): readonly string[] | undefined {
   const members = ownMembers(node).length > 0 ? ownMembers(node) : all.map(({ name }) => name);
   const others = all.filter((other) => other !== node && members.includes(other.name));
   const isLost = (other: NodeFacts) =>
     compareData(other, [node]) === 'different' ||
     (!runs(other) && (other.machine?.data === undefined || other.machine.damaged !== undefined));
-  if (node.machine?.data === undefined || others.length === 0 || !others.every(isLost)) return incident;
-  return { ...incident, advice: `${incident.advice}\n${goneForGoodAdvice([node.name], members)}` };
+  return node.machine?.data !== undefined && others.length > 0 && others.every(isLost) ? members : undefined;
 }
 
 function diagnoseRunning(scene: Scene, own: Side): Incident | undefined {
@@ -90,8 +101,7 @@ function diagnoseSilent(scene: Scene): Incident | undefined {
   const { machine, runtime } = node;
   // Its HTTP API is the problem, as with a drained node.
   if (peers?.names.includes(node.name) && machine?.hasProcess !== false && runtime === undefined) return undefined;
-  if (machine === undefined && runtime === undefined)
-    return incidents.unseen(node, peers?.names ?? [], minorityOf(scene));
+  if (machine === undefined && runtime === undefined) return diagnoseUnseen(scene);
   if (machine !== undefined && runtime === undefined && isRenamed(node.name, machine))
     return incidents.renamed(node, machine);
   const isPaused = runtime?.paused ?? (machine?.hasProcess === true && machine.lastLogged === 'paused');
@@ -103,6 +113,17 @@ function diagnoseSilent(scene: Scene): Incident | undefined {
     diagnoseWaiting(scene) ??
     diagnoseProcess(scene)
   );
+}
+
+/** If the last node with data lacks this one for a majority, that matters more than why its machine is out of sight. */
+function diagnoseUnseen(scene: Scene): Incident {
+  const { node, all, peers } = scene;
+  const minority = minorityOf(scene);
+  const survivor = all.find((other) => survivedMembers(other, all)?.includes(node.name));
+  const lacksIt = minority !== undefined || (peers === undefined && survivor?.machine?.hasProcess === true);
+  if (survivor === undefined || !lacksIt || node.refusesLogin)
+    return incidents.unseen(node, peers?.names ?? [], minority);
+  return incidents.unreached(node, survivor.name, survivedMembers(survivor, all) ?? []);
 }
 
 function diagnoseDamage({ node, peers }: Scene): Incident | undefined {
@@ -198,6 +219,9 @@ function diagnoseProcess(scene: Scene): Incident {
   // With Mnesia, the others cannot boot before the node that stopped last. So they ran apart from it, or were forced.
   if (usesKhepri(node) === false && peers?.members.includes(node.name) && machine.data?.ranWith.join() === node.name)
     return incidents.stoppedApart(node, peers.names);
+  const standsAlone =
+    machine.givenUp !== undefined && scene.all.every((other) => other === node || givenUpBy(other, [node]));
+  if (standsAlone) return incidents.stoppedSurvivor(node);
   const hasCluster =
     peers !== undefined && (usesKhepri(node) === false || isMajority(peers.names.length, peers.members));
   return incidents.stopped(node, machine, hasCluster, minorityOf(scene));

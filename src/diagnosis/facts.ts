@@ -1,3 +1,5 @@
+import type { LockRecord } from '../cluster/runs/lock-record.js';
+
 /** All that a diagnosis knows about one node. A part is absent if it could not be read. */
 export interface NodeFacts {
   readonly name: string;
@@ -46,6 +48,10 @@ export interface MachineFacts {
   readonly bootLoop?: boolean;
   /** The directory of the Raft data that the last boot found damaged. */
   readonly damaged?: 'quorum' | 'coordination';
+  /** The nodes that `repair-node --gone` has shut out of this one. */
+  readonly givenUp?: readonly string[];
+  /** The lock of an unfinished `repair-node --gone`. */
+  readonly repair?: LockRecord;
 }
 
 export interface DataFacts {
@@ -70,6 +76,14 @@ export interface RuntimeFacts {
 
 /** True if RabbitMQ serves on the node, by its own account. */
 export const runs = ({ view, runtime }: NodeFacts): boolean => view !== undefined || runtime?.application === 'running';
+
+/** True if a broker of the node runs or boots. */
+export const hasBroker = (node: NodeFacts): boolean =>
+  runs(node) ||
+  node.refusesLogin === true ||
+  node.runtime !== undefined ||
+  node.machine?.hasProcess === true ||
+  node.machine?.service === 'activating';
 
 /** Returns the view of a node that runs. The runtime's is newer, because HTTP reports partitions from statistics. */
 export const viewOf = (node: NodeFacts): ClusterView | undefined =>

@@ -3,7 +3,7 @@ import { commandOnMachine, commandToType } from '../advice.js';
 import { goneForGoodAdvice, lostMajorityMessage } from '../checks/lost-majority.js';
 import { headOf, hostOf } from '../config/addresses.js';
 import { brokerUnit } from '../ssh/broker-service.js';
-import { type MachineFacts, type NodeFacts, runs, usesKhepri } from './facts.js';
+import { hasBroker, type MachineFacts, type NodeFacts, runs, usesKhepri } from './facts.js';
 import type { Incident } from './incident.js';
 import type { Side } from './sides.js';
 
@@ -121,20 +121,20 @@ export function waiting({ name }: NodeFacts, khepri: boolean, { all, running, st
   const why = khepri
     ? 'It cannot boot until more than half of the members run.'
     : 'They ran when it stopped, so their tables may be newer.';
-  const noForce = `Do not use ${khepri ? 'force_standalone_khepri_boot' : 'force_boot'} unless they are gone for good: it gives up their newer data.`;
+  const noForce = khepri ? '' : '\nDo not use force_boot unless they are gone for good: it gives up their newer data.';
   if (running.length > 0) {
     const evidence = [why, `${subject(running, 'runs', 'run')}, but it has no connection there.`];
     return { ...incident, evidence, advice: networkAdvice(name) };
   }
   if (stopped.length < all.length) {
     const unknown = all.filter((other) => !stopped.includes(other));
-    const advice = `${noForce}\nFind out what keeps them down: ${commandToType('doctor', unknown)}`;
+    const advice = `Find out what keeps them down: ${commandToType('doctor', unknown)}${noForce}`;
     return { ...incident, evidence: [why], advice };
   }
   return {
     ...{ ...incident, remedy: 'start-cluster' },
     evidence: [why, `${subject(stopped, 'is', 'are')} stopped.`],
-    advice: `${noForce}\nStart them in the right order: ${commandToType('start-cluster')}`,
+    advice: `Start them in the right order: ${commandToType('start-cluster')}${noForce}`,
   };
 }
 
@@ -266,6 +266,7 @@ export function damagedData(
 
 export function lostMajority(node: NodeFacts, { names, members }: Side): Incident {
   const missing = members.filter((name) => !names.includes(name));
+  const wanted = missing.filter((name) => !node.machine?.givenUp?.includes(name));
   return {
     node: node.name,
     cause: 'lost-majority',
@@ -275,12 +276,44 @@ export function lostMajority(node: NodeFacts, { names, members }: Side): Inciden
       ...(usesKhepri(node) ? ['Khepri accepts no changes, so nothing can be declared or deleted.'] : []),
     ],
     advice: [
-      'Bring the others back if you can, because that loses nothing:',
-      ...missing.map((name) => `  ${commandToType('start-node', [name])}`),
+      ...(wanted.length === 0 ? [] : ['Bring the others back if you can, because that loses nothing:']),
+      ...wanted.map((name) => `  ${commandToType('start-node', [name])}`),
       goneForGoodAdvice(names, members),
     ].join('\n'),
   };
 }
+
+export const unreached = ({ name, unseen: reason }: NodeFacts, survivor: string, members: Names): Incident => ({
+  ...{ node: name, cause: 'unreached' },
+  message: `is down, and its machine cannot be checked. Without it, ${survivor} has no majority`,
+  evidence: reason === undefined ? [] : [`SSH reports: ${reason}`],
+  advice: `Bring its machine back if you can, because that loses nothing.\n${goneForGoodAdvice([survivor], members)}`,
+});
+
+export function givenUp(node: NodeFacts, survivor: string): Incident {
+  const { name, machine } = node;
+  const isUp = hasBroker(node);
+  const stop = commandOnMachine(name, ['systemctl', 'stop', machine?.unit ?? brokerUnit]);
+  const rejoin = commandToType('repair-node', [name], { node: survivor, 'sync-cookie': true });
+  return {
+    ...{ node: name, cause: 'given-up', forbidsStart: true },
+    ...(machine !== undefined && !runs(node) && { remedy: 'rejoin' }),
+    message: isUp ? `runs, although ${survivor} has given it up` : `was given up by ${survivor}, and must stay down`,
+    evidence: [
+      `With its old data, it forms a second cluster with the same queues. With the Erlang cookie of ${survivor}, it also erases confirmed messages there.`,
+    ],
+    advice: [
+      ...(isUp ? [`Keep clients away from it, and stop it, ${stop}`] : []),
+      `To move its data aside and join it again${machine === undefined ? ', once its machine is back' : ''}: ${rejoin}`,
+      'If it is meant to be gone, erase its disk and remove it from the config file.',
+    ].join('\n'),
+  };
+}
+
+export const stoppedSurvivor = ({ name }: NodeFacts): Incident => ({
+  ...{ node: name, cause: 'stopped', message: 'is stopped', evidence: ['It has given up the other nodes.'] },
+  advice: `Start only this node: ${commandToType('start-node', [name])}`,
+});
 
 export const applicationStopped = ({ name }: NodeFacts): Incident => ({
   ...{ node: name, cause: 'application-stopped' },

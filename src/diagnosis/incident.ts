@@ -10,6 +10,8 @@ export type Cause =
   | 'damaged-data'
   | 'dead-replicas'
   | 'lost-majority'
+  | 'unreached'
+  | 'given-up'
   | 'unclear'
   | PlainCause;
 

@@ -2,30 +2,54 @@ import { withDeadReplicas } from '../checks/dead-replicas.js';
 import { type CheckName, type HealthFinding, worstOf } from '../checks/finding.js';
 import { hangs } from '../checks/reach.js';
 import type { Snapshot } from '../checks/snapshot.js';
-import { collectFacts } from '../diagnosis/collect-facts.js';
+import { askHttp, collectFacts, type HttpAnswer } from '../diagnosis/collect-facts.js';
 import { diagnose } from '../diagnosis/diagnose.js';
 import { type NodeFacts, usesKhepri } from '../diagnosis/facts.js';
 import { concernsCluster, explanation, type Incident } from '../diagnosis/incident.js';
 
 const symptomChecks: readonly CheckName[] = ['running', 'partitions', 'members', 'reach'];
 
+const symptomsIn = (found: readonly HealthFinding[], skipped: readonly string[]): readonly HealthFinding[] =>
+  found.filter(({ check }) => symptomChecks.includes(check) && !skipped.includes(check));
+
+function suspectsOf(symptoms: readonly HealthFinding[], nodes: Snapshot['nodes']): readonly string[] {
+  const isBooting = (name: string) => nodes.some((node) => node.name === name && node.isBooting);
+  return [...new Set(symptoms.flatMap(subjectsOf))].filter((name) => !isBooting(name));
+}
+
 /**
- * Replaces the findings about a node that is down or apart with its diagnosis. Asks the machines only if there is such a
- * finding, and not while a node hangs: every answer would wait for it.
+ * Asks the machines only if a node is down, apart or `givenUp`. While a node hangs, every answer of its peers would
+ * wait for it. Without `diagnoses`, asks only whether the nodes that were given up answer over HTTP.
  */
-export async function withCauses(
+export async function factsForCauses(
   found: readonly HealthFinding[],
   { cluster, nodes, apiOnly }: Snapshot,
+  { skipped, diagnoses, givenUp }: { skipped: readonly string[]; diagnoses: boolean; givenUp: readonly string[] },
+): Promise<readonly NodeFacts[]> {
+  const hasSuspects = suspectsOf(symptomsIn(found, skipped), nodes).length > 0;
+  const asksMachines = diagnoses && !nodes.some((node) => hangs(node) && !givenUp.includes(node.name));
+  if (givenUp.length === 0 && !(hasSuspects && asksMachines)) return [];
+  // Behind a load balancer, a view may come from any node.
+  const answers = new Map<string, HttpAnswer>(
+    nodes.map((node) => [node.name, node.indirect === undefined ? node : {}]),
+  );
+  // These machines are probably off, and a monitoring system must not wait for them.
+  const unasked = await cluster.named(givenUp.filter((name) => !answers.has(name)));
+  await Promise.all(unasked.map(async (node) => answers.set(node.name, await askHttp(node, 3000))));
+  return collectFacts(cluster, [...answers.keys(), ...givenUp], { apiOnly: apiOnly || !asksMachines, answers });
+}
+
+/** Replaces the findings about a node that is down or apart with its diagnosis. */
+export async function withCauses(
+  found: readonly HealthFinding[],
+  { nodes, apiOnly }: Snapshot,
+  facts: readonly NodeFacts[],
   skipped: readonly string[],
 ): Promise<readonly HealthFinding[]> {
-  const symptoms = found.filter(({ check }) => symptomChecks.includes(check) && !skipped.includes(check));
-  const isBooting = (name: string) => nodes.some((node) => node.name === name && node.isBooting);
-  const suspects = [...new Set(symptoms.flatMap(subjectsOf))].filter((name) => !isBooting(name));
+  const symptoms = symptomsIn(found, skipped);
+  const suspects = suspectsOf(symptoms, nodes);
   if (nodes.some(hangs)) return found;
   if (suspects.length === 0) return apiOnly ? found : withDeadReplicas(found, nodes);
-  // Behind a load balancer, a view may come from any node.
-  const answers = new Map(nodes.map((node) => [node.name, node.indirect === undefined ? node : {}]));
-  const facts = await collectFacts(cluster, [...answers.keys()], { apiOnly, answers });
   const incidents = suspects
     .flatMap((name) => diagnose(name, facts) ?? [])
     .filter(({ cause }) => cause !== 'lost-majority');

@@ -141,7 +141,7 @@ export interface RunUnderWay {
   readonly state: string | undefined;
 }
 
-function runUnderWay(held: LockRecord): RunUnderWay {
+export function runUnderWay(held: LockRecord): RunUnderWay {
   const { run, kind, owner, started, node, state } = held;
   const isSilent = isDeadHere(held) || Date.now() - Date.parse(held.heartbeat) > heartbeatIntervalMs * 3;
   const standing = held.paused ? 'paused' : isSilent ? 'silent' : 'at-work';

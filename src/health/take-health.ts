@@ -27,8 +27,9 @@ import type { Cluster, Node } from '../cluster/cluster.js';
 import { addressOfCluster } from '../cluster/load-balancer.js';
 import { thresholdNames } from '../config/health-thresholds.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
-import { withCauses } from './causes.js';
-import { findRuns, withRunAdvice } from './current-run.js';
+import { factsForCauses, withCauses } from './causes.js';
+import { findRuns, runUnderWay, withRunAdvice } from './current-run.js';
+import { findGivenUp, givenUpOnMachines, withGivenUp } from './given-up.js';
 import { checkConnectionLimits, checkLockOut, withMigrationAdvice } from './lock-out.js';
 import { type HealthReport, healthReport, type NodeHealth } from './report.js';
 import { withToolFigures } from './without-statistics.js';
@@ -78,7 +79,14 @@ export async function checkNodes(
   const { limits, apiOnly, queues } = options;
   const skip = skippedChecks(options);
   const named: typeof groups = queues ? [[['queues', 'consumers'], (all) => checkNamedQueues(all, queues)]] : [];
-  const nodes = await withToolFigures(await askNodesVia(known, entry), apiOnly, skip);
+  const asked = await askNodesVia(known, entry);
+  const recorded = await findGivenUp(asked);
+  const givenUp = recorded?.nodes ?? [];
+  const nodes = await withToolFigures(
+    asked.filter(({ name }) => !givenUp.includes(name)),
+    apiOnly,
+    skip,
+  );
   throwIfNoneCanBeAsked(nodes);
   const snapshot: Snapshot = { cluster, limits, nodes, apiOnly };
   const wanted = [...named, ...groups].filter(([checks]) => checks.some((check) => !skip.includes(check)));
@@ -90,13 +98,15 @@ export async function checkNodes(
   ]);
   const others = mergeOutcomes([...outcomes, { found: [], notChecked: notAsked(nodes) }]);
   const { found, notChecked } = mergeOutcomes([checkLockOut(runs, others), others]);
-  const explained = options.diagnoses ? await withCauses(found, snapshot, skip) : found;
+  const { diagnoses = false } = options;
+  const facts = await factsForCauses(found, { ...snapshot, nodes: asked }, { skipped: skip, diagnoses, givenUp });
+  const [repair] = facts.flatMap(({ machine }) => (machine?.repair ? runUnderWay(machine.repair) : []));
+  const explained = diagnoses ? await withCauses(found, snapshot, facts, skip) : found;
   const measurable = options.diagnoses && !skip.includes('alarms') ? nodes : [];
   const measured = await Promise.all(explained.map((finding) => withDiskUse(finding, measurable)));
-  const outcome = {
-    found: withVhostsFirst(measured).map((one) => withMigrationAdvice(withRunAdvice(one, runs), runs)),
-    notChecked,
-  };
+  const advised = withVhostsFirst(measured).map((one) => withMigrationAdvice(withRunAdvice(one, runs), runs));
+  const record = recorded ?? givenUpOnMachines(facts);
+  const outcome = { found: withGivenUp(advised, { record, repair, facts, asked }), notChecked };
   const [first] = answering(nodes);
   return healthReport({
     cluster: cluster.name,
@@ -104,7 +114,7 @@ export async function checkNodes(
     first,
     outcome,
     skipped: skip,
-    run: runs.run,
+    run: repair ?? runs.run,
   });
 }
 

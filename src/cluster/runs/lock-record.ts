@@ -38,6 +38,9 @@ export const moveParameter = 'rabbitctl_move';
 /** The moves that have paused and given the lock back. */
 export const pausedMovesParameter = 'rabbitctl_paused_moves';
 
+/** The nodes that `repair-node --gone` has given up. */
+export const givenUpParameter = 'rabbitctl_given_up';
+
 /** The names of the global parameters that hold a lock and its plan. */
 export interface LockParameters {
   readonly lock: string;
@@ -50,12 +53,13 @@ export const clusterParameters: LockParameters = { lock: lockParameter, plan: pl
 /** A run that consists of other runs has its own lock, because each of its parts takes the usual one. */
 export const parentParameters = { lock: 'rabbitctl_via_lock', plan: 'rabbitctl_via_plan' };
 
-/** All locks and stored plans. They are not part of a cluster's definitions. */
+/** All locks, stored plans and records of runs. They are not part of a cluster's definitions. */
 export const runParameters: ReadonlySet<string> = new Set([
   lockParameter,
   planParameter,
   moveParameter,
   pausedMovesParameter,
+  givenUpParameter,
   ...Object.values(parentParameters),
 ]);
 

@@ -9,6 +9,7 @@ import { collectFacts } from '../../diagnosis/collect-facts.js';
 import { diagnose } from '../../diagnosis/diagnose.js';
 import { diagnoseReplicas } from '../../diagnosis/diagnose-node.js';
 import { type NodeFacts, runs } from '../../diagnosis/facts.js';
+import { isGivenUp } from '../../diagnosis/given-up.js';
 import { explanation } from '../../diagnosis/incident.js';
 import { compareData, largestSide, sideOf } from '../../diagnosis/sides.js';
 import { CheckFailed, CliError, Interrupted, UsageError } from '../../errors.js';
@@ -116,7 +117,8 @@ async function newRun({ flags }: RepairInput, input: OperationInput, word: strin
   }
   const node = facts.find((one) => one.name === name) ?? { name };
   const peers = facts.filter(
-    (other) => other !== node && (listsNode(other, name) || compareData(node, [other]) === 'same'),
+    (other) =>
+      other !== node && !isGivenUp(other, facts) && (listsNode(other, name) || compareData(node, [other]) === 'same'),
   );
   const peer = largestSide(peers, facts)?.nodes.find((other) => other !== node);
   const repair = { cause, remedy, message, evidence };

@@ -3,7 +3,7 @@ import type { RunFinding } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { collectFacts } from '../../diagnosis/collect-facts.js';
-import { type NodeFacts, ownMembers, runs } from '../../diagnosis/facts.js';
+import { hasBroker, type NodeFacts, ownMembers, runs } from '../../diagnosis/facts.js';
 import { compareData } from '../../diagnosis/sides.js';
 import { brokerUnit } from '../../ssh/broker-service.js';
 import { runStage } from './stand-alone.js';
@@ -38,8 +38,7 @@ export function goneBlockers(
 function signOfLife(node: NodeFacts, survivor: NodeFacts, answersSurvivor: boolean): RunFinding | undefined {
   const { name, machine } = node;
   const blocker = (...lines: string[]): RunFinding => ({ level: 'blocker', node: name, message: lines.join('\n') });
-  const hasBroker = machine?.hasProcess || machine?.service === 'activating' || node.runtime !== undefined;
-  if (answersSurvivor || runs(node) || node.refusesLogin || hasBroker) {
+  if (answersSurvivor || hasBroker(node)) {
     return blocker(
       'still answers, so it is not gone',
       `To see what keeps it apart: ${commandToType('doctor', [name])}`,
@@ -56,7 +55,9 @@ function signOfLife(node: NodeFacts, survivor: NodeFacts, answersSurvivor: boole
   if (machine.data === undefined || compareData(node, [survivor]) === 'different') return undefined;
   return blocker(
     'is stopped, but its machine answers and has its data, so it could return',
-    ...(machine.damaged ? [] : [`Start it, which loses nothing: ${commandToType('start-node', [name])}`]),
+    ...(machine.damaged || survivor.machine?.givenUp?.includes(name)
+      ? []
+      : [`Start it, which loses nothing: ${commandToType('start-node', [name])}`]),
     `To give it up, move its data away, ${commandOnMachine(name, ['mv', '-T', machine.directory, `${machine.directory}.gone`])}`,
   );
 }

@@ -12,6 +12,8 @@ export interface DataContents {
   readonly directory: string;
   /** Why the directory cannot be set aside. */
   readonly obstacles: readonly string[];
+  /** A setting gives the broker its Erlang cookie, so the cookie file has no effect. */
+  readonly setsCookie: boolean;
   /** In bytes; NaN if unknown. */
   readonly size: number;
   readonly free: number;
@@ -46,7 +48,7 @@ export function parseDataContents(text: string): DataContents {
       return vhost === undefined || name === undefined ? { type, name: line } : { type, vhost, name };
     });
   return {
-    ...{ directory: all('directory')[0] ?? '', obstacles: all('obstacle') },
+    ...{ directory: all('directory')[0] ?? '', obstacles: all('obstacle'), setsCookie: all('cookie').length > 0 },
     ...{ size: Number(all('size')[0]) * 1024, free: Number(all('free')[0]) * 1024 },
     queues: [
       ...queuesOf('classic', /^VHOST: (.*)\tQUEUE: ([^\t]*)/),
@@ -55,6 +57,9 @@ export function parseDataContents(text: string): DataContents {
     ],
   };
 }
+
+/** True if the queues of a node with this incident may share only their names with those of the cluster. */
+export const hasOwnHistory = (cause: string | undefined): boolean => cause === 'empty' || cause === 'given-up';
 
 /** Names the stored queues of which the cluster has no replica on another node. A name that cannot be read counts too. */
 export function queuesOnlyInData(
@@ -71,33 +76,45 @@ export function queuesNotAmong(stored: readonly StoredQueue[], queues: readonly 
   const isReplicaOf = (one: StoredQueue, { type, vhost, name }: QueueCopies) =>
     one.type === type &&
     (type === 'stream'
-      ? one.name.replace(/_\d+$/, '') === streamFolder(vhost, name)
+      ? streamFolders(vhost, name).includes(one.name.replace(/_\d+$/, ''))
       : one.vhost === vhost && one.name === name);
   return stored
     .filter((one) => !queues.some((queue) => isReplicaOf(one, queue)))
     .map(({ type, vhost, name }) => `${queueName(vhost, name)} (${type})`);
 }
 
-/** As rabbit_stream_queue:stream_name/1, without the time of creation. */
-const streamFolder = (vhost: string, name: string): string =>
-  Buffer.from(`${vhost}_${name}`)
-    .toString('latin1')
-    .replace(/[^\w=-]/g, '_');
+/** As rabbit_stream_queue:stream_name/1, without the time of creation. Osiris replaces each character; it once replaced each byte. */
+function streamFolders(vhost: string, name: string): readonly string[] {
+  const text = `${vhost}_${name}`;
+  if (/^[ -~]*$/.test(text)) return [text.replace(/[^\w=-]/g, '_')];
+  const characters = [...new Intl.Segmenter().segment(text)].map(({ segment }) => segment);
+  return [characters, [...Buffer.from(text).toString('latin1')]].map((units) =>
+    units.map((unit) => (/^[\w=-]$/.test(unit) ? unit : '_')).join(''),
+  );
+}
 
 const folderName = (run: string): string => `rabbitctl-repair-${run}`;
 
 /** The folder beside the data directory that keeps the data of one run. */
-export const asideFolder = (directory: string, run: string): string =>
-  posix.join(posix.dirname(directory), folderName(run));
+const asideFolder = (directory: string, run: string): string => posix.join(posix.dirname(directory), folderName(run));
+
+/** Describes that folder for a plan, whose run has no id yet. */
+export const asideText = (directory: string): string =>
+  `a new folder in ${posix.dirname(directory)}, whose name begins with ${folderName('')}`;
 
 /** Finds the data directory, and whether this run has set the data aside. Throws if the machine cannot say. */
 export async function findData({ name, node }: QueryableMember, run: string) {
   const argv = ['sh', '-c', findScript, 'rabbitctl', name, folderName(run)];
   const { code, stdout, stderr } = await runAsRoot(node.host, argv, { deadline: 60_000 });
-  const [directory = '', kept] = stdout.split('\n');
+  const [directory = '', kept, shutOut] = stdout.split('\n');
   if (code !== 0 || directory === '')
     throw new CheckFailed(`the data of ${name} cannot be found`, { node: name, hint: stderr.trim() });
-  return { directory, aside: asideFolder(directory, run), isSetAside: kept === 'kept' };
+  return {
+    directory,
+    aside: asideFolder(directory, run),
+    isSetAside: kept === 'kept',
+    isShutOut: shutOut === 'shut-out',
+  };
 }
 
 /** Moves or copies the data of a stopped node, or one `part` of it, into the run's folder. Throws CheckFailed. */

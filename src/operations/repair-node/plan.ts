@@ -32,7 +32,14 @@ import { preflight } from '../../runs/preflight/preflight.js';
 import type { NodePlan, Plan } from '../../runs/records/plan.js';
 import { isDown } from '../../ssh/broker-service.js';
 import { withoutLostQueues } from '../remove-node/procedure.js';
-import { asideFolder, type DataContents, queuesNotAmong, queuesOnlyInData, readDataContents } from './node-data.js';
+import {
+  asideText,
+  type DataContents,
+  hasOwnHistory,
+  queuesNotAmong,
+  queuesOnlyInData,
+  readDataContents,
+} from './node-data.js';
 import type { RepairOptions, RepairPlan, RepairRunOptions } from './options.js';
 import { rebuildBlockers } from './rebuild-replicas.js';
 
@@ -82,7 +89,7 @@ export async function planRepair(
     leaving && replicasToRestore(copiesIn(survey.queues ?? []), member.name, plan.members, leaving.listed);
   const details = [
     ...evidence,
-    `Its data in ${data.directory} is ${leaving ? 'moved' : 'copied'} to ${asideFolder(data.directory, 'RUN')}.`,
+    `Its data in ${data.directory} is ${leaving ? 'moved' : 'copied'} to ${asideText(data.directory)}.`,
     ...(replicas === undefined ? [] : [`Quorum queues and streams that get a replica on it: ${replicas.length}.`]),
   ];
   return {
@@ -147,7 +154,7 @@ async function planRebuild(
   const details = [
     ...(plan.details ?? []),
     `Quorum queues that get a new replica on it: ${queues.length}.`,
-    `The old files go to ${asideFolder(data.directory, 'RUN')}.`,
+    `The old files go to ${asideText(data.directory)}.`,
   ];
   return { verdicts, plan: { ...plan, details, replicas: queues.map(queueKey), ...(baseline && { baseline }) } };
 }
@@ -254,9 +261,11 @@ async function rejoinChecks(
     ...only(leavingNodeChecks(leaving), ['majority']),
     'only-copy': () => toVerdicts('only-copy', soleCopies(leaving), 'the cluster has no queue only on this node'),
     'own-queues': ({ queues = [] }) => {
-      // The queues of a node with another cluster's data only share their names with this cluster's.
-      const names = queuesOnlyInData(data.queues, cause !== 'empty' ? copiesIn(queues) : [], member.name);
-      const message = `its data has queues that the cluster will not get, with any messages in them: ${joinNames(names)}`;
+      const names = queuesOnlyInData(data.queues, hasOwnHistory(cause) ? [] : copiesIn(queues), member.name);
+      const message =
+        cause === 'given-up'
+          ? `its copies of these queues may hold confirmed messages that the survivor never had, and the cluster will not get them: ${joinNames(names)}`
+          : `its data has queues that the cluster will not get, with any messages in them: ${joinNames(names)}`;
       const found: RunFinding = { level: 'blocker', node: member.name, message, names, override: 'data-loss' };
       return toVerdicts(
         'own-queues',

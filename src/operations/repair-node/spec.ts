@@ -26,7 +26,8 @@ export const repairNodeSpec: NodeOperationSpec<RepairPlan> = {
   ],
   overrides: {
     'lost-changes': "continue even if the changes on the node's side of a partition will be lost",
-    'lost-majority': 'with --gone: give up all that only those nodes had',
+    'lost-majority': 'with --gone: lose the messages and changes that exist only on those nodes',
+    'old-cookie': 'with --gone: keep the Erlang cookie, although those nodes can then harm the survivor',
     'queue-loss': 'continue even if queues that have no other copy will be lost',
     'unavailable-queues': 'with --gone: finish even if RabbitMQ cannot recover some queues or streams',
     ...joinOverrides,

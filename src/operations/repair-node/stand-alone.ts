@@ -4,7 +4,7 @@ import type { ToolNode } from '../../cluster/ask-queues.js';
 import { CheckFailed } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 
-/** `look` changes nothing. The others follow each other in this order. */
+/** `look` changes nothing. The others follow each other in this order; `replicas` may also precede `forget`. */
 export type Stage = 'look' | 'store' | 'forget' | 'replicas';
 
 export interface StageResult {

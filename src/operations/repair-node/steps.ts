@@ -17,7 +17,7 @@ import { leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.js
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
 import { noteConsumers } from '../../runs/steps/watch-consumers.js';
 import { checkBrokerDown, isDown } from '../../ssh/broker-service.js';
-import { queuesOnlyInData, readDataContents, setDataAside } from './node-data.js';
+import { hasOwnHistory, queuesOnlyInData, readDataContents, setDataAside } from './node-data.js';
 import type { RepairOptions, RepairPlan } from './options.js';
 import { electEmptiedQueues, removeDeadReplicas, removeReplicas } from './rebuild-replicas.js';
 
@@ -56,7 +56,8 @@ const gate = beforeAside('gate', async (context: NodeContext<RepairPlan>) => {
   const { cause, remedy } = engine.plan.options.repair ?? {};
   await engine.lock.check();
   // An earlier attempt has made the peers forget it, or has stopped it.
-  if (remedy === 'rejoin' && cause !== 'forgotten' && !(await readJoinFacts(context)).isMember) return;
+  const wasMember = cause !== 'forgotten' && cause !== 'given-up';
+  if (remedy === 'rejoin' && wasMember && !(await readJoinFacts(context)).isMember) return;
   await awaitEarlierStop(context);
   const now = await diagnoseNode(engine.cluster, member.name);
   if (remedy === 'restart' && now?.cause === 'stopped') return;
@@ -104,7 +105,7 @@ export const proveDown = beforeAside('prove-down', awaitDown);
 async function assertNoOwnQueues({ engine, member }: NodeContext<RepairPlan>): Promise<void> {
   const { overrides, repair } = engine.plan.options;
   if (overrides.includes('data-loss')) return;
-  const cluster = repair?.cause !== 'empty' ? await engine.fromPeers(member, listAllCopies) : [];
+  const cluster = hasOwnHistory(repair?.cause) ? [] : await engine.fromPeers(member, listAllCopies);
   const names = queuesOnlyInData((await readDataContents(member)).queues, cluster, member.name);
   if (names.length === 0) return;
   throw new Paused('set-aside', `the data of ${member.name} has queues of its own: ${names.join(', ')}`, {

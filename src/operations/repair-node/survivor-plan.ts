@@ -11,7 +11,7 @@ import { Defect } from '../../errors.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { preflight } from '../../runs/preflight/preflight.js';
 import { checkGone } from './gone-nodes.js';
-import { asideFolder, readDataContents } from './node-data.js';
+import { asideText, type DataContents, readDataContents } from './node-data.js';
 import type { RepairPlan, RepairRunOptions } from './options.js';
 import { canBeManaged, nodePlan, noSurvey, obstacles } from './plan.js';
 import { neverReturn } from './texts.js';
@@ -43,13 +43,16 @@ export async function planSurvivor(
     survivor: () => toVerdicts('survivor', survivorBlockers(survivor, installed?.rabbitmq), 'it can run alone'),
     broker: canBeManaged(member),
     'data-directory': () => toVerdicts('data-directory', obstacles(data, freeLimit), 'the data can be copied'),
-    'only-copy': () => toVerdicts('only-copy', lostQueues(queues, name), 'every queue has a copy on the node'),
+    cookie: () =>
+      toVerdicts('cookie', cookieBlockers(survivor, data, options), 'a new Erlang cookie can shut the lost nodes out'),
+    'only-copy': () =>
+      toVerdicts('only-copy', lostQueues(queues, name, installed?.rabbitmq), 'every queue has a copy on the node'),
     'lost-majority': () => toVerdicts('lost-majority', [consent(name, gone)], ''),
   });
   const details = [
     `Gone for good: ${gone.join(', ')}.`,
     ...facts.flatMap(({ unseen }) => (unseen === undefined ? [] : `  ${unseen}`)),
-    `Its data in ${data.directory} is copied to ${asideFolder(data.directory, 'RUN')}.`,
+    `Its data in ${data.directory} is copied to ${asideText(data.directory)}.`,
   ];
   return { plan: { ...plan, details }, verdicts };
 }
@@ -70,11 +73,31 @@ function survivorBlockers({ name, machine, unseen }: NodeFacts, version: string 
   );
 }
 
-function lostQueues(queues: readonly QueueCopies[] | undefined, node: string): readonly RunFinding[] {
+/** A new cookie file must take effect, and must cut off no other broker. */
+function cookieBlockers(
+  { name, machine }: NodeFacts,
+  data: DataContents,
+  { overrides }: RepairRunOptions,
+): readonly RunFinding[] {
+  const others = machine?.others ?? [];
+  const reasons = [
+    ...(data.setsCookie
+      ? ['-setcookie or RABBITMQ_ERLANG_COOKIE sets it. Remove that setting, and stop the node']
+      : []),
+    ...(others.length > 0 ? [`other brokers on its machine may read the same file: ${others.join(', ')}`] : []),
+  ].map((reason) => `its Erlang cookie cannot be replaced, because ${reason}`);
+  if (reasons.length === 0 && overrides.includes('old-cookie')) reasons.push('it keeps its Erlang cookie');
+  return reasons.map((message) => ({ level: 'blocker', node: name, message, override: 'old-cookie' }));
+}
+
+function lostQueues(queues: readonly QueueCopies[] | undefined, node: string, version = ''): readonly RunFinding[] {
+  const mirrors = version.startsWith('3.')
+    ? '. A mirror that was not promoted is no copy: see "A lost majority" in docs/troubleshooting.md'
+    : '';
   if (queues === undefined)
     return [
       notChecked(
-        'the node does not list its queues. The run names those that it lacks, and deletes them only with --allow-queue-loss. A mirror that was not promoted is no copy: see "A lost majority" in docs/troubleshooting.md',
+        `the node does not list its queues. The run names those that it lacks, and deletes them only with --allow-queue-loss${mirrors}`,
       ),
     ];
   const lost = queues.filter(({ members }) => !members.includes(node));

@@ -14,6 +14,7 @@ import { writeDefinitions } from '../../runs/steps/before-nodes.js';
 import { checkGone } from './gone-nodes.js';
 import { findData, setForcedBoot } from './node-data.js';
 import type { RepairPlan } from './options.js';
+import { recordGivenUp, shutOut } from './shut-out.js';
 import { runStage, type Stage, type StageResult } from './stand-alone.js';
 import { always, awaitEarlierStop, proveDown, type RepairFacts, setAside, start, stop } from './steps.js';
 import { planSurvivor } from './survivor-plan.js';
@@ -49,7 +50,7 @@ export const recoverSurvivor: Procedure<RepairPlan> = {
     const member = survivorOf(engine, name);
     const { isSetAside, aside } = await findData(member, engine.run);
     const data = isSetAside
-      ? `it may already have given up the other members. Its earlier data stays in ${aside}: put that back before one of them returns`
+      ? `it may already have given up the other members. Its earlier data and Erlang cookie stay in ${aside}: put both back before one of them returns`
       : 'it has not given up the other members';
     return {
       words: `${name} is neither started nor stopped; ${data}`,
@@ -101,6 +102,7 @@ async function startAlone(context: Context): Promise<void> {
         throw error;
       }
     };
+  await shutOut(context);
   await setForcedBoot(member, engine.run, true);
   await start.perform({ ...context, wait: (ask, options) => context.wait(forcing(ask), options) });
   await context.wait(async () => (await perform(context, 'store')).waits ?? true);
@@ -123,21 +125,42 @@ async function saveDefinitions({ engine, timeout, note }: Context): Promise<void
 
 async function standAlone(context: Context): Promise<void> {
   await saveDefinitions(context);
-  await context.wait(() => forgetLostNodes(context), { timeout: Math.min(settleTimeout, context.timeout) });
-  await shrinkQueues(context);
+  await recordGivenUp(context, true);
+  const lost = await forgetLostNodes(context, false);
+  if (lost.length > 0) await deleteLostQueues(context, lost);
+  await recordGivenUp(context, false);
+  const down = await shrinkQueues(context);
+  if (down.length === 0) return;
+  const message = `RabbitMQ has not recovered these queues or streams: ${down.join(', ')}`;
+  if (context.engine.plan.options.overrides.includes('unavailable-queues'))
+    return context.warn(`${message}. Delete them and declare them again; the copy of the data keeps their files`);
+  const hint = `All others work. A long queue may still be reading its log: resume later.\nTo finish without them: ${commandToType('repair-node', ['resume'], { 'allow-unavailable-queues': true })}`;
+  throw new Paused('stand-alone', message, { hint });
 }
 
-/** The journal gets the name of each lost queue before it is deleted. */
-async function forgetLostNodes(context: Context): Promise<true | string> {
-  const { lost, waits } = await perform(context, 'forget');
-  if (lost.length === 0) return waits ?? true;
+/** Without `mayDelete`, changes nothing if some queues have no copy on the node, and returns these. */
+async function forgetLostNodes(context: Context, mayDelete: boolean): Promise<readonly string[]> {
+  let lost: readonly string[] = [];
+  const poll: Poll = async () => {
+    const result = await perform(context, 'forget', mayDelete);
+    lost = mayDelete ? [] : result.lost;
+    return lost.length > 0 || (result.waits ?? true);
+  };
+  await context.wait(poll, { timeout: Math.min(settleTimeout, context.timeout) });
+  return lost;
+}
+
+/** The journal gets the name of each lost queue before it is deleted. The other queues do not wait for the consent. */
+async function deleteLostQueues(context: Context, lost: readonly string[]): Promise<void> {
   const message = `these queues have no usable copy on the node: ${lost.join(', ')}`;
   if (!allowsQueueLoss(context)) {
-    const hint = `To delete them with their bindings: ${commandToType('repair-node', ['resume'], { 'allow-queue-loss': true })}`;
+    const down = await shrinkQueues(context);
+    const others = down.length === 0 ? 'All other queues work.' : `These have no leader yet: ${joinNames(down)}.`;
+    const hint = `${others}\nTo delete the lost queues with their bindings: ${commandToType('repair-node', ['resume'], { 'allow-queue-loss': true })}`;
     throw new Paused('stand-alone', message, { hint });
   }
   context.warn(`${message}. They are deleted: declare and bind them again`);
-  return (await perform(context, 'forget', true)).waits ?? true;
+  await forgetLostNodes(context, true);
 }
 
 const allowsQueueLoss = ({ engine }: Context): boolean => engine.plan.options.overrides.includes('queue-loss');
@@ -145,7 +168,8 @@ const allowsQueueLoss = ({ engine }: Context): boolean => engine.plan.options.ov
 /** In seconds without progress. An election among one replica takes a moment. */
 const settleTimeout = 60;
 
-async function shrinkQueues(context: Context): Promise<void> {
+/** Returns the queues and streams that get no leader. */
+async function shrinkQueues(context: Context): Promise<readonly string[]> {
   let down: readonly string[] = [];
   const poll: Poll = async () => {
     down = [];
@@ -158,12 +182,8 @@ async function shrinkQueues(context: Context): Promise<void> {
     await context.wait(poll, { timeout: Math.min(settleTimeout, context.timeout) });
   } catch (error) {
     if (!(error instanceof TimedOut) || down.length === 0) throw error;
-    const message = `RabbitMQ has not recovered these queues or streams: ${down.join(', ')}`;
-    if (context.engine.plan.options.overrides.includes('unavailable-queues'))
-      return context.warn(`${message}. Delete them and declare them again; the copy of the data keeps their files`);
-    const hint = `All others work. A long queue may still be reading its log: resume later.\nTo finish without them: ${commandToType('repair-node', ['resume'], { 'allow-unavailable-queues': true })}`;
-    throw new Paused('stand-alone', message, { hint });
   }
+  return down;
 }
 
 /** Throws Paused if the survivor reaches a lost node, or has a member that was not named. */

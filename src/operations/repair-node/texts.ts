@@ -27,21 +27,25 @@ const repairCourses = {
 const goneNames = ({ options }: RepairPlan): string => options.gone?.join(' and ') ?? '';
 
 export const neverReturn = (gone: readonly string[]): string =>
-  `${gone.join(' and ')} must never return with the old data: that would start a second cluster with the same queues.`;
+  `${gone.join(' and ')} must never return with the old data: that would start a second cluster with the same queues. With the Erlang cookie of the survivor, it would also erase confirmed messages there.`;
 
 export const survivorTexts: RunTexts<RepairPlan> = {
   subject: nodeNames,
-  course: () =>
-    'The node is stopped, and its data is copied. Its clients are disconnected, and its transient queues and messages are lost. It then starts alone, forgets the other members, and becomes the only replica of its quorum queues and streams. The run names those that RabbitMQ cannot recover.',
+  course: ({ overrides }) =>
+    `The node is stopped, and its data is copied. Its clients are disconnected, and its transient queues and messages are lost. It then starts alone${overrides.includes('old-cookie') ? '' : ' with a new Erlang cookie'}, forgets the other members, and becomes the only replica of its quorum queues and streams. The run names those that RabbitMQ cannot recover.`,
   question: (plan) => `Give up ${goneNames(plan)} for good, and make ${nodeNames(plan)} a cluster of one?`,
   nothing: (plan) => `${nodeNames(plan)} is a cluster of one, and no queue waits for ${goneNames(plan)}`,
   done: (plan) => ({
     message: `${nodeNames(plan)} is a cluster of one`,
     hint: [
       neverReturn(plan.options.gone ?? []),
+      plan.options.overrides.includes('old-cookie')
+        ? 'It still has its old cookie, so keep their machines off.'
+        : 'Its new cookie shuts them out. If a tool such as Ansible or Puppet manages that file, give the tool the new cookie.',
       'Each queue now has one replica. Add machines that have no data, or remove these nodes from the config file:',
       ...(plan.options.gone ?? []).map(
-        (name) => `  ${commandToType('add-node', [name], { node: nodeNames(plan), 'with-replicas': true })}`,
+        (name) =>
+          `  ${commandToType('add-node', [name], { node: nodeNames(plan), 'with-replicas': true, 'sync-cookie': true })}`,
       ),
     ].join('\n'),
   }),

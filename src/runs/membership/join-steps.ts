@@ -5,12 +5,14 @@ import { joinNames, queueNames } from '../../checks/finding.js';
 import { inspectMachine, readNodeData } from '../../checks/survey/joining-and-leaving.js';
 import { isApplicationRunning, viewFrom } from '../../checks/views.js';
 import { prepareJoinWords } from '../../cluster/prepare-join.js';
+import { readGivenUp, writeGivenUp } from '../../cluster/runs/given-up.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { type DeclaredOverrides, nodeOverrides } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
-import { runAsKeeper } from '../../ssh/broker-scripts.js';
+import { becomeKeeper, runAsKeeper, withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { script } from '../../ssh/script.js';
+import { runAsOwner } from '../../ssh/sudo.js';
 import { Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
@@ -141,6 +143,7 @@ const awaitJoined: Step<JoinFacts> = {
   perform: async (context) => {
     const { engine, member } = context;
     await awaitSeenByAll(context);
+    await clearGivenUp(context);
     if (!engine.plan.options.ram || (await isRamNode(context))) return;
     const change = commandToType('change_cluster_node_type', ['ram'], { node: member.name });
     context.warn(
@@ -148,6 +151,23 @@ const awaitJoined: Step<JoinFacts> = {
     );
   },
 };
+
+/** A node that has joined under the name of a lost one is no longer given up. */
+async function clearGivenUp({ engine, member, peers }: NodeContext): Promise<void> {
+  const names = peers.map(({ name }) => name);
+  const { api } = engine.cluster;
+  const record = await readGivenUp(api, names);
+  const survivor = peers.find(({ name }) => name === record?.survivor);
+  if (survivor === undefined || !record?.nodes.includes(member.name)) return;
+  const remove = `${withBrokerPaths(survivor.name)}${becomeKeeper}become_keeper rm -f -- "$data_dir/rabbitctl-given-up-$1"`;
+  const argv = ['sh', '-c', remove, 'rabbitctl', member.name];
+  const { code, stderr } = await runAsOwner(survivor.node.host, argv, { deadline: 60_000 });
+  if (code !== 0)
+    throw new CheckFailed(`the data of ${survivor.name} still lists ${member.name} as given up`, {
+      hint: stderr.trim(),
+    });
+  await writeGivenUp(api, { ...record, nodes: record.nodes.filter((name) => name !== member.name) });
+}
 
 /** The steps that make a node a member. */
 export const joinSteps: readonly Step<JoinFacts>[] = [gate, syncCookie, reset, join, startApp, awaitJoined];

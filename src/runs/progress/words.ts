@@ -5,7 +5,7 @@ import type { Package, PackageChange } from '../../ssh/packages/package-manager.
 
 /** Describes each state for users who have not read the documentation. */
 export const stateDescriptions: Readonly<Record<StateName, string>> = {
-  gate: 'checking that the rest of the cluster is healthy',
+  gate: 'checking the state of the other nodes',
   'hook-before': 'running your hook',
   'await-quorum': 'waiting until every quorum queue can do without this node',
   'await-mirrors': 'waiting until all mirrors are synchronised',

@@ -33,6 +33,7 @@ export function disasters(lab: () => Lab): void {
     await deadReplica(scene);
     await restartAndCount();
   });
+  test('the lost machines return', { timeout: 1_500_000 }, () => lostMachinesReturn(scene));
   test('a lost majority', async () => {
     const closing = await lostMajority(scene);
     await restartAndCount();
@@ -41,7 +42,7 @@ export function disasters(lab: () => Lab): void {
     await scene.publish(survivor, 'events');
     await fill(scene, survivor, { 'far-classic': 'classic', 'far-quorum': 'quorum', 'far-stream': 'stream' });
     await blank.startBroker();
-    await scene.follow(`add-node --with-replicas ${blank.node}`, closing, 0, '--yes', ...limits);
+    await scene.follow(`add-node --with-replicas --sync-cookie ${blank.node}`, closing, 0, '--yes', ...limits);
   });
 }
 
@@ -114,6 +115,61 @@ async function lostMajority(scene: IncidentScene): Promise<string> {
   );
   expect.soft(await boundQueues(scene)).toEqual(['events', 'orders']);
   return closing;
+}
+
+/** The survivor hangs at boot, and the power of the others returns after the repair. Ends with three members again. */
+async function lostMachinesReturn(scene: IncidentScene): Promise<void> {
+  const [first, second, survivor] = scene.hosts();
+  const queues = ['kept-quorum', 'kept-stream', 'kept-classic'];
+  const expectMessages = async (count: number) => {
+    const counts = queues.map((queue) => scene.count(survivor, queue, count, queue === 'kept-stream'));
+    expect(await Promise.all(counts)).toEqual([count, count, count]);
+  };
+  const healthSays = async (text: string, ...options: readonly string[]) => {
+    const report = await scene.healthSays(text, ...options);
+    expect.soft(report).not.toMatch(/start-node|start-cluster|start_app|rabbitmq_management|force_standalone/);
+    return report;
+  };
+  await fill(scene, first, { 'kept-quorum': 'quorum', 'kept-stream': 'stream', 'lost-classic': 'classic' });
+  await fill(scene, survivor, { 'kept-classic': 'classic', köln: 'stream' });
+  expect.soft(await scene.sh(survivor, `ls ${data}/${survivor.node}/stream`)).toContain('__k_ln_');
+  await survivor.ctl('eval', '[dets:sync(Table) || Table <- dets:all()].');
+  await survivor.killBroker();
+  await Promise.all([first.powerOff(), second.powerOff()]);
+  await scene.sh(survivor, 'systemctl reset-failed; systemctl start --no-block rabbitmq-server');
+  await scene.healthSays('is waiting for');
+  const repair = typed(await healthSays('has no majority'), 'repair-node --gone');
+  expect.soft(typed(await scene.run(69, 'doctor', first.node), 'repair-node --gone')).toEqual(repair);
+  const paused = await scene.run(75, ...repair, '--allow-lost-majority', '--allow-unreached-node', '--yes', ...limits);
+  expect.soft(paused).toMatch(/lost-classic.*All other queues work/s);
+  await expectMessages(50);
+  expect.soft(await healthSays('repair-node is paused')).toContain('repair-node resume');
+  const closing = await scene.follow('repair-node resume --allow-queue-loss', paused, 0, '--yes');
+  for (const queue of queues) await scene.publish(survivor, queue, 100);
+  await healthSays('was given up');
+
+  await Promise.all([first.powerOn(), second.powerOn()]);
+  for (const options of [[], ['--api-only']])
+    expect.soft(await healthSays(`runs, although ${survivor.node} has given it up`, ...options)).toContain('critical');
+  await expectMessages(100);
+  await survivor.stopBroker();
+  expect.soft(await scene.healthSays('Start only this node')).not.toMatch(/start-cluster|start-node \S+[12]$/m);
+  await survivor.startBroker();
+  await expectMessages(100);
+
+  await Promise.all([first.killBroker(), second.killBroker()]);
+  await scene.sh(second, `mv -T ${data}/${second.node} ${data}/gone`);
+  const report = await healthSays('no longer has the old data');
+  expect.soft(await scene.run(69, 'start-node', first.node)).toContain('must stay down');
+  const rejoin = typed(report, `repair-node --sync-cookie ${first.node}`);
+  expect.soft(await scene.run(69, ...rejoin, '--yes')).toMatch(/never\s+had.*kept-quorum/s);
+  await scene.run(0, ...rejoin, '--allow-data-loss', '--yes', ...limits);
+  await second.startBroker();
+  await scene.follow(`add-node --with-replicas --sync-cookie ${second.node}`, closing, 0, '--yes', ...limits);
+  await scene.expectHealthy(survivor);
+  await expectMessages(100);
+  await scene.sh(survivor, `! ls ${data}/${survivor.node}/rabbitctl-given-up-*`);
+  for (const queue of [...queues, 'köln']) await scene.api(survivor, 'DELETE', `queues/%2F/${queue}`);
 }
 
 async function boundQueues({ api, hosts }: IncidentScene): Promise<readonly string[]> {

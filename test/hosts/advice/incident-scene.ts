@@ -94,7 +94,9 @@ export function incidentScene(lab: () => Lab) {
       await publishAll(brokerAt(via), queue, messages);
       queues.push(queue);
     },
-    publish: (via: LabHost, queue: string) => publishAll(brokerAt(via), queue, messages),
+    publish: (via: LabHost, queue: string, count = messages) => publishAll(brokerAt(via), queue, count),
+    count: (via: LabHost, queue: string, expected: number, isStream: boolean) =>
+      countMessages(brokerAt(via), queue, { expected, isStream }),
     /** Waits until `health` prints this text, and returns its report. */
     healthSays: async (text: string, ...options: readonly string[]) => {
       const read = async () => {

@@ -13,6 +13,8 @@ if [ -n "$(path_in_settings QUORUM_DIR '')$(path_in_settings STREAM_DIR '')" ] |
   grep -qsE '^[^#%]*(\.|\{ *)(wal_)?data_dir\b' "$conf_dir"/rabbitmq.conf "$conf_dir"/conf.d/*.conf "$conf_dir"/advanced.config; then
   echo 'obstacle quorum queues or streams have their data elsewhere'
 fi
+{ printf '%s\n' "$environment"; cat -- "$env_file" ${pid:+"/proc/$pid/cmdline"} 2>/dev/null; } |
+  grep -aqE '^[^#]*(-setcookie|ERLANG_COOKIE=)' && echo 'cookie in settings'
 echo "size $(du -sk . | cut -f1)"
 echo "free $(df -Pk . | awk 'NR==2 { print $4 }')"
 for queue in msg_stores/vhosts/*/queues/*/; do

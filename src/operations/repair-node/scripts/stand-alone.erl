@@ -100,8 +100,7 @@ Perform = fun
     catch _:_ -> Say(down, "~s", [base64:encode(<<"/", 0, "the stream coordinator">>)])
     end,
     %% The coordinator may never answer for a stream that has no replica, so the deletion does not wait for it.
-    Each(Lost(), fun(Q) ->
-      true = MayDelete,
+    Each([Q || MayDelete, Q <- Lost()], fun(Q) ->
       #{name := Id} = amqqueue:get_type_state(Q),
       ra:pipeline_command({rabbit_stream_coordinator, node()}, {delete_stream, Id, #{}}),
       ok = rabbit_amqqueue:internal_delete(Q, <<"rabbitctl">>)
