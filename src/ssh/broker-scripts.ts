@@ -9,6 +9,9 @@ export const recordDirectory = '/var/lib/rabbitctl/brokers';
 /** The shell functions `find_broker`, `locate_broker` and `locate_own_broker`. Set `node` before this text. */
 export const locateBroker = script('ssh/scripts/locate-broker.sh');
 
+/** The shell function `locate_data`. */
+export const locateData = script('ssh/scripts/locate-data.sh');
+
 export const probeScript = script('ssh/scripts/probe-broker.sh');
 
 /** The start of a script for `runAsOwner`. It sets the variables that locate-broker.sh lists. */

@@ -1,3 +1,4 @@
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Lab } from '../lab/lab.js';
@@ -15,6 +16,8 @@ interface Scenario {
   /** Adds a killed backup, a small disk, brokers in use, and a broker with another name. */
   readonly withFaults?: boolean;
   readonly withSecrets?: boolean;
+  /** Each of three nodes keeps parts of its data elsewhere, in its own way. */
+  readonly withMovedParts?: boolean;
 }
 
 const types = ['classic', 'quorum', 'stream'];
@@ -26,7 +29,7 @@ const cookie = '/var/lib/rabbitmq/.erlang.cookie';
 /** Takes a cold backup, makes the machines like new installations, and types what rabbitctl prints. */
 export function restoreOntoNewMachines(
   lab: () => Lab,
-  { size, isSweep = false, withFaults = false, withSecrets = false }: Scenario,
+  { size, isSweep = false, withFaults = false, withSecrets = false, withMovedParts = false }: Scenario,
 ): void {
   let hosts: readonly LabHost[] = [];
   let first: LabHost;
@@ -53,6 +56,17 @@ export function restoreOntoNewMachines(
     operator = new Operator(lab(), { hosts });
     await onAll('cp -aT /etc/rabbitmq /root/original-settings');
     if (!isSweep) await Promise.all(hosts.map((host) => host.reset()));
+    if (withMovedParts) {
+      const move = async (host: LabHost, index: number) => {
+        await host.stopBroker();
+        await shell(
+          host,
+          `${makeDisk}\ncd /var/lib/rabbitmq/mnesia/${host.node}; mkdir -p stream\n${movedParts[index]}`,
+        );
+        await host.startBroker();
+      };
+      await Promise.all(hosts.map(move));
+    }
     for (const host of hosts.slice(1)) {
       for (const step of [['stop_app'], ['join_cluster', first.node], ['start_app']])
         outputOf(step.join(' '), await host.ctl(...step));
@@ -162,6 +176,7 @@ export function restoreOntoNewMachines(
       `find /etc/rabbitmq /var/lib/rabbitmq/mnesia -mindepth 1 -delete
 rm -rf ${cookie} ${certificate} /var/lib/rabbitmq/rabbitctl-* /var/lib/rabbitctl/brokers`,
     );
+    if (withMovedParts) await onAll('rm -rf /srv/disk /var/lib/rabbitmq/raft');
     if (withFaults) await shell(last, 'echo NODENAME=fresh > /etc/rabbitmq/rabbitmq-env.conf');
     // Debian's package starts its broker, which generates a cookie. An RPM does not.
     const start = 'systemctl reset-failed; systemctl start rabbitmq-server';
@@ -170,6 +185,11 @@ rm -rf ${cookie} ${certificate} /var/lib/rabbitmq/rabbitctl-* /var/lib/rabbitctl
     const refusal = await type(restoreLine, 69);
     expect(refusal.match(/(?<=^ +)\/\S+$/gm)).toEqual(withSecrets ? [certificate] : [key, certificate]);
     await onAll(withSecrets ? placeCertificate : `${placeKey}\n${placeCertificate}`);
+    if (withMovedParts) {
+      const advice = /install -d\s+-o[^\n]*(\n +\/srv[^\n]*)?/.exec(await type(restoreLine, 69))?.[0] ?? 'false';
+      await shell(first, advice.replace(/\s+/g, ' '));
+      await shell(hosts[1] as LabHost, makeDisk);
+    }
     const restored = await type(restoreLine);
     const cookies = [...new Set(await onAll(`cat ${cookie}`))];
     expect(cookies).toEqual([withSecrets ? oldCookie : expect.stringMatching(/^\w{64}$/)]);
@@ -188,7 +208,46 @@ rm -rf ${cookie} ${certificate} /var/lib/rabbitmq/rabbitctl-* /var/lib/rabbitctl
     await first.awaitBroker();
     await expectConfirmedMessages();
   });
+
+  test.runIf(withMovedParts)(
+    'a restore respects a lock and the patch release, and then replaces the moved parts',
+    async () => {
+      const manifest = JSON.parse(readFileSync(join(directory(), 'manifest.json'), 'utf8'));
+      expect(manifest.nodes.map(({ replicas }: { replicas: number }) => replicas)).toEqual([2, 2, 2]);
+      await sessions(first).once(async (connection) => {
+        const channel = await connection.createConfirmChannel();
+        for (const queue of types) channel.sendToQueue(queue, Buffer.from('after the backup'), { persistent: true });
+        await channel.waitForConfirms();
+      });
+      await type('rabbitctl stop-cluster');
+      await shell(last, `${makeDisk}\ncd /var/lib/rabbitmq/mnesia/${last.node}\n${movedParts[2]}`);
+      const line = `rabbitctl restore ${directory()} --data`;
+      const owner = { user: 'ann', host: 'desk', pid: 1 };
+      const lock = { run: 'other', kind: 'upgrade-all-at-once', members: [last.node], owner, heartbeat: new Date() };
+      await shell(last, `mkdir -p ${locks}; printf 'other\\n%s\\n' '${JSON.stringify(lock)}' > ${locks}/${last.node}`);
+      expect(await type(line, 75)).toContain('ann on desk');
+      await shell(last, `rm ${locks}/${last.node}`);
+      manifest.nodes[0].rabbitmq = manifest.nodes[0].rabbitmq.replace(/\d+$/, '99');
+      writeFileSync(join(directory(), 'manifest.json'), JSON.stringify(manifest));
+      expect(await type(line, 69)).toMatch(/unable\s+to\s+read/);
+      const restored = await type(`${line} --allow-version-skew`);
+      expect(restored).toContain('/srv/disk/quorum/rabbitctl-');
+      await type(lineWithWords(restored, 'start-cluster'));
+      await expectConfirmedMessages();
+      await shell(last, `cd /var/lib/rabbitmq/mnesia/${last.node}; test -L quorum; test -L stream`);
+    },
+  );
 }
+
+const locks = '/var/lib/rabbitctl/locks';
+const makeDisk = 'install -d -o rabbitmq -g rabbitmq /srv/disk';
+/** The first two leave stale files in the usual places. */
+const movedParts = [
+  "printf '%s\\n' QUORUM_DIR=/srv/disk/quorum STREAM_DIR=/srv/disk/stream >> /etc/rabbitmq/rabbitmq-env.conf",
+  `echo 'raft.data_dir = /var/lib/rabbitmq/raft' >> /etc/rabbitmq/rabbitmq.conf
+echo '[{ra, [{wal_data_dir, "/srv/disk"}]}].' > /etc/rabbitmq/advanced.config`,
+  'for part in quorum stream; do mv $part /srv/disk/; chown rabbitmq /srv/disk/$part; ln -s /srv/disk/$part .; done',
+];
 
 const makeKeys = `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=broker -keyout /root/broker.key -out /root/broker.pem
 touch /etc/rabbitmq/rabbitmq-env.conf

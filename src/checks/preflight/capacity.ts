@@ -132,7 +132,7 @@ function roomForCopy(
   return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
 }
 
-/** Rollback copies follow a moved data directory. Cold backups follow only RABBITMQ_MNESIA_BASE. */
+/** Rollback copies follow a moved data directory. Cold backups follow RABBITMQ_MNESIA_BASE and moved parts. */
 function dataElsewhere(
   member: MemberSurvey,
   to: string | undefined,
@@ -142,7 +142,7 @@ function dataElsewhere(
   if (disk === undefined || disk.canBeKept) return [];
   const where =
     'its data is not directly in /var/lib/rabbitmq/mnesia, but behind a symlink, on a separate disk, or elsewhere';
-  if (coldBackup && customDataBase(member) === undefined) {
+  if (coldBackup && !disk.hasMovedParts && customDataBase(member) === undefined) {
     const message = `${where}: --cold-backup would not include it. Back it up another way and omit that option`;
     return [{ level: 'blocker', node: name, message }];
   }

@@ -62,6 +62,8 @@ export interface Disk {
   readonly isHere: boolean | undefined;
   /** Whether a copy of /var/lib/rabbitmq/mnesia holds the data: it is there, not behind a symlink or on its own disk. */
   readonly canBeKept: boolean;
+  /** The data is there, except for quorum queues, streams or the write-ahead log. A cold backup follows these. */
+  readonly hasMovedParts?: boolean;
   /** Set if the data is elsewhere, and a copy can be kept beside it. */
   readonly moved?: MovedData | undefined;
 }

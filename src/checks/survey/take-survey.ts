@@ -169,6 +169,7 @@ export async function machineFacts(member: Member, nodeInfo: ClusterNode = {}, p
       ...(nodeInfo.disk_free_limit !== undefined && { freeLimit: nodeInfo.disk_free_limit }),
       isHere: nodeInfo.db_dir === undefined || place === undefined ? undefined : place.trim() === 'here',
       canBeKept: kind === 'usual',
+      ...(kind === 'parts' && { hasMovedParts: true }),
       ...(kind === 'moved' && { moved: { directory: realDirectory, flagsFile } }),
     },
   };

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { CheckFailed, DataError } from '../../errors.js';
+import { readDataPlaces } from '../../runs/backup-files/data-places.js';
 import { dataHome } from '../../runs/backup-files/node-data-scripts.js';
 import { runCopy } from '../../runs/backup-files/run-copy.js';
 import type { NodeContext, Step } from '../../runs/engine/node-turn.js';
@@ -58,7 +59,9 @@ async function findLackOfRoom(context: NodeContext): Promise<string | undefined>
   const source = dataBase === undefined ? dataHome : posix.join(dataBase, name);
   const [, size, free] = /^(\d+)\n(\d+)$/.exec(await runOnCopy(context, 'planned', measureScript, source)) ?? [];
   if (free === undefined || diskFreeLimit === undefined) return 'the room on its disk is unknown';
-  const [neededBytes, freeBytes] = [2 * Number(size) * 1024 + diskFreeLimit, Number(free) * 1024];
+  const { moved } = await readDataPlaces(context.member);
+  const dataBytes = moved.reduce((sum, { bytes }) => sum + bytes, Number(size) * 1024);
+  const [neededBytes, freeBytes] = [2 * dataBytes + diskFreeLimit, Number(free) * 1024];
   if (neededBytes < freeBytes) return undefined;
   return `a local copy needs ${Math.ceil(neededBytes / 1e6)} MB of free space, and its disk has ${Math.floor(freeBytes / 1e6)} MB`;
 }

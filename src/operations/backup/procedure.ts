@@ -1,14 +1,17 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorWithHint, joinNames } from '../../checks/finding.js';
 import { type Check, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import { customDataBase } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { CheckFailed, DataError, FileError } from '../../errors.js';
+import { type Member, memberNamed } from '../../cluster/runs/member.js';
+import { CheckFailed, CliError, DataError, FileError, Interrupted } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import {
   assertEmptyDirectory,
+  type BackedUpNode,
   dataFile,
   definitionsFile,
   hashBackupFile,
@@ -19,8 +22,9 @@ import {
   writeManifest,
 } from '../../runs/backup-files/backup-directory.js';
 import { backUpConfiguration } from '../../runs/backup-files/configuration.js';
+import { askStoredReplicas, readDataPlaces } from '../../runs/backup-files/data-places.js';
 import { findCustomBase, findCustomDataLocation } from '../../runs/backup-files/node-data.js';
-import { verifyDataArchive } from '../../runs/backup-files/verify.js';
+import { type ArchivedData, verifyDataArchive } from '../../runs/backup-files/verify.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
 import { inspectNode, type NodeFacts } from '../../runs/engine/node-facts.js';
 import { nodeContext, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
@@ -101,8 +105,23 @@ const checkDataLocation: Check = async ({ members }) => {
       return missed.length === 0 ? [] : [{ level: 'blocker', node: member.name, message }];
     }),
   );
-  return toVerdicts('place', found.flat(), 'all data is in the default location');
+  const parts = await Promise.all(members.map(({ member, probe }) => (probe ? partFindings(member) : [])));
+  return toVerdicts('place', [...found.flat(), ...parts.flat()], 'the copy will hold all data of each node');
 };
+
+/** The copy follows the settings, so they must name the directories that the broker uses. */
+async function partFindings(member: Member): Promise<readonly RunFinding[]> {
+  const blocker = (message: string): RunFinding => ({ level: 'blocker', node: member.name, message });
+  try {
+    const { obstacles } = await readDataPlaces(member, (await askStoredReplicas(member)).directories);
+    return obstacles.map((reason) =>
+      blocker(`the copy would not be whole: ${reason}. Correct that, or take the backup without --cold`),
+    );
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    return [blocker(errorWithHint(error))];
+  }
+}
 
 /** Like a restart, except that a node restarted outside the run still needs its copy. */
 function coldTurn(): Turn<NodeFacts> {
@@ -139,12 +158,18 @@ async function backUpSettings(engine: Engine, timeout: number): Promise<void> {
   await writingFile(backupDir, async () => makePrivateDirectory(backupDir));
   await writeDefinitions(engine, join(backupDir, definitionsFile), timeout);
   const source = { cluster: cluster.name, members, directory: backupDir, withSecrets };
-  await writeManifest(backupDir, await backUpConfiguration(source), unfinishedManifest);
+  const [manifest, stored] = await Promise.all([
+    backUpConfiguration(source),
+    Promise.all(members.map(askStoredReplicas)),
+  ]);
+  const foldersOf = new Map(members.map(({ name }, index) => [name, stored[index]?.folders ?? []]));
+  const nodes = manifest.nodes.map((node) => ({ ...node, replicaFolders: foldersOf.get(node.name) ?? [] }));
+  await writeManifest(backupDir, { ...manifest, nodes }, unfinishedManifest);
 }
 
 /** Verifies the data archives and writes the final manifest. Throws Paused if an archive is damaged or on another machine. */
-async function finishManifest({ plan }: Engine): Promise<void> {
-  const { backupDir = '' } = plan.options;
+async function finishManifest(engine: Engine): Promise<void> {
+  const { backupDir = '' } = engine.plan.options;
   if (existsSync(join(backupDir, manifestFile))) return;
   const manifest = await readManifest(backupDir, unfinishedManifest);
   const nodes: Manifest['nodes'][number][] = [];
@@ -157,17 +182,39 @@ async function finishManifest({ plan }: Engine): Promise<void> {
     }
     const data = await hashBackupFile(backupDir, join('nodes', node.name, 'data.tar.gz'));
     // Verify after hashing: a checksum of damaged data would mark it as valid forever.
-    await verifyDataArchive(dataFile(backupDir, node.name)).catch((error: unknown) => {
+    const archived = await verifyDataArchive(dataFile(backupDir, node.name)).catch((error: unknown) => {
       if (!(error instanceof DataError)) throw error;
       throw new Paused('manifest', error.message, {
         node: node.name,
         hint: 'It was intact when it was copied: check the disk of this machine. Then abort this run and take another backup.',
       });
     });
-    nodes.push({ ...node, data });
+    const { replicaFolders, ...finished } = node;
+    nodes.push({ ...finished, data, ...(replicaFolders && { replicas: await countReplicas(engine, node, archived) }) });
   }
   await writeManifest(backupDir, { ...manifest, nodes });
   await rm(join(backupDir, unfinishedManifest), { force: true });
+}
+
+/** Throws Paused if the archive lacks a replica that the node had before its turn, and still has. */
+async function countReplicas(
+  engine: Engine,
+  { name, replicaFolders = [] }: BackedUpNode,
+  { replicas }: ArchivedData,
+): Promise<number> {
+  const absent = replicaFolders.filter((folder) => !replicas.has(folder));
+  const member = absent.length === 0 ? undefined : memberNamed(engine, name);
+  const current = new Set(member ? (await askStoredReplicas(member)).folders : absent);
+  const missing = absent.filter((folder) => current.has(folder));
+  if (missing.length === 0) return replicaFolders.length - absent.length;
+  throw new Paused(
+    'manifest',
+    `the copy of ${name} lacks these replicas of quorum queues or streams: ${joinNames(missing)}`,
+    {
+      node: name,
+      hint: 'It is not a valid backup. Abort this run: the plan of another backup shows whether the settings name the right directories.',
+    },
+  );
 }
 
 async function closingHint({ cluster, plan }: Engine): Promise<string> {

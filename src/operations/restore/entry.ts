@@ -1,18 +1,14 @@
 import { LoginRefused } from '../../api/errors.js';
-import { getGlobalParameter } from '../../api/parameters.js';
-import type { Cluster } from '../../cluster/cluster.js';
 import { memberNames } from '../../cluster/discovery.js';
-import { lockParameter, lockRecordOf } from '../../cluster/runs/lock-record.js';
 import type { Result } from '../../format/result.js';
 import { namesNodeOf, readManifest } from '../../runs/backup-files/backup-directory.js';
-import { readOutageLock } from '../../runs/lock/outage-lock.js';
-import { lockedBy } from '../../runs/lock/run-lock.js';
-import { ifUnreachable, isMachineFailure, isUnreachable } from '../../runs/nodes/unreachable.js';
+import { isUnreachable } from '../../runs/nodes/unreachable.js';
 import { parseDirectoryArguments } from '../../runs/options/directory-arguments.js';
 import { type OperationInput, operation, withArguments, withRunConsole } from '../../runs/runner/dispatch.js';
 import { restoreOffline } from './offline.js';
 import { newMachinesAdvice } from './offline-survey.js';
 import { hasPart, type RestoreFlags, type RestoreOptions } from './options.js';
+import { assertNoRun } from './other-runs.js';
 import { restoreSpec } from './spec.js';
 
 /** Restores a backup. Throws UsageError for invalid arguments. */
@@ -51,19 +47,4 @@ async function worksOffline(
     nodes.map(({ name }) => name),
   );
   return true;
-}
-
-/** A run may have stopped the node that the operator named, or all nodes. Other members or the machines then have its lock. */
-async function assertNoRun(cluster: Cluster, names: readonly string[]): Promise<void> {
-  const nodes = await cluster.named(names);
-  const values = await Promise.all(
-    nodes.map(({ api }) => getGlobalParameter(api, lockParameter).catch(ifUnreachable(undefined))),
-  );
-  const onMachines = await readOutageLock(nodes.map((node) => ({ name: node.name, node }))).catch((error: unknown) => {
-    // Only root can read that lock. The survey reports any other failure.
-    if (isMachineFailure(error)) return undefined;
-    throw error;
-  });
-  const [held = onMachines] = values.flatMap((value) => lockRecordOf(value, names) ?? []);
-  if (held !== undefined) throw lockedBy(held);
 }

@@ -4,11 +4,13 @@ import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
 import { CheckFailed } from '../../errors.js';
+import { readDataPlaces } from '../../runs/backup-files/data-places.js';
 import { isDataRestored, listPreviousData, replaceNodeData } from '../../runs/backup-files/node-data.js';
 import type { RunConsole } from '../../runs/engine/engine.js';
 import type { RunEventBody } from '../../runs/records/event.js';
 import { writeStopRecord } from '../stop-cluster/stop-record.js';
 import { cookieWriter } from './cookies.js';
+import { isWhole, lackingParts } from './moved-parts.js';
 import { findMisplacedData, type OfflineNode, type OfflineSurvey } from './offline-survey.js';
 import { hasPart, type RestorePlan } from './options.js';
 import { saveCurrentFiles, writeBackedUpFiles } from './steps.js';
@@ -78,22 +80,40 @@ async function putFiles(run: OfflineRun, { member, node }: OfflineNode): Promise
   run.console.print(`${member.name}: configuration restored from the backup${saved}\n`);
 }
 
-async function putData(run: OfflineRun, { member, node, files, machine }: OfflineNode): Promise<void> {
+async function putData(run: OfflineRun, { member, node, machine, verdicts }: OfflineNode): Promise<void> {
   const { console, plan } = run;
   const { clock, signal } = console;
   const { path = '', sha256 = '' } = node.data ?? {};
   enter(run, member, 'put-data');
-  const misplaced = files.length > 0 ? await findMisplacedData(member) : undefined;
+  const places = await readDataPlaces(member);
+  const misplaced = await findMisplacedData(member, node, places);
   if (misplaced !== undefined) throw new CheckFailed(`${node.name}: ${misplaced}`, { node: node.name });
   if (hasPart(plan.options, 'configuration') && machine?.record === undefined) await recordMembers(run, member);
   if (await isDataRestored(member, { sha256 })) return;
   const report = (progress: string) => {
     if (console.renderer !== 'ndjson') console.print(`${node.name}: ${progress}\n`);
   };
-  await replaceNodeData(member, { file: join(plan.options.backupDir ?? '', path), sha256 }, { clock, signal, report });
-  const kept = (await listPreviousData(member, { sha256 })).join(', ');
+  await replaceNodeData(
+    member,
+    { file: join(plan.options.backupDir ?? '', path), sha256, isWhole: isWhole(node) },
+    { clock, signal, report },
+  );
+  const { moved } = await readDataPlaces(member);
+  const kept = (
+    await listPreviousData(
+      member,
+      { sha256 },
+      moved.map(({ directory }) => directory),
+    )
+  ).join(', ');
   const before = kept === '' ? 'there was no previous data' : `the previous data is in ${kept}`;
   console.print(`${node.name}: data restored from the backup; ${before}\n`);
+  // On a new machine, the plan could not know the settings and links that came with the backup.
+  for (const message of await lackingParts(member, node, moved, places.moved)) {
+    if (verdicts.some((verdict) => verdict.message === message)) continue;
+    run.emit({ event: 'warning', node: node.name, message });
+    console.print(`warning: ${node.name}: ${message}\n`);
+  }
 }
 
 /** With Khepri, no file of a stopped node lists the members. The record of a stop names them for start-cluster. */

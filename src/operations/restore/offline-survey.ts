@@ -4,10 +4,12 @@ import type { Verdict } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
 import { readStoppedMachine, type StoppedMachine } from '../../checks/survey/stopped-machine.js';
 import { seriesOf } from '../../checks/tables/upgrade-path.js';
+import { compareVersions } from '../../cluster/capabilities.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CliError, DataError, Defect, UsageError } from '../../errors.js';
 import { type BackedUpNode, type Manifest, namesNodeOf } from '../../runs/backup-files/backup-directory.js';
+import { type DataPlaces, readDataPlaces } from '../../runs/backup-files/data-places.js';
 import { findCustomBase, findCustomDataLocation, isDataRestored } from '../../runs/backup-files/node-data.js';
 import { verifyBackupParts } from '../../runs/backup-files/verify.js';
 import { openOutsiders } from '../../runs/nodes/open-members.js';
@@ -15,6 +17,7 @@ import { applyOverrides } from '../../runs/preflight/preflight.js';
 import { type BrokerProbe, brokerUnit } from '../../ssh/broker-service.js';
 import { type CookieHolder, type CookiePlan, cookieVerdicts, planCookies } from './cookies.js';
 import { missingFileVerdicts } from './missing-files.js';
+import { lackingParts, lackingTypeVerdicts, partObstacles, partsCheck } from './moved-parts.js';
 import { hasPart, type RestoreOptions } from './options.js';
 import { addedFileVerdicts, findChangedFiles } from './survey.js';
 import { findOccupant, findUse, mayRun } from './unused-broker.js';
@@ -52,7 +55,11 @@ export async function surveyOffline(
   const selected = selectNodes(cluster, manifest, options);
   const names = selected.map(({ name }) => name);
   const members = await openOutsiders(cluster, names, options);
+  const archivedTypes = new Set<string>();
   const backupVerdicts = await verifyBackupParts(options.backupDir ?? '', {
+    onData: ({ replicas }) => {
+      for (const type of replicas.values()) archivedTypes.add(type);
+    },
     data: hasPart(options, 'data') ? selected : [],
     configuration: hasPart(options, 'configuration') ? selected : [],
   });
@@ -67,6 +74,9 @@ export async function surveyOffline(
   const cookies = planCookies(nodes.every(({ machine }) => machine !== undefined) ? nodes : []);
   const verdicts = [
     ...backupVerdicts,
+    ...(isIntact && hasPart(options, 'data')
+      ? await lackingTypeVerdicts(options.backupDir ?? '', manifest, archivedTypes)
+      : []),
     ...nodes.flatMap((entry) => entry.verdicts),
     ...cookieVerdicts(cookies),
     ...newMemberVerdicts(
@@ -153,7 +163,12 @@ async function surveyMachine(subject: Subject): Promise<OfflineNode> {
 
 function versionVerdicts(subject: Subject, installed: string): readonly Verdict[] {
   const { node, options } = subject;
-  if (seriesOf(installed) === seriesOf(node.rabbitmq)) return [];
+  if (seriesOf(installed) === seriesOf(node.rabbitmq)) {
+    // Patch releases have raised the formats of quorum queues and streams.
+    if (!hasPart(options, 'data') || compareVersions(installed, node.rabbitmq) >= 0) return [];
+    const message = `RabbitMQ ${installed} is installed, and may be unable to read the data of ${node.rabbitmq}. Install that release or a later one of its series`;
+    return [{ ...blocker(subject, 'versions', message), override: 'version-skew' }];
+  }
   const verdict = blocker(
     subject,
     'versions',
@@ -178,9 +193,10 @@ async function fileVerdicts(
 async function surveyData(subject: Subject, probe: BrokerProbe) {
   const { member, node, names, options } = subject;
   const peers = names.filter((name) => name !== node.name).map((name) => ({ name, port: 25672 }));
+  const places = await readDataPlaces(member);
   const [isRestored, misplaced, machine, { cookie, unknown }, occupant] = await Promise.all([
     isDataRestored(member, { sha256: node.data?.sha256 ?? '' }),
-    findMisplacedData(member),
+    findMisplacedData(member, node, places),
     readStoppedMachine(member),
     inspectMachine(member, peers),
     hasPart(options, 'configuration') ? findOccupant(member, probe) : undefined,
@@ -191,6 +207,8 @@ async function surveyData(subject: Subject, probe: BrokerProbe) {
     verdicts.push(blocker(subject, 'reach', message));
   }
   if (misplaced !== undefined) verdicts.push(blocker(subject, 'place', misplaced));
+  for (const message of await lackingParts(member, node, places.moved))
+    verdicts.push({ check: partsCheck, level: 'warning', node: node.name, message });
   if (unknown.length > 0) {
     const message = `its machine cannot resolve ${unknown.join(', ')}: add the names to DNS or /etc/hosts before the nodes start`;
     verdicts.push({ check: 'names', level: 'warning', node: node.name, message });
@@ -217,9 +235,13 @@ async function runningVerdicts(
 }
 
 /** Says why the node would not find restored data, if it would not. */
-export async function findMisplacedData(member: Member): Promise<string | undefined> {
+export async function findMisplacedData(
+  member: Member,
+  node: BackedUpNode,
+  places: DataPlaces,
+): Promise<string | undefined> {
   const location = (await findCustomBase(member)) === undefined ? await findCustomDataLocation(member) : '';
-  if (location === '') return undefined;
+  if (location === '') return partObstacles(node, places).join('\n') || undefined;
   return `its data is not in the default location, so the node would not find the restored data: ${location}`;
 }
 

@@ -10,9 +10,11 @@ import { Journal, newRunId, runsOf } from '../../runs/records/journal.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { cookieDetails } from './cookies.js';
 import { missingFilesCheck } from './missing-files.js';
+import { partsCheck } from './moved-parts.js';
 import { restoreNodes } from './offline-steps.js';
 import { newMachinesAdvice, type OfflineNode, type OfflineSurvey, surveyOffline } from './offline-survey.js';
 import { hasPart, isOfflineRestore, type RestoreOptions, type RestorePlan } from './options.js';
+import { assertNoRunOnMachines } from './other-runs.js';
 import { nodePlan } from './procedure.js';
 import { restoreSpec } from './spec.js';
 import { mayRun } from './unused-broker.js';
@@ -32,6 +34,7 @@ export async function restoreOffline(
   const names = manifest.nodes.map(({ name }) => name);
   const machineLock = only ? undefined : new MachineLock(stateDirectory, cluster.name, names);
   try {
+    if (hasPart(options, 'data')) await assertNoRunOnMachines(cluster, names);
     const survey = await surveyOffline(cluster, manifest, options);
     const { verdicts } = survey;
     const plan = buildPlan(console, survey, options);
@@ -53,6 +56,7 @@ export async function restoreOffline(
     }
     const question = `Restore the ${parts} from ${manifest.created} on ${todo.join(', ')}, replacing the current ${parts}?`;
     if (!(await console.confirm(question))) return exitCodeOf({ outcome: 'aborted' }, false);
+    await assertNoRunOnMachines(cluster, names);
     await runJournaled(console, { ...plan, offline: true }, survey);
     return 0;
   } finally {
@@ -126,7 +130,8 @@ function nextSteps(survey: OfflineSurvey, options: RestoreOptions): string {
   const lines = survey.verdicts
     .filter(
       ({ check }) =>
-        [missingFilesCheck, 'names'].includes(check) || (check === 'files' && !hasPart(options, 'configuration')),
+        [missingFilesCheck, partsCheck, 'names'].includes(check) ||
+        (check === 'files' && !hasPart(options, 'configuration')),
     )
     .map(({ node, message }) => (node === undefined ? message : `${node}: ${message}`));
   const start = `The node with the newest copy must start first, so start the cluster with: ${commandToType('start-cluster')}`;

@@ -12,7 +12,7 @@ export const restoreSpec: OperationSpec<RestorePlan, RestoreFlags> = {
   options: restoreOptionsOf,
   states: ['export', 'gate', 'stop', 'sync-cookie', ...restoreStates, 'verify', 'release'],
   overrides: {
-    'version-skew': 'write configuration even if a node runs a different RabbitMQ series',
+    'version-skew': 'write configuration for a different RabbitMQ series, or data for an older patch release',
     ...allowing('missing-files'),
     ...nodeOverrides,
   },

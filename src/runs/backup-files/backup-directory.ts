@@ -43,6 +43,10 @@ export interface BackedUpNode {
   readonly leftOut: readonly string[];
   /** A gzipped tar of its data directory, taken while it was down. */
   readonly data?: BackupFile;
+  /** How many of the node's replicas were found in `data`. Older backups lack this, and any part of the data that was moved. */
+  readonly replicas?: number;
+  /** Only in an unfinished manifest: the folders of the node's replicas before its turn. */
+  readonly replicaFolders?: readonly string[];
 }
 
 /** One file as it was on the node. */

@@ -1,4 +1,4 @@
-import { locateBroker, wrapAsKeeper } from '../../ssh/broker-scripts.js';
+import { locateBroker, locateData, wrapAsKeeper } from '../../ssh/broker-scripts.js';
 import { script } from '../../ssh/script.js';
 
 /** The shell function `holds_cookie FILE`. */
@@ -76,6 +76,8 @@ if [ -n "$service" ]; then
   esac
 fi
 if runs; then echo 'the broker was started during the restore: nothing was moved' >&2; exit 69; fi
+${locateData}locate_data
+export moved_parts
 ${move}
 `;
 
@@ -88,8 +90,9 @@ for path in "$data"/*; do
 done
 `;
 
-/** Lists the old data kept by this and earlier attempts, one directory per line. */
-export const listPreviousDataScript = 'ls -d -- "$1/rabbitctl-$2".before-* 2>/dev/null; true';
+/** Lists the old data kept by this and earlier attempts, one directory per line. $1 is the checksum; the places follow. */
+export const listPreviousDataScript =
+  'sum=$1; shift; for place; do ls -d -- "$place/rabbitctl-$sum".before-* 2>/dev/null; done; true';
 
 /**
  * Prints the reasons, if any, why the data of node $2 is not in the packages' default location. A mount point counts,

@@ -20,6 +20,8 @@ import {
 export interface DataArchive {
   readonly file: string;
   readonly sha256: string;
+  /** It has every part of the data in its usual place, wherever the node kept it. */
+  readonly isWhole: boolean;
 }
 
 /** Reports progress: `sent 512 of 2048 MB`, `unpacking and installing the data`. */
@@ -60,6 +62,7 @@ export async function replaceNodeData(
       sha256,
       node,
       base ?? '',
+      archive.isWhole ? 'whole' : '',
     ]);
   }
   report('unpacking and installing the data');
@@ -97,9 +100,13 @@ export async function isDataRestored(member: Member, { sha256 }: Pick<DataArchiv
 export async function listPreviousData(
   member: Member,
   { sha256 }: Pick<DataArchive, 'sha256'>,
+  movedTo: readonly string[],
 ): Promise<readonly string[]> {
   const home = (await findCustomBase(member)) ?? dataHome;
-  const { stdout } = await runDataScript(member, listPreviousDataScript, [home, shortHash(sha256)]);
+  const { stdout } = await runDataScript(member, listPreviousDataScript, [
+    shortHash(sha256),
+    ...new Set([home, ...movedTo]),
+  ]);
   return stdout.split('\n').filter((line) => line !== '');
 }
 

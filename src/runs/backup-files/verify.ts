@@ -22,26 +22,38 @@ export async function verifyConfigurationArchive(archive: string, files: readonl
   throw new DataError(`${archive} has missing or changed files: ${pathsOf(mismatched)}`);
 }
 
-/** Verifies that the archive unpacks and contains node data. */
-export async function verifyDataArchive(archive: string): Promise<void> {
-  if (!(await readData(archive))) throw new DataError(`${archive} contains no RabbitMQ data`);
+/** What an archive of a node's data holds. */
+export interface ArchivedData {
+  /** Mnesia's file, Khepri's directory, or the member list, which is all that a RAM node stores. */
+  readonly hasMetadata: boolean;
+  /** The type of each replica, `quorum` or `stream`, by the name of its folder. */
+  readonly replicas: ReadonlyMap<string, string>;
 }
 
-/**
- * Reads the whole archive and resolves to whether it contains node metadata: Mnesia's file, Khepri's directory, or the
- * member list, which is all that a RAM node stores. Throws the signal's reason on abort.
- */
+/** Verifies that the archive unpacks and contains node data. */
+export async function verifyDataArchive(archive: string): Promise<ArchivedData> {
+  const data = await readData(archive);
+  if (!data.hasMetadata) throw new DataError(`${archive} contains no RabbitMQ data`);
+  return data;
+}
+
+/** Reads the whole archive. Throws the signal's reason on abort. */
 export async function readData(
   archive: string,
   signal?: AbortSignal,
   onProgress?: ReadOptions['onProgress'],
-): Promise<boolean> {
+): Promise<ArchivedData> {
   let hasMetadata = false;
+  const replicas = new Map<string, string>();
   const onFile = (path: string) => {
-    hasMetadata ||= /\/(schema\.DAT|cluster_nodes\.config)$|\/coordination\//.test(path);
+    const isCoordination = path.includes('/coordination/');
+    hasMetadata ||= isCoordination || /\/(schema\.DAT|cluster_nodes\.config)$/.test(path);
+    const [, quorum, stream] = /@[^/]+\/([^/]+)\/config$|([^/]+)\/\d+\.index$/.exec(path) ?? [];
+    if (quorum !== undefined && !isCoordination) replicas.set(quorum, 'quorum');
+    if (stream !== undefined) replicas.set(stream, 'stream');
   };
   await readArchive(archive, onFile, { signal, onProgress });
-  return hasMetadata;
+  return { hasMetadata, replicas };
 }
 
 /** Throws DataError unless the text holds cluster-wide definitions, which include virtual hosts and users. */
@@ -74,6 +86,8 @@ export interface BackupParts {
   readonly definitions?: BackupFile;
   readonly configuration?: readonly BackedUpNode[];
   readonly data?: readonly BackedUpNode[];
+  /** Gets the contents of each intact archive of data. */
+  readonly onData?: (data: ArchivedData) => void;
 }
 
 /** Reads all files of the parts. Returns a blocker for each file that has changed since the backup or is not restorable. */
@@ -110,7 +124,12 @@ interface FileToVerify {
   readonly verify: (path: string) => Promise<void>;
 }
 
-function filesToVerify({ definitions, configuration = [], data = [] }: BackupParts): readonly FileToVerify[] {
+function filesToVerify({
+  definitions,
+  configuration = [],
+  data = [],
+  onData = () => {},
+}: BackupParts): readonly FileToVerify[] {
   const verifyDefinitionsFile = async (path: string) =>
     verifyDefinitionsText(await readingFile(path, () => readFile(path, 'utf8')), path);
   return [
@@ -119,7 +138,7 @@ function filesToVerify({ definitions, configuration = [], data = [] }: BackupPar
       ...{ file, node: name, verify: (path: string) => verifyConfigurationArchive(path, files) },
     })),
     ...data.flatMap(({ name, data: file }) =>
-      file === undefined ? [] : [{ file, node: name, verify: verifyDataArchive }],
+      file === undefined ? [] : [{ file, node: name, verify: (path: string) => verifyDataArchive(path).then(onData) }],
     ),
   ];
 }

@@ -5,6 +5,7 @@ import { CheckFailed, DataError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import { withBrokerPaths } from '../../ssh/broker-scripts.js';
+import { script } from '../../ssh/script.js';
 import { dataFile } from '../backup-files/backup-directory.js';
 import { belongsToNode, holdsCookie } from '../backup-files/node-data-scripts.js';
 import { byteProgress, runCopy } from '../backup-files/run-copy.js';
@@ -65,20 +66,22 @@ export function tarCommand(
   wrap = (text: string) => text,
 ): readonly string[] {
   const { options } = engine.plan;
-  const script = options.kind === 'backup' && !options.withSecrets ? excludeCookies + tarScript : tarScript;
-  const argvOf = (text: string) => [
+  const text = options.kind === 'backup' && !options.withSecrets ? excludeCookies + tarScript : tarScript;
+  const argvOf = (body: string) => [
     'sh',
     '-c',
-    withBrokerPaths(member.name) + reportProgress + wrap(text),
+    withBrokerPaths(member.name) + reportProgress + wrap(body),
     'rabbitctl',
     member.name,
   ];
-  if (plan.dataBase === undefined) return [...argvOf(script), ...tarArguments(options, create)];
+  if (plan.dataBase === undefined) return [...argvOf(text), ...tarArguments(options, create)];
   const extras = options.kind !== 'backup' ? ['cookie', 'settings'] : options.withSecrets ? ['cookie'] : [];
   return [...argvOf(customBaseScript), plan.dataBase, create, ...extras];
 }
 
 type TarMode = '-cf' | '-czf';
+
+const addMovedParts = script('runs/backup-files/scripts/add-moved-parts.sh');
 
 const reportProgress = `
 echo "rabbitctl-size:$(du -skD --apparent-size -- "$data_dir" 2>/dev/null | awk '{ size = $1 } END { print size ? size : 0 }')" >&2
@@ -96,7 +99,8 @@ done
 cd "$base" || exit
 set -- -C / "$@" -C "$base"
 for path in ./*; do ! belongs_to_node "$path" || set -- "$@" "$path"; done
-exec tar --transform 's,^[.]/,var/lib/rabbitmq/mnesia/,S' "$create" - "$@"
+set -- --transform 's,^[.]/,var/lib/rabbitmq/mnesia/,S' "$create" - "$@"
+${addMovedParts}exec tar "$@"
 `;
 
 /** Returns the arguments for tar. Excludes rabbitctl's own files. A backup stores the settings separately. */
@@ -128,7 +132,7 @@ node=$1; shift
 for path in /var/lib/rabbitmq/mnesia/*@*; do
   [ ! -e "$path" ] || belongs_to_node "$path" || set -- "--exclude=\${path#/}" "$@"
 done
-exec tar "$@"
+${addMovedParts}exec tar "$@"
 `;
 
 /**
@@ -159,8 +163,8 @@ export async function downloadArchive(
 /** Verifies the archive. If the node keeps its data elsewhere, a backup fails, but a rolling operation only warns. */
 async function verifyArchive(context: NodeContext, file: string): Promise<void> {
   const { engine, member, warn } = context;
-  const hasData = await readData(file, engine.signal, byteProgress(context, 'verified'));
-  if (hasData) return;
+  const { hasMetadata } = await readData(file, engine.signal, byteProgress(context, 'verified'));
+  if (hasMetadata) return;
   const message = `${file} contains no RabbitMQ data: ${member.name} keeps its data outside /var/lib/rabbitmq`;
   if (engine.plan.options.kind === 'backup') throw new CheckFailed(message, { node: member.name });
   warn(message);

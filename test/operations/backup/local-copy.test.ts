@@ -38,7 +38,7 @@ function contextWith({
   const paths = withBrokerPaths(node);
   const run = (argv: readonly string[], options: ExecOptions) => {
     const [text = '', ...words] = argv.slice(argv.findIndex((word) => word.startsWith(paths)));
-    const program = `keeper=root data_dir=${join(base(), node)}\n${edit(text.slice(paths.length))}`;
+    const program = `path_in_settings() { printf %s "$2"; }; node=${node} keeper=root data_dir=${join(base(), node)}\n${edit(text.slice(paths.length))}`;
     return localHost().run(['sh', '-c', program, ...words], options);
   };
   let seconds = 0;

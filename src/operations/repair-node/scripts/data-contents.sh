@@ -1,7 +1,9 @@
 # $1 is the node. Prints the queues in its data directory, and why the directory cannot be set aside.
 node=$1
 . ssh/scripts/locate-broker.sh
+. ssh/scripts/locate-data.sh
 locate_own_broker
+locate_data
 data=$data_dir
 printf 'directory %s\n' "$data"
 cd -- "$data" || exit
@@ -9,10 +11,9 @@ base=$(dirname -- "$data")
 [ ! -L "$data" ] || echo 'obstacle it is a symbolic link'
 [ "$(stat -Lc %d .)" = "$(stat -Lc %d -- "$base")" ] && ! mountpoint -q . 2>/dev/null || echo 'obstacle it is a file system of its own'
 [ "$(stat -Lc %U . "$base" | sort -u)" = rabbitmq ] || echo 'obstacle it, or the directory above it, does not belong to the user rabbitmq'
-if [ -n "$(path_in_settings QUORUM_DIR '')$(path_in_settings STREAM_DIR '')" ] || [ -L quorum ] || [ -L stream ] ||
-  grep -qsE '^[^#%]*(\.|\{ *)(wal_)?data_dir\b' "$conf_dir"/rabbitmq.conf "$conf_dir"/conf.d/*.conf "$conf_dir"/advanced.config; then
-  echo 'obstacle quorum queues or streams have their data elsewhere'
-fi
+for part in $moved_parts; do echo "obstacle its ${part%%:*} directory is elsewhere, in ${part#*:}"; done
+printf '%s\n' "$data_obstacles" | sed -n 's/^./obstacle &/p'
+[ -z "$has_mounts" ] || echo 'obstacle a file system is mounted inside it'
 { printf '%s\n' "$environment"; cat -- "$env_file" ${pid:+"/proc/$pid/cmdline"} 2>/dev/null; } |
   grep -aqE '^[^#]*(-setcookie|ERLANG_COOKIE=)' && echo 'cookie in settings'
 echo "size $(du -sk . | cut -f1)"

@@ -1,0 +1,81 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { commandOnMachine } from '../../advice.js';
+import { asRecord } from '../../api/shapes.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { readingFile } from '../../file-error.js';
+import { counted } from '../../format/prose.js';
+import { type BackedUpNode, findDamagedFiles, type Manifest } from '../../runs/backup-files/backup-directory.js';
+import type { DataPlaces, MovedPart } from '../../runs/backup-files/data-places.js';
+import { findCustomBase } from '../../runs/backup-files/node-data.js';
+import { dataHome } from '../../runs/backup-files/node-data-scripts.js';
+
+/** The check of what a backup of an earlier release lacks. */
+export const partsCheck = 'parts';
+
+export const isWhole = ({ replicas }: BackedUpNode): boolean => replicas !== undefined;
+
+/** Says why the moved parts of the data cannot be put back, if they cannot. */
+export function partObstacles(node: BackedUpNode, { moved, obstacles, withMounts }: DataPlaces): readonly string[] {
+  const closed = new Set(moved.flatMap(({ directory, isWritable }) => (isWritable ? [] : directory)));
+  const create = commandOnMachine(node.name, ['install', '-d', '-o', 'rabbitmq', '-g', 'rabbitmq', ...closed]);
+  return [
+    ...obstacles.map((reason) => `the restore cannot tell where its data belongs: ${reason}`),
+    ...(withMounts === undefined
+      ? []
+      : [
+          `a file system is mounted inside ${withMounts}, and would hide restored data. Mount it elsewhere, and link to it`,
+        ]),
+    ...(closed.size === 0 || !isWhole(node)
+      ? []
+      : [
+          `its settings put data where the broker's user cannot write. Mount any disk that belongs there, on every node. Then run ${create}`,
+        ]),
+  ];
+}
+
+/**
+ * Names the parts that a backup of an earlier release did not copy. `known` are the parts that the machine showed before
+ * the restore: a link may come only with the data.
+ */
+export async function lackingParts(
+  member: Member,
+  node: BackedUpNode,
+  moved: readonly MovedPart[],
+  known = moved,
+): Promise<readonly string[]> {
+  if (isWhole(node) || moved.length === 0) return [];
+  const base = await findCustomBase(member);
+  const copied = base === undefined ? dataHome : `${base}/${node.name}`;
+  return moved
+    .filter(({ directory }) => !directory.startsWith(`${copied}/`) || !known.some((one) => one.directory === directory))
+    .map(
+      ({ title, directory }) =>
+        `an earlier rabbitctl took this backup, and did not copy its ${title} from ${directory}. The restore leaves that directory as it is: the messages there are missing, or do not match the backup`,
+    );
+}
+
+/** Warns if the definitions have queues of a type of which no archive has a replica. Throws FileError. */
+export async function lackingTypeVerdicts(
+  directory: string,
+  { nodes, definitions }: Manifest,
+  archived: ReadonlySet<string>,
+): Promise<readonly Verdict[]> {
+  if (nodes.every(isWhole)) return [];
+  const [damage] = await findDamagedFiles(directory, [definitions]);
+  if (damage !== undefined)
+    return [
+      { check: partsCheck, level: 'warning', message: `not checked whether the backup holds every queue: ${damage}` },
+    ];
+  const file = join(directory, definitions.path);
+  const { queues } = asRecord(JSON.parse(await readingFile(file, () => readFile(file, 'utf8'))));
+  const types = (Array.isArray(queues) ? queues : [])
+    .map(asRecord)
+    .map((queue) => queue.type ?? asRecord(queue.arguments)['x-queue-type']);
+  return Object.entries({ quorum: 'quorum queue', stream: 'stream' }).flatMap(([type, noun]) => {
+    const { length } = types.filter((one) => one === type);
+    const message = `the backup defines ${counted(length, noun)}, but holds no files of any ${noun}: it cannot restore their messages`;
+    return length === 0 || archived.has(type) ? [] : [{ check: partsCheck, level: 'warning', message } as const];
+  });
+}

@@ -1,0 +1,28 @@
+import { getGlobalParameter } from '../../api/parameters.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { lockParameter, lockRecordOf } from '../../cluster/runs/lock-record.js';
+import { readOutageLock } from '../../runs/lock/outage-lock.js';
+import { lockedBy } from '../../runs/lock/run-lock.js';
+import { ifUnreachable, isMachineFailure } from '../../runs/nodes/unreachable.js';
+
+/** A run may have stopped the node that the operator named, or all nodes. Other members or the machines then have its lock. */
+export async function assertNoRun(cluster: Cluster, names: readonly string[]): Promise<void> {
+  const nodes = await cluster.named(names);
+  const values = await Promise.all(
+    nodes.map(({ api }) => getGlobalParameter(api, lockParameter).catch(ifUnreachable(undefined))),
+  );
+  const [held] = values.flatMap((value) => lockRecordOf(value, names) ?? []);
+  if (held !== undefined) throw lockedBy(held);
+  await assertNoRunOnMachines(cluster, names);
+}
+
+/** Throws Locked if a run that has stopped the cluster keeps its lock on the machine of one of these nodes. */
+export async function assertNoRunOnMachines(cluster: Cluster, names: readonly string[]): Promise<void> {
+  const nodes = await cluster.named(names);
+  const held = await readOutageLock(nodes.map((node) => ({ name: node.name, node }))).catch((error: unknown) => {
+    // Only root can read that lock. The survey reports any other failure.
+    if (isMachineFailure(error)) return undefined;
+    throw error;
+  });
+  if (held !== undefined) throw lockedBy(held);
+}

@@ -1,0 +1,21 @@
+# Prints what locate_data finds. The arguments, if any, are the directories that the running broker uses for quorum queues, the
+# write-ahead log and streams.
+# shellcheck disable=SC2154,SC2119 # locate_broker sets the variables
+. ssh/scripts/locate-data.sh
+. ssh/scripts/become-keeper.sh
+locate_data
+for found in "$quorum_dir" "$wal_dir" "$stream_dir"; do
+  [ $# -gt 0 ] || break
+  [ "$(readlink -m -- "$1")" = "$found" ] || add_obstacle "the broker uses $1, but its settings name $found"
+  shift
+done
+printf '%s\n' "$data_obstacles" | sed -n 's/^./obstacle &/p'
+[ -z "$has_mounts" ] || echo "mounts $data_dir"
+for part in $moved_parts; do
+  near=${part#*:}
+  # shellcheck disable=SC2046 # the entries are a pattern
+  size=$(du -skc --apparent-size -- "$near"/$(part_entries "${part%%:*}") 2>/dev/null | tail -1 | cut -f1)
+  while [ ! -d "$near" ]; do near=$(dirname -- "$near"); done
+  (become_keeper test -w "$near") && access=writable || access=closed
+  echo "moved ${part%%:*} ${part#*:} $size $access"
+done
