@@ -66,15 +66,30 @@ export function openLostMajority(says: Readonly<Record<string, string>> = {}): S
     crash(scene.world, scene.world.node(name), false);
     scene.world.node(name).loginError = new SilentMachine('no route');
   }
+  let isShutOut = false;
+  const shutOut: Program = (world, node) => {
+    if (node.broker !== undefined || node.dataAside.length === 0) world.violated('the cookie changes too early');
+    isShutOut = true;
+    return {};
+  };
+  const findData: Program = (_, { name, dataAside }) => ({
+    stdout: `/var/lib/rabbitmq/mnesia/${name}\n${dataAside.length > 0 ? 'kept\n' : ''}${isShutOut ? 'shut-out\n' : ''}`,
+  });
   const standAlone: Program = (world, node, argv) => {
     if (node.broker === undefined) return { code: 69 };
     const stage = /Stage = (\w+)/.exec(argv.join())?.[1] ?? '';
     if (stage !== 'look' && node.dataAside.length === 0) world.violated(`${stage} is forced without a copy`);
+    if (stage !== 'look' && !isShutOut) world.violated(`${stage} is forced with the old cookie`);
     if (stage === 'forget' && says.forget === undefined) for (const name of others) world.nonMembers.add(name);
     if (stage === 'replicas') Object.assign(orders, { members: [broken], leader: broken });
     world.changed();
     return { stdout: `${says[stage] ?? ''}\nstage_done\n` };
   };
-  ownScripts.set(scene.world, [['stage_done', standAlone], ...scriptsOf('partitioned')]);
+  ownScripts.set(scene.world, [
+    ['stage_done', standAlone],
+    [repairScript('shut-out'), shutOut],
+    [repairScript('find-kept-data'), findData],
+    ...scriptsOf('partitioned'),
+  ]);
   return scene;
 }
