@@ -168,7 +168,7 @@ async function readMachine(node: Node): Promise<MachineFacts> {
     ...(probe.bootLoop && { bootLoop: true }),
     ...(bootFailure !== undefined && { bootFailure }),
     ...(damaged !== undefined && all('raft').includes(damaged) && { damaged }),
-    ...(all('given-up').length > 0 && { givenUp: all('given-up') }),
+    ...(stopped.givenUp && { givenUp: stopped.givenUp }),
     ...(lock?.kind === 'repair-node' && { repair: lock }),
   };
 }

@@ -48,7 +48,7 @@ export interface MachineFacts {
   readonly bootLoop?: boolean;
   /** The directory of the Raft data that the last boot found damaged. */
   readonly damaged?: 'quorum' | 'coordination';
-  /** The nodes that `repair-node --gone` has shut out of this one. */
+  /** As in `StoppedMachine`. */
   readonly givenUp?: readonly string[];
   /** The lock of an unfinished `repair-node --gone`. */
   readonly repair?: LockRecord;

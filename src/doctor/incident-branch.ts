@@ -1,4 +1,4 @@
-import { type Branch, failure, type NodeDiagnosis, skipped } from '../checks/diagnosis.js';
+import { type Branch, type Diagnosis, failure, type NodeDiagnosis, skipped } from '../checks/diagnosis.js';
 import type { Node } from '../cluster/cluster.js';
 import { diagnoseReplicas } from '../diagnosis/diagnose-node.js';
 import { concernsCluster, explanation, type Incident } from '../diagnosis/incident.js';
@@ -22,6 +22,16 @@ export function withIncident(examined: NodeDiagnosis, incident: Incident | undef
     ),
   }));
   return { node: examined.node, branches: [first, ...others] };
+}
+
+/** The usual remedy for different cookies would let the nodes that were given up back in. */
+export function withoutCookieCopy({ node, branches }: NodeDiagnosis, givenUp: readonly string[]): NodeDiagnosis {
+  const advice = `The cookie of ${givenUp.join(' and ')} must differ from that of the members: repair-node --gone has shut out their old data.`;
+  const revise = (item: Diagnosis) =>
+    givenUp.length > 0 && item.name === 'cookie' && item.level === 'failed'
+      ? { ...item, advice: `${advice}\nAmong the members: ${item.advice}` }
+      : item;
+  return { node, branches: branches.map(({ title, items }) => ({ title, items: items.map(revise) })) };
 }
 
 /** Adds a branch if a running node has dead replicas, or cannot say. */

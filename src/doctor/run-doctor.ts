@@ -9,6 +9,7 @@ import { addressOfCluster } from '../cluster/load-balancer.js';
 import type { Settings } from '../config/settings.js';
 import { factsUnlessSound } from '../diagnosis/collect-facts.js';
 import { diagnose } from '../diagnosis/diagnose.js';
+import { isGivenUp } from '../diagnosis/given-up.js';
 import { CliError, Interrupted } from '../errors.js';
 import { type Paint, painter, type StreamColours } from '../format/colours.js';
 import { folded } from '../format/prose.js';
@@ -16,7 +17,7 @@ import type { Result } from '../format/result.js';
 import { visible, visibleJson } from '../format/visible.js';
 import { hideInReport } from '../hide-secrets.js';
 import { checkBroker } from './broker-branch.js';
-import { withIncident, withReplicas } from './incident-branch.js';
+import { withIncident, withoutCookieCopy, withReplicas } from './incident-branch.js';
 import { checkRefusedClients } from './refused-clients.js';
 
 /** The part of the command context that `doctor` uses. */
@@ -100,7 +101,8 @@ export async function examine(
     Promise.all(targets.map((node) => examineOne(node, inspected, checkHttp, entry))),
     standalone ? [] : factsUnlessSound(cluster, [...inspected.keys()], settings.apiOnly.value),
   ]);
-  return examined.map((one) => withIncident(one, diagnose(one.node, facts)));
+  const givenUp = facts.filter((one) => isGivenUp(one, facts)).map(({ name }) => name);
+  return examined.map((one) => withIncident(withoutCookieCopy(one, givenUp), diagnose(one.node, facts)));
 }
 
 /** Checks the cluster's one URL in place of a running node that has no URL of its own. Undefined for any other node. */

@@ -216,3 +216,23 @@ it.each(['3.13.7-waiting', '4.2.5-waiting', '3.13.7-paused', '3.13.7-cut-off', '
     expect(diagnose(mq1, facts)?.remedy).toBeUndefined();
   },
 );
+
+describe.each(['3.13.7', '4.2.5'])('a lost majority on %s', (version) => {
+  const hasGivenUp = (cookie: string) => (node: NodeFacts) =>
+    ({ ...node, machine: { ...node.machine, givenUp: [mq1], cookie } }) as NodeFacts;
+
+  it('names the way out for the machines that a booting survivor waits for', () => {
+    const facts = recorded(`${version}-waiting`).map((node) => (node.name === mq1 ? node : withoutSsh(node)));
+    expect(diagnose(mq2, facts)).toMatchObject({
+      cause: 'unreached',
+      advice: expect.stringContaining(`--gone ${mq2},${mq3} ${mq1}`),
+    });
+  });
+
+  it('forbids the start of a node that was given up, and does not advise copying the cookie', () => {
+    const facts = change(recorded(`${version}-forgotten`), mq2, hasGivenUp('new'));
+    expect(diagnose(mq1, facts)).toMatchObject({ cause: 'given-up', forbidsStart: true, remedy: 'rejoin' });
+    expect(diagnose(mq1, change(facts, mq1, withoutSsh))).not.toHaveProperty('remedy');
+    expect(diagnose(mq1, change(facts, mq1, withData({ clusterIds: ['other'] })))?.cause).not.toBe('given-up');
+  });
+});

@@ -4,7 +4,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { parseDataContents, queuesOnlyInData } from '../../src/operations/repair-node/node-data.js';
+import type { QueueCopies } from '../../src/checks/survey/queue-copies.js';
+import { parseDataContents, queuesNotAmong, queuesOnlyInData } from '../../src/operations/repair-node/node-data.js';
 import { replicasToRestore } from '../../src/operations/repair-node/plan.js';
 import { script } from '../../src/ssh/script.js';
 
@@ -97,4 +98,9 @@ it('keeps the files of a replica through a repeated attempt, and after RabbitMQ 
   expect([keep(), keep()]).toEqual([0, 0]);
   rmSync(join(base, 'quorum/2F_ORD'), { recursive: true });
   expect([keep(), readFileSync(join(base, 'aside/replicas/2F_ORD/1.segment'), 'utf8')]).toEqual([0, 'old']);
+});
+
+it.each(['__k_ln_17', '__k__ln_17'])('knows the stream köln by the folder %s', (name) => {
+  const stream = { type: 'stream', vhost: '/', name: 'köln', members: ['rabbit@mq2'] } as unknown as QueueCopies;
+  expect(queuesNotAmong([{ type: 'stream', name }], [stream])).toEqual([]);
 });

@@ -20,6 +20,8 @@ export interface StoppedMachine {
   readonly restoredAt?: number;
   /** Set if this node's data was restored and no start-cluster has finished since. */
   readonly copy?: RestoredCopy;
+  /** The nodes that `repair-node --gone` has shut out of this one. */
+  readonly givenUp?: readonly string[];
 }
 
 export interface RestoredCopy {
@@ -55,6 +57,7 @@ export async function readStoppedMachine({ name, node }: QueryableMember): Promi
   const restoreTimes = [...stdout.matchAll(/^restored (\d+)$/gm)].map(([, seconds]) => Number(seconds) * 1000);
   const khepri = /\bkhepri_db\b/.test(flags) || hasNoMnesia ? true : flags === '' ? undefined : false;
   const currentRecord = record?.done === true && line('started') !== undefined ? undefined : record;
+  const givenUp = [...stdout.matchAll(/^given-up (.+)$/gm)].map(([, lost = '']) => lost);
   const listed = namesIn(line('members'));
   // Khepri does not update the file. On 4.2, the reset before a join leaves one that lists only the node itself.
   const isOutdated = khepri === true && (listed.length === 1 || currentRecord !== undefined);
@@ -66,6 +69,7 @@ export async function readStoppedMachine({ name, node }: QueryableMember): Promi
     restored: line('restored') !== undefined,
     ...(restoreTimes.length > 0 && { restoredAt: Math.max(...restoreTimes) }),
     ...(Number.isFinite(writtenAt) && { copy }),
+    ...(givenUp.length > 0 && { givenUp }),
   };
 }
 

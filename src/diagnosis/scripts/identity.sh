@@ -7,7 +7,6 @@ data=$data_dir
 printf 'directory %s\n' "$data"
 [ ! -d "$data" ] || echo 'present yes'
 for part in quorum coordination; do [ ! -d "$data/$part" ] || echo "raft $part"; done
-for mark in "$data"/rabbitctl-given-up-*; do [ ! -e "$mark" ] || echo "given-up ${mark##*/rabbitctl-given-up-}"; done
 sed -n '2s/^/lock /p' "/var/lib/rabbitctl/locks/$node" 2>/dev/null
 for name in "$(hostname)" "$(hostname -s 2>/dev/null)" "$(hostname -f 2>/dev/null)"; do echo "hostname $name"; done
 echo "named $(path_in_settings NODENAME '')"

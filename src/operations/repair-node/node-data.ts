@@ -4,6 +4,7 @@ import { isReplicated, type QueueCopies } from '../../checks/survey/queue-copies
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';
+import { quoteWord } from '../../ssh/quote.js';
 import { script } from '../../ssh/script.js';
 import { runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
 
@@ -12,6 +13,8 @@ export interface DataContents {
   readonly directory: string;
   /** Why the directory cannot be set aside. */
   readonly obstacles: readonly string[];
+  /** The directories of quorum queues, streams or the write-ahead log that are not in their usual place. */
+  readonly moved: readonly string[];
   /** A setting gives the broker its Erlang cookie, so the cookie file has no effect. */
   readonly setsCookie: boolean;
   /** In bytes; NaN if unknown. */
@@ -48,7 +51,12 @@ export function parseDataContents(text: string): DataContents {
       return vhost === undefined || name === undefined ? { type, name: line } : { type, vhost, name };
     });
   return {
-    ...{ directory: all('directory')[0] ?? '', obstacles: all('obstacle'), setsCookie: all('cookie').length > 0 },
+    ...{
+      directory: all('directory')[0] ?? '',
+      obstacles: all('obstacle'),
+      moved: all('moved'),
+      setsCookie: all('cookie').length > 0,
+    },
     ...{ size: Number(all('size')[0]) * 1024, free: Number(all('free')[0]) * 1024 },
     queues: [
       ...queuesOf('classic', /^VHOST: (.*)\tQUEUE: ([^\t]*)/),
@@ -107,10 +115,12 @@ export async function findData({ name, node }: QueryableMember, run: string) {
   const argv = ['sh', '-c', findScript, 'rabbitctl', name, folderName(run)];
   const { code, stdout, stderr } = await runAsRoot(node.host, argv, { deadline: 60_000 });
   const [directory = '', kept, shutOut] = stdout.split('\n');
+  const movedParts = /^parts(.*)$/m.exec(stdout)?.[1] ?? '';
   if (code !== 0 || directory === '')
     throw new CheckFailed(`the data of ${name} cannot be found`, { node: name, hint: stderr.trim() });
   return {
     directory,
+    movedParts,
     aside: asideFolder(directory, run),
     isSetAside: kept === 'kept',
     isShutOut: shutOut === 'shut-out',
@@ -120,8 +130,9 @@ export async function findData({ name, node }: QueryableMember, run: string) {
 /** Moves or copies the data of a stopped node, or one `part` of it, into the run's folder. Throws CheckFailed. */
 export async function setDataAside(context: NodeContext, how: 'move' | 'copy', part = ''): Promise<void> {
   const { member, engine, timeout } = context;
-  const { directory, aside } = await findData(member, engine.run);
-  const argv = ['sh', '-c', setAsideScript, 'rabbitctl', how, posix.join(directory, part), aside];
+  const { directory, aside, movedParts } = await findData(member, engine.run);
+  const text = `node=${quoteWord(member.name)} moved_parts=${quoteWord(movedParts)}${setAsideScript}`;
+  const argv = ['sh', '-c', text, 'rabbitctl', how, posix.join(directory, part), aside];
   const { code, stderr } = await engine.stopwatch.waiting(() =>
     runAsRabbitmq(member.node.host, argv, { deadline: timeout * 1000 }),
   );

@@ -186,12 +186,13 @@ export const canBeManaged =
     return toVerdicts('broker', brokerFindings(broker, options, advice), 'its broker can be stopped and started');
   };
 
-/** For a copy, `limit` bytes must stay free. A move needs no space. */
+/** For a copy, `limit` bytes must stay free. A move needs no space, but all data in one directory. */
 export function obstacles(data: DataContents, limit?: number): readonly RunFinding[] {
   const megabytes = (bytes: number) => `${Math.ceil(bytes / 1e6)} MB`;
   const hasSpace = limit === undefined || data.size + limit < data.free;
   const space = `a copy needs ${megabytes(data.size)}, ${megabytes(data.free)} are free, and ${megabytes(limit ?? 0)} must stay free`;
-  return [...data.obstacles, ...(hasSpace ? [] : [space])].map((reason) => ({
+  const moved = limit === undefined ? data.moved.map((directory) => `a part of the data is in ${directory}`) : [];
+  return [...data.obstacles, ...moved, ...(hasSpace ? [] : [space])].map((reason) => ({
     level: 'blocker',
     message: `${data.directory} cannot be set aside: ${reason}`,
   }));

@@ -9,11 +9,13 @@ import { replaceDataScript } from '../../../src/runs/backup-files/node-data-scri
 import { readData } from '../../../src/runs/backup-files/verify.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import { tarCommand } from '../../../src/runs/rolling/backup-step.js';
-import { locateData } from '../../../src/ssh/broker-scripts.js';
+import { locateBroker, locateData } from '../../../src/ssh/broker-scripts.js';
+import { script } from '../../../src/ssh/script.js';
 import { seeded } from '../../properties.js';
 
 const node = 'rabbit@mq1';
 const own = `base/${node}`;
+const setAside = script('operations/repair-node/scripts/set-aside.sh');
 let place = '';
 const shell = (text: string) => execFileSync('sh', ['-ec', text], { cwd: place, encoding: 'utf8' });
 
@@ -75,24 +77,30 @@ it.each([
   ],
   ['links', `mkdir q s; ln -s ../../q ${own}/quorum; ln -s "$PWD/s" ${own}/stream`, 'q', `q/${node}`, 's'],
   ['a place inside the data', `echo "QUORUM_DIR=$PWD/${own}/q" > env`, `${own}/q`, `${own}/q/${node}`, `${own}/stream`],
-])('copies the parts that %s moved, and puts them back', async (_, setUp, quorum, wal, stream) => {
-  const files = [`${quorum}/${node}/2F_Q1/config`, `${wal}/01.wal`, `${stream}/__s_1700000000/00.index`];
-  const write = (text: string) => shell(`for f in ${files.join(' ')}; do mkdir -p \${f%/*}; echo ${text} > $f; done`);
-  shell(setUp);
-  write('then');
-  const { stdout: archive, status } = backUp();
-  writeFileSync(join(place, 'archive'), archive);
-  expect([status, Object.fromEntries((await readData(join(place, 'archive'))).replicas)]).toEqual([
-    0,
-    { '2F_Q1': 'quorum', __s_1700000000: 'stream' },
-  ]);
-  expect(shell('tar -tzf archive')).toContain(`var/lib/rabbitmq/mnesia/${node}/quorum/${node}/01.wal`);
-  write('today');
-  shell(`touch ${wal}/02.wal`);
-  restore(archive);
-  expect(shell(`cat ${files.join(' ')}; ls ${wal}/*.wal | wc -l`)).toBe('then\nthen\nthen\n1\n');
-  expect(shell('grep -rl today . | grep -c rabbitctl-sum.before-')).toBe('3\n');
-});
+])(
+  'copies the parts that %s moved, for a backup and a repair, and puts them back',
+  async (_, setUp, quorum, wal, stream) => {
+    const files = [`${quorum}/${node}/2F_Q1/config`, `${wal}/01.wal`, `${stream}/__s_1700000000/00.index`];
+    const write = (text: string) => shell(`for f in ${files.join(' ')}; do mkdir -p \${f%/*}; echo ${text} > $f; done`);
+    shell(setUp);
+    write('then');
+    const { stdout: archive, status } = backUp();
+    writeFileSync(join(place, 'archive'), archive);
+    expect([status, Object.fromEntries((await readData(join(place, 'archive'))).replicas)]).toEqual([
+      0,
+      { '2F_Q1': 'quorum', __s_1700000000: 'stream' },
+    ]);
+    expect(shell('tar -tzf archive')).toContain(`var/lib/rabbitmq/mnesia/${node}/quorum/${node}/01.wal`);
+    const aside = `node=${node}${locateBroker}${locateData}locate_broker; locate_data${setAside}`;
+    expect(run(['sh', '-c', aside, 'rabbitctl', 'copy', `${place}/${own}`, `${place}/aside`]).status).toBe(0);
+    expect(shell('grep -rl then aside | sed s,.*/,, | sort -u')).toBe('00.index\n01.wal\nconfig\n');
+    write('today');
+    shell(`touch ${wal}/02.wal`);
+    restore(archive);
+    expect(shell(`cat ${files.join(' ')}; ls ${wal}/*.wal | wc -l`)).toBe('then\nthen\nthen\n1\n');
+    expect(shell('grep -rl today . | grep -c rabbitctl-sum.before-')).toBe('3\n');
+  },
+);
 
 it('copies no stale files from the usual place, and does not take those of an older backup for the part', () => {
   shell(`mkdir -p ${own}/quorum/${node} q/${node}; touch ${own}/quorum/${node}/stale q/${node}/fresh`);

@@ -81,6 +81,11 @@ describe.skipIf(process.getuid?.() !== 0)('a moved data directory', () => {
     expect([disk?.canBeKept, disk?.moved]).toEqual([false, undefined]);
   });
 
+  test('gets no copy in the usual layout either, if a part is elsewhere', async () => {
+    shell(`mkdir quorum home/mnesia/${name}; ln -s ../../../quorum home/mnesia/${name}`);
+    expect(await survey(`home/mnesia/${name}`)).toMatchObject({ canBeKept: false, hasMovedParts: true });
+  });
+
   test('is unchanged only if it is there and has no newer file', async () => {
     shell(`ln -s '../../my disk/${name}' home/mnesia; touch -d @900 my*/*`);
     expect(await isDataUnchangedSince(member, 1000)).toBe(false);

@@ -19,5 +19,6 @@ for mark in "${own_marks:-/var/lib/rabbitmq/mnesia}"/rabbitctl-restored-*; do
   grep '^written ' "$mark"
   [ -z "$(find "$data" -type f ! -name force_load -newer "$mark" -print -quit)" ] || echo 'changed since'
 done
+for mark in "$data"/rabbitctl-given-up-*; do [ ! -e "$mark" ] || echo "given-up ${mark##*/rabbitctl-given-up-}"; done
 printf 'directory %s\n' "$data"
 exit 0
