@@ -7,9 +7,11 @@ export const givenUpBy = (node: NodeFacts, all: readonly NodeFacts[]): NodeFacts
 
 function hasJoined(node: NodeFacts, survivor: NodeFacts): boolean {
   if (viewOf(survivor)?.running.includes(node.name)) return true;
-  const members = ownMembers(survivor);
-  const hasCookie = node.machine?.cookie !== undefined && node.machine.cookie === survivor.machine?.cookie;
-  return hasCookie && survivor.machine?.repair === undefined && (members.length === 0 || members.includes(node.name));
+  if (survivor.machine?.repair !== undefined) return false;
+  const [members, cookie] = [ownMembers(survivor), node.machine?.cookie];
+  if (cookie === undefined) return members.includes(node.name);
+  // With Khepri, a stopped survivor does not show its members.
+  return cookie === survivor.machine?.cookie && (members.length === 0 || members.includes(node.name));
 }
 
 /** True if the node was given up, and may still have its old data. */

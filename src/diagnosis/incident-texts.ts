@@ -304,7 +304,7 @@ export function givenUp(node: NodeFacts, survivor: string): Incident {
     ],
     advice: [
       ...(isUp ? [`Keep clients away from it, and stop it, ${stop}`] : []),
-      `To move its data aside and join it again${machine === undefined ? ', once its machine is back' : ''}: ${rejoin}`,
+      `To move its data aside and join it again${machine === undefined && !isUp ? ', once its machine is back' : ''}: ${rejoin}`,
       'If it is meant to be gone, erase its disk and remove it from the config file.',
     ].join('\n'),
   };

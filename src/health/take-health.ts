@@ -25,6 +25,7 @@ import { checkVersions } from '../checks/versions.js';
 import { checkVhostsOfCluster, withVhostsFirst } from '../checks/vhosts.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { addressOfCluster } from '../cluster/load-balancer.js';
+import type { GivenUp } from '../cluster/runs/given-up.js';
 import { thresholdNames } from '../config/health-thresholds.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { factsForCauses, withCauses } from './causes.js';
@@ -75,12 +76,13 @@ export async function checkNodes(
   known: readonly Node[],
   entry: ManagementApi | undefined,
   options: HealthOptions,
+  onMachines?: GivenUp,
 ): Promise<HealthReport> {
   const { limits, apiOnly, queues } = options;
   const skip = skippedChecks(options);
   const named: typeof groups = queues ? [[['queues', 'consumers'], (all) => checkNamedQueues(all, queues)]] : [];
   const asked = await askNodesVia(known, entry);
-  const recorded = await findGivenUp(asked);
+  const recorded = onMachines ?? (await findGivenUp(asked));
   const givenUp = recorded?.nodes ?? [];
   const nodes = await withToolFigures(
     asked.filter(({ name }) => !givenUp.includes(name)),
@@ -100,12 +102,15 @@ export async function checkNodes(
   const { found, notChecked } = mergeOutcomes([checkLockOut(runs, others), others]);
   const { diagnoses = false } = options;
   const facts = await factsForCauses(found, { ...snapshot, nodes: asked }, { skipped: skip, diagnoses, givenUp });
+  const record = recorded ?? givenUpOnMachines(facts);
+  // While the survivor is down, the checks may have judged the second cluster of the nodes that it gave up.
+  if (answering(nodes).some(({ name }) => record?.nodes.includes(name)))
+    return checkNodes(cluster, known, entry, options, record);
   const [repair] = facts.flatMap(({ machine }) => (machine?.repair ? runUnderWay(machine.repair) : []));
   const explained = diagnoses ? await withCauses(found, snapshot, facts, skip) : found;
   const measurable = options.diagnoses && !skip.includes('alarms') ? nodes : [];
   const measured = await Promise.all(explained.map((finding) => withDiskUse(finding, measurable)));
   const advised = withVhostsFirst(measured).map((one) => withMigrationAdvice(withRunAdvice(one, runs), runs));
-  const record = recorded ?? givenUpOnMachines(facts);
   const outcome = { found: withGivenUp(advised, { record, repair, facts, asked }), notChecked };
   const [first] = answering(nodes);
   return healthReport({

@@ -229,6 +229,11 @@ describe.each(['3.13.7', '4.2.5'])('a lost majority on %s', (version) => {
     });
   });
 
+  it('ignores the note about a node that is a member again', () => {
+    const facts = change(change(recorded(`${version}-cut-off`), mq2, hasGivenUp('new')), mq1, ({ name }) => ({ name }));
+    expect(diagnose(mq1, facts)?.cause).toBe('unknown');
+  });
+
   it('forbids the start of a node that was given up, and does not advise copying the cookie', () => {
     const facts = change(recorded(`${version}-forgotten`), mq2, hasGivenUp('new'));
     expect(diagnose(mq1, facts)).toMatchObject({ cause: 'given-up', forbidsStart: true, remedy: 'rejoin' });

@@ -153,7 +153,9 @@ async function lostMachinesReturn(scene: IncidentScene): Promise<void> {
     expect.soft(await healthSays(`runs, although ${survivor.node} has given it up`, ...options)).toContain('critical');
   await expectMessages(100);
   await survivor.stopBroker();
-  expect.soft(await scene.healthSays('Start only this node')).not.toMatch(/start-cluster|start-node \S+[12]$/m);
+  expect
+    .soft(await scene.healthSays('Start only this node'))
+    .not.toMatch(/start-cluster|✗ leaders|start-node \S+[12]$/m);
   await survivor.startBroker();
   await expectMessages(100);
 
