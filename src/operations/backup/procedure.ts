@@ -206,6 +206,10 @@ async function countReplicas(
   const member = absent.length === 0 ? undefined : memberNamed(engine, name);
   const current = new Set(member ? (await askStoredReplicas(member)).folders : absent);
   const missing = absent.filter((folder) => current.has(folder));
+  if (missing.length === 0 && absent.length > 0) {
+    const message = `these replicas left the node during the backup, and are not in its copy: ${joinNames(absent)}`;
+    engine.emit({ event: 'warning', node: name, message });
+  }
   if (missing.length === 0) return replicaFolders.length - absent.length;
   throw new Paused(
     'manifest',
