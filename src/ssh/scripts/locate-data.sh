@@ -6,6 +6,7 @@
 # - has_mounts: set if a file system is mounted inside `data_dir`
 # shellcheck disable=SC2154,SC2034 # locate_broker sets the variables, and the callers read the results
 . ssh/scripts/part-entries.sh
+# shellcheck disable=SC2120 # the arguments are optional
 locate_data() {
   main_file=$(path_in_settings CONFIG_FILE "$conf_dir/rabbitmq") more_files=$(path_in_settings CONFIG_FILES "$conf_dir/conf.d")
   [ ! -d "$more_files" ] || more_files="$more_files/*.conf"

@@ -1,6 +1,6 @@
 # Prints what locate_data finds. The arguments, if any, are the directories that the running broker uses for quorum queues, the
 # write-ahead log and streams.
-# shellcheck disable=SC2154,SC2119 # locate_broker sets the variables
+# shellcheck disable=SC2154 # locate_broker sets the variables
 . ssh/scripts/locate-data.sh
 . ssh/scripts/become-keeper.sh
 locate_data
