@@ -223,8 +223,9 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     find: ({ destination }) => [
       String(destination).startsWith('amq.rabbitmq.reply-to.') && 'direct reply-to cannot be bound',
     ],
-    remedy: () =>
-      `Delete such bindings before the upgrade, or a feature flag of 4.3 fails: ${commandToType('delete_binding', [], { vhost: 'VHOST', source: 'EXCHANGE', destination: 'QUEUE', 'routing-key': 'KEY' })}`,
+    // 4.2.5 does not delete such a binding over HTTP.
+    remedy:
+      'Such a binding makes a feature flag of 4.3 fail: delete its exchange, then declare it and its other bindings again.',
   },
   'hash-weight': {
     kinds: ['bindings'],

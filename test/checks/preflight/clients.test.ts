@@ -65,7 +65,9 @@ test.each([
 
 test('names a binding to direct reply-to, which 4.2.5 stores', async () => {
   const bindings = [{ vhost: '/', source: 'x', destination: 'amq.rabbitmq.reply-to.a.b', routing_key: 'k' }];
-  expect(await warningsOf('4.2.5', '4.3.6', { bindings })).toEqual([expect.stringMatching(/reply-to.*delete_binding/)]);
+  expect(await warningsOf('4.2.5', '4.3.6', { bindings })).toEqual([
+    expect.stringMatching(/reply-to.*delete its exchange/),
+  ]);
 });
 
 const link = (value: object) => ({ parameters: [{ vhost: '/', name: 'it', value }] });
