@@ -46,6 +46,8 @@ export async function readData(
   let hasMetadata = false;
   const replicas = new Map<string, string>();
   const onFile = (path: string) => {
+    // An older archive may hold the data that a repair has set aside.
+    if (path.includes('/mnesia/rabbitctl-repair-')) return;
     const isCoordination = path.includes('/coordination/');
     hasMetadata ||= isCoordination || /\/(schema\.DAT|cluster_nodes\.config)$/.test(path);
     const [, quorum, stream] = /@[^/]+\/([^/]+)\/config$|([^/]+)\/\d+\.index$/.exec(path) ?? [];

@@ -108,6 +108,7 @@ function tarArguments({ kind, withSecrets = false }: RunOptions, create: TarMode
   const excludeCopies = [
     '--exclude=var/lib/rabbitmq/rabbitctl-*',
     '--exclude=var/lib/rabbitmq/mnesia/rabbitctl-copy-*',
+    '--exclude=var/lib/rabbitmq/mnesia/rabbitctl-repair-*',
     '--exclude=var/lib/rabbitmq/.local/state/rabbitctl',
   ];
   if (kind !== 'backup') return ['-C', '/', ...excludeCopies, create, '-', 'var/lib/rabbitmq', 'etc/rabbitmq'];

@@ -19,6 +19,7 @@ locate_data() {
   [ -d "$real_data" ] || return 0
   # Ra's own links between segments are deeper.
   link=$(cd -- "$real_data" && find . -maxdepth 3 -type l ! -path ./quorum ! -path ./stream -print -quit)
+  [ -n "$link" ] || [ ! -d "$real_data/msg_stores" ] || link=$(cd -- "$real_data" && find ./msg_stores -type l -print -quit)
   [ -z "$link" ] || add_obstacle "$real_data/${link#./} is a symbolic link"
   [ "$(find "$real_data" -maxdepth 2 -type d -printf '%D\n' | sort -u | wc -l)" -le 1 ] || has_mounts=1
 }
@@ -49,8 +50,8 @@ locate_part() {
   moved_parts="$moved_parts $1:$place"
   # Root must not copy other users' files because of a setting or a link that the broker's user can write.
   # shellcheck disable=SC2046 # the entries are a pattern
-  foreign=$(find "$place"/$(part_entries "$1") -maxdepth 0 \( -type l -o ! -uid "$(stat -c %u -- "$real_data" 2>/dev/null)" \) -print -quit 2>/dev/null)
-  [ -z "$foreign" ] || add_obstacle "$foreign is a symbolic link, or does not belong to the owner of $data_dir"
+  foreign=$(find "$place"/$(part_entries "$1") -maxdepth 0 \( -type l -o ! -uid "$(id -u -- "$keeper" 2>/dev/null || id -u)" \) -print -quit 2>/dev/null)
+  [ -z "$foreign" ] || add_obstacle "$foreign is a symbolic link, or does not belong to the user $keeper"
 }
 
 add_obstacle() { data_obstacles=$(printf '%s\n' "$data_obstacles" "$1" | grep .); }

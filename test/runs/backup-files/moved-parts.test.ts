@@ -9,7 +9,7 @@ import { replaceDataScript } from '../../../src/runs/backup-files/node-data-scri
 import { readData } from '../../../src/runs/backup-files/verify.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import { tarCommand } from '../../../src/runs/rolling/backup-step.js';
-import { locateBroker, locateData } from '../../../src/ssh/broker-scripts.js';
+import { locateBroker, locateData, withBrokerPaths } from '../../../src/ssh/broker-scripts.js';
 import { script } from '../../../src/ssh/script.js';
 import { seeded } from '../../properties.js';
 
@@ -54,7 +54,7 @@ beforeEach(() => {
   place = mkdtempSync(join(tmpdir(), 'rabbitctl-parts-'));
   shell(`mkdir -p bin ${own}; touch ${own}/schema.DAT`);
   const programs = { pgrep: 'exit 1', systemctl: 'exit 1', getent: 'exit 1', runuser: 'shift 3; exec "$@"' };
-  for (const [name, text] of Object.entries(programs))
+  for (const [name, text] of Object.entries({ ...programs, id: `echo ${process.getuid?.()}` }))
     writeFileSync(join(place, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
 });
 afterEach(() => rmSync(place, { recursive: true }));
@@ -116,6 +116,11 @@ it.each([
   ['echo "QUORUM_DIR=/srv/\\$NAME" > env', 'not a plain absolute path'],
   ['echo "[{osiris, [{data_dir, <<>>}]}]." > advanced.config', 'not a plain absolute path'],
   [`ln -s "$PWD/bin" ${own}/msg_stores`, 'msg_stores is a symbolic link'],
+  [`mkdir -p ${own}/msg_stores/vhosts/ID; ln -s "$PWD/bin" ${own}/msg_stores/vhosts/ID/queues`, 'queues is a symbolic'],
+  [
+    `mkdir -p q/${node}; echo "QUORUM_DIR=$PWD/q" > env; sed -i 's/echo.*/echo 54321/' bin/id`,
+    'belong to the user rabbitmq',
+  ],
 ])('refuses to copy after %s', (setUp, reason) => {
   shell(setUp);
   const { status, stderr } = backUp();
@@ -131,4 +136,20 @@ it('finds a directory in Erlang terms, whatever the layout and the other setting
     expect(shell(`${locateData}places_in advanced.config | grep ^ra`)).toBe(`ra.data_dir ${path}\n`);
   });
   fc.assert(property, seeded(40));
+});
+
+it('leaves out the folder of a repair, which holds the old cookie', () => {
+  const base = 'var/lib/rabbitmq/mnesia';
+  shell(`mkdir -p ${base}/rabbitctl-repair-run; touch ${base}/rabbitctl-repair-run/erlang.cookie ${base}/kept`);
+  const context = { member: { name: node }, plan: {}, engine: { plan: { options: { kind: 'backup' } } } };
+  const argv = tarCommand(context as unknown as NodeContext, '-cf');
+  const input = execFileSync('tar', argv.slice(argv.indexOf('-C') + 2), { cwd: place });
+  expect(execFileSync('tar', ['-t'], { input, encoding: 'utf8' }).match(/kept|cookie/g)).toEqual(['kept']);
+});
+
+it('tells the plan of a backup that the data directory is a link, but not a restore', () => {
+  shell(`mv ${own} real; ln -s ../real ${own}`);
+  const text = withBrokerPaths(node) + script('runs/backup-files/scripts/data-places.sh');
+  const printed = (...inUse: string[]) => run(['sh', '-c', text, 'rabbitctl', ...inUse]).stdout.toString();
+  expect([printed(), printed(`${place}/real/quorum`)]).toEqual(['', `obstacle ${place}/${own} is a symbolic link\n`]);
 });

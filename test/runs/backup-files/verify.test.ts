@@ -132,3 +132,9 @@ it('names a bad file, whether it changed later or was damaged from the start', a
 
 const sumOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 const tarOf = (file: string): Buffer => execFileSync('gzip', ['-dc', file], { maxBuffer: 10_000_000 });
+
+it('does not take the data that a repair has set aside for that of the node', async () => {
+  const aside = 'var/lib/rabbitmq/mnesia/rabbitctl-repair-run/rabbit@mq1';
+  pack(damaged(), { [`${aside}/schema.DAT`]: '', [`${aside}/quorum/rabbit@mq1/2F_Q1/config`]: '' });
+  expect(await readData(damaged())).toEqual({ hasMetadata: false, replicas: new Map() });
+});

@@ -4,6 +4,8 @@
 . ssh/scripts/locate-data.sh
 . ssh/scripts/become-keeper.sh
 locate_data
+# A backup would hold only the link.
+[ $# = 0 ] || [ ! -L "$data_dir" ] || add_obstacle "$data_dir is a symbolic link"
 for found in "$quorum_dir" "$wal_dir" "$stream_dir"; do
   [ $# -gt 0 ] || break
   [ "$(readlink -m -- "$1")" = "$found" ] || add_obstacle "the broker uses $1, but its settings name $found"
