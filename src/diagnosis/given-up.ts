@@ -1,4 +1,4 @@
-import { type NodeFacts, ownMembers, viewOf } from './facts.js';
+import { type NodeFacts, ownMembers, usesKhepri, viewOf } from './facts.js';
 import { compareData } from './sides.js';
 
 /** Returns the node whose data says that it has given this one up, unless this one has joined it again by hand. */
@@ -8,10 +8,10 @@ export const givenUpBy = (node: NodeFacts, all: readonly NodeFacts[]): NodeFacts
 function hasJoined(node: NodeFacts, survivor: NodeFacts): boolean {
   if (viewOf(survivor)?.running.includes(node.name)) return true;
   if (survivor.machine?.repair !== undefined) return false;
-  const [members, cookie] = [ownMembers(survivor), node.machine?.cookie];
-  if (cookie === undefined) return members.includes(node.name);
-  // With Khepri, a stopped survivor does not show its members.
-  return cookie === survivor.machine?.cookie && (members.length === 0 || members.includes(node.name));
+  // An equal cookie does not prove a join. Khepri does not update the file of members.
+  if (usesKhepri(survivor) && (survivor.view ?? survivor.runtime?.view) === undefined) return false;
+  const cookie = node.machine?.cookie;
+  return ownMembers(survivor).includes(node.name) && (cookie === undefined || cookie === survivor.machine?.cookie);
 }
 
 /** True if the node was given up, and may still have its old data. */

@@ -234,6 +234,18 @@ describe.each(['3.13.7', '4.2.5'])('a lost majority on %s', (version) => {
     expect(diagnose(mq1, facts)?.cause).toBe('unknown');
   });
 
+  it('does not take an equal cookie for a join while the survivor is stopped', () => {
+    const facts = recorded(`${version}-forgotten`).filter(({ name }) => name !== mq3);
+    const { machine } = facts.find(({ name }) => name === mq1) ?? {};
+    const stopped = { name: mq2, machine: { ...machine, givenUp: [mq1], data: { ...machine?.data, members: [] } } };
+    expect(
+      diagnose(
+        mq1,
+        change(facts, mq2, () => stopped as NodeFacts),
+      )?.cause,
+    ).toBe('given-up');
+  });
+
   it('forbids the start of a node that was given up, and does not advise copying the cookie', () => {
     const facts = change(recorded(`${version}-forgotten`), mq2, hasGivenUp('new'));
     expect(diagnose(mq1, facts)).toMatchObject({ cause: 'given-up', forbidsStart: true, remedy: 'rejoin' });

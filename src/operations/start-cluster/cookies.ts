@@ -6,7 +6,7 @@ import { isMachineFailure } from '../../runs/nodes/unreachable.js';
 
 /**
  * Warns if the cookie files that can be read differ. It neither blocks nor passes, because the settings of a node can
- * give it another cookie. It blocks only a node that a new cookie has shut out.
+ * give it another cookie. It blocks only a node that was given up.
  */
 export async function cookieWarnings(nodes: readonly StartingNode[]): Promise<readonly Verdict[]> {
   const reached = nodes.filter(({ problem }) => problem === undefined);
@@ -15,19 +15,25 @@ export async function cookieWarnings(nodes: readonly StartingNode[]): Promise<re
   const groups = [...new Set(hashes)]
     .filter((hash) => hash !== undefined)
     .map((hash) => reached.flatMap(({ name }, index) => (hashes[index] === hash ? [name] : [])).join(' and '));
-  if (groups.length < 2) return [];
   const shutOut = reached.flatMap(({ name, machine }, own) =>
     reached
-      .filter((other, index) => machine?.givenUp?.includes(other.name) && hashes[index] !== hashes[own])
+      .filter((other, index) => hashes[index] !== hashes[own] || !listsAsMember(machine, other.name))
+      .filter((other) => machine?.givenUp?.includes(other.name))
       .map(({ name: node }): Verdict => {
         const message = `was given up by ${name}, and must stay down. Remove it from the config file, or start only the survivor: ${commandToType('start-node', [name])}`;
         return { check: 'cookie', level: 'blocker', node, message };
       }),
   );
   if (shutOut.length > 0) return shutOut;
+  if (groups.length < 2) return [];
   const message = `the Erlang cookie files differ: one is on ${groups.join(', another on ')}. Such nodes cannot connect, unless their settings give the cookie. Copy one .erlang.cookie to all machines first (owned by the broker's user, mode 400)`;
   return [{ check: 'cookie', level: 'warning', message }];
 }
+
+/** An equal cookie does not prove a join. Khepri does not update the file of members. */
+const listsAsMember = (machine: StartingNode['machine'], name: string): boolean =>
+  (machine?.khepri === false && machine.members.includes(name)) ||
+  (machine?.record?.done === true && machine.record.order.includes(name));
 
 async function readHash({ member }: StartingNode): Promise<string | undefined> {
   try {

@@ -53,3 +53,19 @@ it('start-cluster names the nodes whose cookies differ', async () => {
     { message: expect.stringContaining('one is on mq0 and mq2, another on mq1.') },
   ]);
 });
+
+it.each([
+  [{ khepri: true, members: [] }, 1],
+  [{ khepri: true, members: ['mq0', 'mq1'] }, 1],
+  [{ khepri: false, members: ['mq0'] }, 1],
+  [{ khepri: false, members: ['mq0', 'mq1'] }, 0],
+  [{ khepri: true, members: [], record: { done: true, order: ['mq0', 'mq1'] } }, 0],
+])('start-cluster with equal cookies and a survivor with %j blocks %i given-up nodes', async (machine, count) => {
+  const member = printing('', 'cookie a');
+  const nodes = [
+    { name: 'mq0', member, machine: { ...machine, givenUp: ['mq1'] } },
+    { name: 'mq1', member },
+  ];
+  const verdicts = await cookieWarnings(nodes as unknown as StartingNode[]);
+  expect(verdicts).toMatchObject(Array(count).fill({ level: 'blocker', node: 'mq1' }));
+});
