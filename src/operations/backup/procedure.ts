@@ -17,6 +17,7 @@ import {
   hashBackupFile,
   type Manifest,
   manifestFile,
+  manifestVersion,
   readManifest,
   unfinishedManifest,
   writeManifest,
@@ -158,13 +159,14 @@ async function backUpSettings(engine: Engine, timeout: number): Promise<void> {
   await writingFile(backupDir, async () => makePrivateDirectory(backupDir));
   await writeDefinitions(engine, join(backupDir, definitionsFile), timeout);
   const source = { cluster: cluster.name, members, directory: backupDir, withSecrets };
-  const [manifest, stored] = await Promise.all([
+  const [manifest, stored, places] = await Promise.all([
     backUpConfiguration(source),
     Promise.all(members.map(askStoredReplicas)),
+    Promise.all(members.map((member) => readDataPlaces(member))),
   ]);
   const foldersOf = new Map(members.map(({ name }, index) => [name, stored[index]?.folders ?? []]));
   const nodes = manifest.nodes.map((node) => ({ ...node, replicaFolders: foldersOf.get(node.name) ?? [] }));
-  await writeManifest(backupDir, { ...manifest, nodes }, unfinishedManifest);
+  await writeManifest(backupDir, { ...manifest, version: manifestVersion(places), nodes }, unfinishedManifest);
 }
 
 /** Verifies the data archives and writes the final manifest. Throws Paused if an archive is damaged or on another machine. */

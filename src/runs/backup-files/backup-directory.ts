@@ -10,11 +10,13 @@ import { DataError, FileError } from '../../errors.js';
 import { fileError, readingFile, writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import { decodeText } from '../../text-input.js';
+import type { DataPlaces } from './data-places.js';
 
 /** The contents of a backup directory: a stable interface, versioned by `version` (docs/backup.md). Holds no secrets. */
 export interface Manifest {
   readonly format: 'rabbitctl-backup';
-  readonly version: 1;
+  /** 2 if a node had moved a part of its data, which a reader of version 1 would restore to the wrong place. */
+  readonly version: 1 | 2;
   /** The source of the backup: a config file entry or a node name. */
   readonly cluster: string;
   /** ISO 8601. */
@@ -24,6 +26,9 @@ export interface Manifest {
   readonly definitions: BackupFile;
   readonly nodes: readonly BackedUpNode[];
 }
+
+export const manifestVersion = (places: readonly Pick<DataPlaces, 'moved'>[]): Manifest['version'] =>
+  places.some(({ moved }) => moved.length > 0) ? 2 : 1;
 
 export interface BackupFile {
   /** Relative to the backup directory. */
@@ -93,8 +98,8 @@ export async function readManifest(directory: string, name = manifestFile): Prom
   const manifest = parseManifest(decodeText(await readingFile(file, () => readFile(file)), { name: file }), file);
   if (manifest.format !== 'rabbitctl-backup' || !Array.isArray(manifest.nodes))
     throw new DataError(`${file} is not a backup manifest`);
-  if (manifest.version !== 1)
-    throw new DataError(`${file} has version ${manifest.version}, but this rabbitctl supports only version 1`);
+  if (manifest.version !== 1 && manifest.version !== 2)
+    throw new DataError(`${file} has version ${manifest.version}, but this rabbitctl supports only versions 1 and 2`);
   return manifest as unknown as Manifest;
 }
 

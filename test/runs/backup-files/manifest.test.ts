@@ -8,6 +8,7 @@ import {
   hashBackupFile,
   type Manifest,
   makeBackupDirectory,
+  manifestVersion,
   readManifest,
   removeFailedBackup,
   writeManifest,
@@ -54,7 +55,7 @@ it('names the line and column of a syntax error', async () => {
 });
 
 it.each([
-  ['{"format":"rabbitctl-backup","version":2,"nodes":[]}', 'supports only version 1'],
+  ['{"format":"rabbitctl-backup","version":3,"nodes":[]}', 'supports only versions 1 and 2'],
   ['{"format":"other","nodes":[]}', 'not a backup manifest'],
   ['{', 'not valid JSON'],
 ])('%s is refused', async (text, reason) => {
@@ -102,4 +103,11 @@ it('rejects a file as the backup directory', async () => {
   writeFileSync(join(place, 'file'), '');
   await expect(makeBackupDirectory(join(place, 'file'))).rejects.toMatchObject({ exitCode: 73 });
   await expect(makeBackupDirectory(join(place, 'file', 'below'))).rejects.toMatchObject({ exitCode: 73 });
+});
+
+it('has version 2 only if a node has moved a part of its data, and reads that version', async () => {
+  const moved = [{ title: 'streams', directory: '/srv/streams', bytes: 1, isWritable: true }];
+  expect([manifestVersion([{ moved: [] }]), manifestVersion([{ moved: [] }, { moved }])]).toEqual([1, 2]);
+  writeFileSync(join(place, 'manifest.json'), '{"format":"rabbitctl-backup","version":2,"nodes":[]}');
+  expect((await readManifest(place)).version).toBe(2);
 });
