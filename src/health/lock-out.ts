@@ -33,7 +33,10 @@ export function checkConnectionLimits(snapshot: Snapshot, found: Promise<Runs>):
     return closed.map(({ vhost = '', value }) => ({
       ...{ check: 'lock-out', level: 'warning', names: [vhost] },
       message: `the virtual host ${vhost} refuses every new connection, because its max-connections is 0`,
-      advice: `To open it: ${commandToType('set_vhost_limits', [JSON.stringify({ ...value, 'max-connections': -1 })], { vhost })}`,
+      advice: [
+        `If a migration has emptied it, keep it closed, or delete it with all that remains in it: ${commandToType('delete_vhost', [vhost])}`,
+        `Otherwise, to open it: ${commandToType('set_vhost_limits', [JSON.stringify({ ...value, 'max-connections': -1 })], { vhost })}`,
+      ].join('\n'),
     }));
   });
 }

@@ -76,4 +76,5 @@ test('names a virtual host whose limit refuses every connection, unless a migrat
   const { findings } = await healthWith([lock({}), migration()], { 'GET vhost-limits': limits });
   const advice = expect.stringContaining('{"max-connections":-1,"max-queues":9}');
   expect(findings).toMatchObject([{ check: 'lock-out', level: 'warning', names: ['old'], advice }]);
+  expect(findings[0]?.advice).toMatch(/keep it closed.* delete_vhost old\n/);
 });

@@ -63,3 +63,10 @@ it('a run that stops deletes its shovels', async () => {
   await endShovels(run);
   expect(broker.shovels.size).toBe(0);
 });
+
+it('an abort says beforehand that an unconfirmed queue becomes classic again', async () => {
+  const { broker, run } = await killedAt(/^DELETE queues\/shop\/orders/, 'missing');
+  expect((await abortLines(run)).join()).toContain('becomes classic again');
+  await abortInPlace(run);
+  expect(broker.queues.get('mail')).toMatchObject({ type: 'classic', messages: 5 });
+});

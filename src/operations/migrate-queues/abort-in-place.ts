@@ -33,6 +33,9 @@ export async function abortLines(run: MigrationRun): Promise<readonly string[]> 
           `They may refuse a declaration without a type (406) until all are converted. To avoid that: ${run.command('resume')}`,
         ]
       : []),
+    ...(converted.length > 0 && run.record.done.at(-1) === 'move-out'
+      ? ['An empty quorum queue without a binding becomes classic again, unless the node tool confirms its leader.']
+      : []),
     'If a queue was partly emptied, its oldest messages return behind the others, and some may be duplicated.',
   ];
 }
