@@ -123,6 +123,9 @@ export class NotPermitted extends CliError {
   readonly defaultExitCode = 77;
 }
 
+/** An SSH host key has changed or is revoked. */
+export class WrongHostKey extends NotPermitted {}
+
 /** rabbitctl's settings, keys or files are invalid. */
 export class ConfigError extends CliError {
   readonly defaultExitCode = 78;

@@ -28,7 +28,7 @@ export interface SharedNodeState extends SharedCredentials {
 /** A node built from its settings. Connects on first use. */
 export class BrokerNode implements Node {
   readonly host: Host;
-  readonly localHost: Host | undefined;
+  readonly localTools: Node['localTools'];
   readonly login: Node['login'];
   readonly apiSettings: () => Promise<ApiSettings>;
   readonly sudo: boolean | undefined;
@@ -52,7 +52,8 @@ export class BrokerNode implements Node {
     const host = createNodeHost(settings, options);
     this.host = shared.apiOnly ? apiOnlyHost(host) : host;
     const here = { ...settings, ssh: { ...settings.ssh, host: builtIn(undefined) } };
-    this.localHost = settings.ssh.hasLocalTools && !shared.apiOnly ? createNodeHost(here, options) : undefined;
+    const order = shared.apiOnly ? undefined : settings.ssh.localTools;
+    this.localTools = order && { host: createNodeHost(here, options), first: order === 'first', note: options.warn };
     this.apiSettings = () => apiSettingsOf(settings, this.host, options, shared);
     const create = createApiFactory(settings, this.host, options, shared);
     const open = (url: string) =>
@@ -100,7 +101,7 @@ export class BrokerNode implements Node {
   async close(): Promise<void> {
     await this.api.close();
     await this.host.close();
-    await this.localHost?.close();
+    await this.localTools?.host.close();
   }
 
   async #answeringName(): Promise<string | undefined> {

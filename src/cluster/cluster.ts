@@ -20,6 +20,14 @@ export interface ToolCallOptions extends ExecOptions {
   readonly toleratesText?: boolean;
 }
 
+/** The node tools of this machine, which may reach a node of another machine through the cookie. */
+export interface LocalTools {
+  readonly host: Host;
+  /** True if they are tried before SSH. */
+  readonly first: boolean;
+  readonly note: (line: string) => void;
+}
+
 /** A node: its HTTP API and its machine. Both connect on first use. */
 export interface Node {
   /** `rabbit@mq1`. For a node known only by address, the address until `Cluster.target()` resolves the name. */
@@ -29,8 +37,7 @@ export interface Node {
   /** The API at this node's address, without an identity check. Sufficient for cluster-wide requests. */
   readonly address: ManagementApi;
   readonly host: Host;
-  /** This machine, if its node tools may reach the node through the cookie when `host` refuses the login. */
-  readonly localHost?: Host | undefined;
+  readonly localTools?: LocalTools | undefined;
   /** The user of `api`; undefined with a token. */
   readonly login?: { username(): Promise<string>; password(): Promise<string> } | undefined;
   /** How `address` connects and logs in. AMQP connects in the same way. */

@@ -1,13 +1,14 @@
 import { hostOf } from '../config/addresses.js';
 import type { PassThroughResult } from '../format/result.js';
 import type { ExecOptions, Host, Output } from '../ssh/host.js';
+import { CommandLimits } from '../ssh/limits.js';
 import { passTool, runTool, type ToolOptions, toolJson } from '../ssh/rabbitmqctl.js';
 import type { Node, ToolCallOptions } from './cluster.js';
 import { actsOnOwnMachine, chooseToolHost } from './tool-host.js';
 
 // The only file that adds --node, --longnames and sudo. It loads the SSH code, so import it on first use.
 
-type ToolTarget = Pick<Node, 'name' | 'host' | 'localHost' | 'sudo'>;
+type ToolTarget = Pick<Node, 'name' | 'host' | 'localTools' | 'sudo'>;
 
 /** Implements `Node.tool`. */
 export async function callTool(
@@ -18,7 +19,7 @@ export async function callTool(
 ): Promise<Output> {
   const target = longnamesFirst ? [...longnames(node), '--node', node.name] : targetWords(node);
   return runTool(
-    await hostFor(node, tool, words),
+    await hostFor(node, tool, words, options),
     tool,
     [...(quiet ? ['--quiet'] : []), ...target, ...words],
     withSudo(node, options),
@@ -33,7 +34,12 @@ export async function callToolForJson(
   options: ExecOptions,
 ): Promise<unknown> {
   if (!('name' in node)) return toolJson(node.host, tool, words, withSudo(node, options));
-  return toolJson(await hostFor(node, tool, words), tool, [...targetWords(node), ...words], withSudo(node, options));
+  return toolJson(
+    await hostFor(node, tool, words, options),
+    tool,
+    [...targetWords(node), ...words],
+    withSudo(node, options),
+  );
 }
 
 /** Streams the output of a user's command line, which already names the node. */
@@ -45,19 +51,28 @@ export const streamTool = (
 ): PassThroughResult => ({
   kind: 'passed',
   start: async (sink) =>
-    passTool(await hostFor(node, tool, argv), tool, [...longnames(node), ...argv], withSudo(node, options)).start(sink),
+    passTool(
+      await hostFor(node, tool, argv, options),
+      tool,
+      [...longnames(node), ...argv],
+      withSudo(node, options),
+    ).start(sink),
 });
 
-const chosenHosts = new WeakMap<Host, Host>();
+/** Callers share one choice, and each waits for it only within its own limits. */
+const choices = new WeakMap<Host, Promise<Host>>();
 
-async function hostFor(node: ToolTarget, tool: string, words: readonly string[]): Promise<Host> {
-  const { host, localHost } = node;
-  if (localHost === undefined || actsOnOwnMachine(tool, words)) return host;
+async function hostFor(node: ToolTarget, tool: string, words: readonly string[], options: ExecOptions): Promise<Host> {
+  const { host, localTools } = node;
+  if (localTools === undefined || actsOnOwnMachine(tool, words)) return host;
   const ping = [...targetWords(node), 'ping', '--timeout', '15'];
-  const pings = async (from: Host) => (await runTool(from, 'rabbitmqctl', ping, withSudo(node, {}))).code === 0;
-  const chosen = chosenHosts.get(host) ?? (await chooseToolHost(host, localHost, pings));
-  chosenHosts.set(host, chosen);
-  return chosen;
+  const pings = async () =>
+    (await runTool(localTools.host, 'rabbitmqctl', ping, withSudo(node, { deadline: 60_000 }))).code === 0;
+  const choice = choices.get(host) ?? chooseToolHost(host, localTools, pings);
+  choices.set(host, choice);
+  choice.catch(() => choices.delete(host));
+  const limits = new CommandLimits(options, `${tool} on ${host.name}`);
+  return limits.race(choice).finally(() => limits.dispose());
 }
 
 const targetWords = (node: ToolTarget): readonly string[] => ['--node', node.name, ...longnames(node)];

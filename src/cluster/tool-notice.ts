@@ -3,4 +3,9 @@ const start = "Asking the node's own ";
 /** The note that says why a node tool answers instead of HTTP. */
 export const toolNotice = (tool: string | undefined, reason: string): string => `${start}${tool}: ${reason}`;
 
-export const isToolNotice = (line: string): boolean => line.startsWith(start);
+const cookieStart = 'Using the node tool of this machine through the Erlang cookie: ';
+
+/** The note that says why the tool does not run on the node's machine. */
+export const cookieNotice = (reason: string): string => cookieStart + reason;
+
+export const isToolNotice = (line: string): boolean => line.startsWith(start) || line.startsWith(cookieStart);

@@ -58,8 +58,8 @@ export interface NodeSshSettings {
   readonly configFile: OptionalSetting<string>;
   readonly acceptNewHostKeys: Setting<boolean>;
   readonly exec: OptionalSetting<readonly string[]>;
-  /** True if the node is on another machine, and the tools of this one may reach it through the cookie. */
-  readonly hasLocalTools?: true;
+  /** Set if the tools of this machine may reach the node through the cookie: before SSH, or after a failed login. */
+  readonly localTools?: 'first' | 'last';
 }
 
 export interface NodeLayers {
@@ -99,13 +99,12 @@ export function nodeSettings(
   const resolvedUrl = port === undefined ? address : withPort(address, port.value);
   const tunnel = firstSetting(api, 'tunnel') ?? builtIn(false);
   const exec = firstSetting(ssh, 'exec');
-  const mayUseCookie = machine.broker?.hasTools === true && name.value !== undefined && exec === undefined;
+  const machineOfTools = mapSetting(sshHost, fillHost) ?? defaultSshHost(name, address, exec !== undefined, machine);
+  // Behind another SSH host or a jump host, the name may mean a different node than it does here.
+  const isNamedFromHere = name.value !== undefined && (sshHost ?? firstSetting(ssh, 'jump')) === undefined;
+  const mayUseCookie = machine.broker?.hasTools && isNamedFromHere && machineOfTools.value !== undefined;
   // Under a tool's name rabbitctl does what the tool does, unless the user has set up another way.
   const hasOtherWay = hasEntry || tunnel.value || ssh.some((values) => Object.values(values).some(Boolean));
-  const machineOfTools =
-    mayUseCookie && machine.actsAsTool && !hasOtherWay
-      ? { value: undefined, origin: 'the node tool of this machine' }
-      : (mapSetting(sshHost, fillHost) ?? defaultSshHost(name, address, exec !== undefined, machine));
   return {
     name,
     api: {
@@ -125,7 +124,7 @@ export function nodeSettings(
     ssh: {
       ...resolveSsh(ssh),
       host: machineOfTools,
-      ...(mayUseCookie && machineOfTools.value !== undefined && { hasLocalTools: true }),
+      ...(mayUseCookie && { localTools: machine.actsAsTool && !hasOtherWay ? 'first' : 'last' }),
       exec: mapSetting(exec, (argv) => argv.map(fillHost)) ?? unset,
     },
   };

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { appendFile, chmod, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { commandHere } from '../advice.js';
-import { type CliError, ConfigError, NotPermitted } from '../errors.js';
+import { type CliError, ConfigError, NotPermitted, WrongHostKey } from '../errors.js';
 import { makePrivateDirectory } from '../make-folder.js';
 import {
   entriesFor,
@@ -151,7 +151,7 @@ function unknownKeyError(host: ResolvedHost, name: string, key: string, elsewher
 }
 
 function changedKeyError(name: string, key: string, entry: KnownHost): CliError {
-  return new NotPermitted(`THE HOST KEY OF ${name} HAS CHANGED: nothing was sent`, {
+  return new WrongHostKey(`THE HOST KEY OF ${name} HAS CHANGED: nothing was sent`, {
     hint: [
       `Known:   ${entry.type} ${fingerprint(entry.key)} (${entry.file}:${entry.line})`,
       `Offered: ${keyType(key)} ${fingerprint(key)}`,
@@ -162,7 +162,7 @@ function changedKeyError(name: string, key: string, entry: KnownHost): CliError 
 }
 
 function revokedKeyError(name: string, key: string, entry: KnownHost): CliError {
-  return new NotPermitted(`the host key of ${name} is revoked: nothing was sent`, {
+  return new WrongHostKey(`the host key of ${name} is revoked: nothing was sent`, {
     hint: `${keyType(key)} ${fingerprint(key)} is marked @revoked in ${entry.file}:${entry.line}`,
   });
 }

@@ -1,4 +1,4 @@
-import { type CliError, NotPermitted, Unavailable } from '../errors.js';
+import { type CliError, NotPermitted, Unavailable, WrongHostKey } from '../errors.js';
 import { specifyKeyHint } from './connect-failures.js';
 import type { SshSettings } from './host.js';
 import { quoteWords } from './quote.js';
@@ -85,9 +85,9 @@ export function explainOpenSsh(host: string, stderr: string, canPrompt: boolean)
   const message = stderr.trim();
   const facts = { hint: `${message}\nTry: ssh -v ${host}` };
   if (/IDENTIFICATION HAS CHANGED|Host key for .* has changed/i.test(message))
-    return new NotPermitted(`THE HOST KEY OF ${host} HAS CHANGED: nothing was sent`, facts);
+    return new WrongHostKey(`THE HOST KEY OF ${host} HAS CHANGED: nothing was sent`, facts);
   if (/REVOKED|revoked by file/.test(message))
-    return new NotPermitted(`the host key of ${host} is revoked: nothing was sent`, facts);
+    return new WrongHostKey(`the host key of ${host} is revoked: nothing was sent`, facts);
   if (/Host key verification failed|host key is known for/i.test(message)) {
     return new NotPermitted(`the host key of ${host} is not known`, {
       hint: `${message}\nAccept it with --accept-new-host-keys, or once with: ssh ${host}`,

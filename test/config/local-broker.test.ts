@@ -33,9 +33,9 @@ test('a name that it reads is the one that sh assigns', () => {
   fc.assert(property, seeded(100));
 });
 
-function target(text: string, flags: SettingsFlags = {}, { env = {}, actsAsTool = false } = {}) {
+function target(text: string, flags: SettingsFlags = {}, { env = {} } = {}) {
   const broker = { hasTools: true, file: 'env.conf', ...parseEnvConf(text) };
-  const machine = { hostname: 'mq1', fqdn: 'mq1.lan', user: 'me', broker, actsAsTool };
+  const machine = { hostname: 'mq1', fqdn: 'mq1.lan', user: 'me', broker };
   const [{ name, api, ssh }] = resolveSettings({ flags, env, config: emptyConfig, machine }).nodes;
   return [name.value, new URL(api.url.value).hostname, ssh.host.value];
 }
@@ -48,10 +48,16 @@ test('the local node is the one of the file, unless another is named', () => {
   expect(target('NODENAME=app', {}, { env: { RABBITMQ_NODENAME: 'other' } })[0]).toBe('other@mq1');
 });
 
-test("under a tool's name, the tool of this machine asks a member, unless SSH is set up", () => {
-  const node = 'rabbit@mq2';
-  expect(target('', { node }, { actsAsTool: true })).toEqual([node, 'mq2', undefined]);
-  expect(target('', { node, ssh: 'mq2' }, { actsAsTool: true })).toEqual([node, 'mq2', 'mq2']);
-  expect(target('', { node, tunnel: true }, { actsAsTool: true })).toEqual([node, 'mq2', 'mq2']);
-  expect(target('', { node })).toEqual([node, 'mq2', 'mq2']);
+test.each<readonly [SettingsFlags, boolean, string | undefined, string | undefined]>([
+  [{ node: 'rabbit@mq2' }, true, 'mq2', 'first'],
+  [{ node: 'rabbit@mq2', tunnel: true }, true, 'mq2', 'last'],
+  [{ node: 'rabbit@mq2' }, false, 'mq2', 'last'],
+  [{ node: 'rabbit@mq2', ssh: 'other' }, true, 'other', undefined],
+  [{ node: 'rabbit@localhost', ssh: 'other' }, false, 'other', undefined],
+  [{ node: 'rabbit@mq1' }, true, undefined, undefined],
+])('with %j, as a tool: %s, the SSH host is %s and the cookie comes %s', (flags, actsAsTool, host, order) => {
+  const broker = { hasTools: true, file: 'env.conf', ...parseEnvConf('') };
+  const machine = { hostname: 'mq1', user: 'me', broker, actsAsTool };
+  const [{ ssh }] = resolveSettings({ flags, env: {}, config: emptyConfig, machine }).nodes;
+  expect([ssh.host.value, ssh.localTools]).toEqual([host, order]);
 });

@@ -63,8 +63,9 @@ withLab('trixie', 'in place of the node tools', (lab) => {
       outputOf('install-links', await typed('rabbitctl install-links /opt/drop-in/bin'));
       await toolSays(first, 'delete_user', 'guest');
       for (const name of ['rabbitmqctl', 'rabbitctl']) {
+        const stderr = name === 'rabbitctl' ? expect.stringContaining('through the Erlang cookie') : '';
         const answer = { code: 0, stdout: `${second.node}\n`, stderr: '' };
-        expect(await typed(`${name} -n ${second.node} eval 'node().'`)).toEqual(answer);
+        expect(await typed(`${name} -n ${second.node} eval 'node().'`)).toEqual({ ...answer, stderr });
         expect(await typed(`${name} -n ${second.node} -q add_user ${name} secret`)).toEqual({ ...answer, stdout: '' });
         await toolSays(second, 'authenticate_user', name, 'secret');
       }
