@@ -18,22 +18,26 @@ export async function sshOptions(
 ): Promise<string[]> {
   return [
     ...sshArguments(settings),
-    ...(settings.identity ?? []).flatMap((path) => ['-i', path]),
-    ...(settings.knownHosts === undefined
-      ? []
-      : ['-o', `UserKnownHostsFile=${settings.knownHosts.map((path) => `"${path}"`).join(' ')}`]),
+    ...loginOptions(settings, host),
     ...(await proxyOptions(settings, host, signal, hops)),
     '-o',
     `BatchMode=${settings.askSecret ? 'no' : 'yes'}`,
     '-o',
     `StrictHostKeyChecking=${host.acceptNew ? 'accept-new' : 'yes'}`,
     '-o',
-    `ConnectTimeout=${Math.ceil(host.connectDeadline / 1000)}`,
-    '-o',
     `ServerAliveInterval=${Math.ceil(host.aliveInterval / 1000)}`,
     ...nonInteractiveOptions(host).flatMap((option) => ['-o', option]),
   ];
 }
+
+const loginOptions = (settings: SshSettings, host: ResolvedHost): string[] => [
+  ...(settings.identity ?? []).flatMap((path) => ['-i', path]),
+  ...(settings.knownHosts === undefined
+    ? []
+    : ['-o', `UserKnownHostsFile=${settings.knownHosts.map((path) => `"${path}"`).join(' ')}`]),
+  '-o',
+  `ConnectTimeout=${Math.ceil(host.connectDeadline / 1000)}`,
+];
 
 /**
  * The `ssh` arguments for the user's own master. They leave the route alone, because it is part of the socket's name
@@ -41,6 +45,7 @@ export async function sshOptions(
  */
 export const sharedMasterOptions = (settings: SshSettings, host: ResolvedHost): string[] => [
   ...sshArguments(settings),
+  ...loginOptions(settings, host),
   ...['ControlMaster=no', 'BatchMode=yes', 'StrictHostKeyChecking=yes', ...nonInteractiveOptions(host)].flatMap(
     (option) => ['-o', option],
   ),

@@ -4,6 +4,8 @@ import { sshArguments } from './ssh-config.js';
 
 /** True if the ControlPath of the user's ssh_config leads to a master that is logged in. It opens no connection. */
 export function hasOpenMaster(settings: SshSettings, signal: AbortSignal): Promise<boolean> {
+  // The master may have taken another route, to another machine of that name.
+  if (settings.jump !== undefined) return Promise.resolve(false);
   const argv = [...sshArguments(settings), '-O', 'check', '--', settings.host];
   return new Promise((resolve) => {
     execFile('ssh', argv, { signal, timeout: 5000 }, (error, _stdout, stderr) =>
