@@ -45,6 +45,8 @@ export interface Context<Args, Flags> {
   readonly bannerPrinted: boolean;
   /** Writes a line to stderr. */
   note(line: string): void;
+  /** True if `note` writes nothing, so a warning of harm must be an error. */
+  readonly hidesNotes: boolean;
   /** Asks a yes/no question; `--yes` answers yes. Without a terminal, throws a UsageError saying that nothing was changed. */
   confirm(question: string): Promise<boolean>;
   /** Streams data from stdin. Throws UsageError if stdin is a terminal or is used by --password-stdin. */

@@ -92,6 +92,7 @@ export function createContext(
       return shared.bannerSeen;
     },
     note: (line) => terminal.note(line),
+    hidesNotes: terminal.hidesNotes,
     confirm: async (question) => input.flags.yes || terminal.confirm(question),
     stdin: () => {
       cluster.retry?.commit();

@@ -26,6 +26,8 @@ export async function answerOverHttpAlone<T>(
   const applies = partialAnswer === 'always' || (partialAnswer === 'with-one-url' && hasOnlyOneUrl(context.settings));
   const toolError = failure instanceof Unavailable ? failure.cause : undefined;
   if (!applies || !(httpError instanceof NotOverHttp) || !neverStarted(toolError)) throw failure;
+  // Without the notes, an incomplete answer would look complete.
+  if (terminal.hidesNotes) throw failure;
   terminal.note(`The node tool is not available (${toolError.message}): using only HTTP`);
   const settings = { ...context.settings, apiOnly: { value: true, origin: 'the node tool is not available' } };
   try {

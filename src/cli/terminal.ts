@@ -44,8 +44,13 @@ export class Terminal {
     return this.#asking;
   }
 
+  /** True for a script that calls rabbitctl by a node tool's name. */
+  get hidesNotes(): boolean {
+    return this.#notes === 'none';
+  }
+
   note(line: string): void {
-    if (this.#notes === 'none' || (this.#notes === 'quiet' && isToolNotice(line))) return;
+    if (this.hidesNotes || (this.#notes === 'quiet' && isToolNotice(line))) return;
     if (this.#bufferedNotes === undefined) this.#proc.stderr.write(`${hideSecrets(line)}\n`);
     // Limit the buffer: --debug writes lines continuously.
     else if (this.#bufferedNotes.push(line) > 1000) this.#bufferedNotes.shift();

@@ -36,6 +36,10 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
     const { findMirroringPolicies, gainWarnings } = await import('../cluster/definitions/mirroring-policies.js');
     const warnings = gainWarnings(await findMirroringPolicies(this.cluster.api, version));
     if (warnings.length === 0) return;
+    if (this.context.hidesNotes && !this.context.flags.yes)
+      throw new UsageError('removing the keys can delete messages, so no policy was changed', {
+        hint: [...warnings, 'Add --yes to remove them anyway.'].join('\n'),
+      });
     for (const line of warnings) this.context.note(`warning: ${line}`);
     if (!this.context.interactive || (await this.context.confirm('Remove the keys anyway?'))) return;
     throw new UsageError('not confirmed, so no policy was changed', {

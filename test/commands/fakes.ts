@@ -63,6 +63,7 @@ export interface Given {
   readonly health?: object;
   readonly colour?: { readonly stdout: boolean; readonly stderr: boolean };
   readonly interactive?: boolean;
+  readonly hidesNotes?: boolean;
   readonly rabbitmq?: string;
   /** The error that the version lookup throws. */
   readonly version?: Error;
@@ -132,6 +133,7 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
     commands: ['list_queues'],
     outputFormat: given.outputFormat ?? 'text',
     interactive: given.interactive ?? false,
+    hidesNotes: given.hidesNotes ?? false,
     onTerminal: false,
     colour: given.colour ?? { stdout: false, stderr: false },
     bannerPrinted: false,
