@@ -36,6 +36,7 @@ export class BrokerNode implements Node {
   readonly address: ManagementApi;
   readonly api: PinnedApi;
   readonly #shared: SharedNodeState;
+  readonly #localGuess: string | undefined;
   #name: string | undefined;
   /** The attempt of --retry in which the name had to be guessed. The next attempt asks again. */
   #guessedIn: number | undefined;
@@ -43,6 +44,7 @@ export class BrokerNode implements Node {
 
   constructor(settings: NodeSettings, options: ProcessContext, shared: SharedNodeState) {
     this.#name = settings.name.value;
+    this.#localGuess = settings.localGuess;
     this.#shared = shared;
     this.sudo = settings.ssh.sudo.value;
     const { username, password, token } = settings.api;
@@ -81,7 +83,7 @@ export class BrokerNode implements Node {
     if (this.#name !== undefined && (this.#guessedIn ?? attempt) === attempt) return this.name;
     const name = await this.#answeringName();
     this.#guessedIn = name === undefined ? attempt : undefined;
-    this.#name = name ?? `rabbit@${shortHost(new URL(this.address.url).hostname)}`;
+    this.#name = name ?? this.#localGuess ?? `rabbit@${shortHost(new URL(this.address.url).hostname)}`;
     return this.#name;
   }
 
@@ -105,12 +107,19 @@ export class BrokerNode implements Node {
   }
 
   async #answeringName(): Promise<string | undefined> {
+    // Another node of this machine may have the default port, so the tool knows better.
+    const asksToolFirst = this.#localGuess !== undefined && !this.#shared.apiOnly;
+    const local = asksToolFirst ? await nodeNameViaTool(this).catch(() => undefined) : undefined;
+    if (local !== undefined) {
+      this.api.pinTo(local);
+      return local;
+    }
     try {
       return (await this.api.overview()).node;
     } catch (error) {
       if (!allowsFallback(error) || this.#shared.apiOnly) throw error;
       // The command reports any failure to reach the machine when it tries to use it.
-      return nodeNameViaTool(this).catch(() => undefined);
+      return asksToolFirst ? undefined : nodeNameViaTool(this).catch(() => undefined);
     }
   }
 

@@ -34,7 +34,7 @@ interface PinnedTarget {
 export class PinnedApi implements ManagementApi {
   /** The name of the pinned node, once it has answered. */
   answeringNode: string | undefined;
-  readonly #options: PinnedOptions;
+  #options: PinnedOptions;
   #pinning: Promise<PinnedTarget> | undefined;
   #isCertain = false;
   #url: string;
@@ -46,6 +46,12 @@ export class PinnedApi implements ManagementApi {
 
   get url(): string {
     return this.#url;
+  }
+
+  /** Sets the name of a node that was opened without one. */
+  pinTo(name: string): void {
+    this.#options = { ...this.#options, name };
+    this.#pinning = undefined;
   }
 
   /** Returns the node's name and version; cached after the first request. */

@@ -18,6 +18,8 @@ import type { Settings } from './settings.js';
 export interface NodeSettings {
   /** Undefined if only an address is known; the target is then the node that answers there. */
   readonly name: Setting<string | undefined>;
+  /** Set for the default node of this machine's tools, if only they know its name: the name to assume if nothing tells. */
+  readonly localGuess?: string;
   readonly api: NodeApiSettings;
   readonly ssh: NodeSshSettings;
 }

@@ -77,7 +77,11 @@ export function resolveSettings({ flags, env, config, machine, commandTimeout }:
     return nodeSettings(name, { fixed, own, shared, hasEntry: entry !== undefined }, machine, env);
   };
   const others = node === undefined && target.value !== undefined ? (entry?.nodes.slice(1) ?? []) : [];
-  const chosen = settingsOf(target);
+  const isUnnamedLocal = selected === undefined && target.value === undefined;
+  const chosen = {
+    ...settingsOf(target),
+    ...(isUnnamedLocal && { localGuess: completeNodeName('rabbit', machine, longnames.value) }),
+  };
   return {
     cluster: entry
       ? { value: entry.name, origin: entryOrigin ?? entry.origin }
@@ -99,7 +103,7 @@ export function resolveSettings({ flags, env, config, machine, commandTimeout }:
   };
 }
 
-/** The node that the tools of this machine take without --node. Without a name, the node or its tool is asked later. */
+/** The node that the tools of this machine take without --node. Without a name, the tool or the node is asked later. */
 function localNode(machine: LocalMachine, longnames: boolean): Setting<string | undefined> {
   const { nodeName, file = '' } = machine.broker ?? {};
   if (nodeName === undefined) return builtIn(completeNodeName('rabbit', machine, longnames));

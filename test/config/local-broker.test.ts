@@ -1,9 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { openCluster } from '../../src/cluster/open.js';
 import { emptyConfig } from '../../src/config/config-file.js';
 import { parseEnvConf } from '../../src/config/local-broker.js';
 import { resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
+import { Unavailable } from '../../src/errors.js';
+import { fakeApi } from '../commands/fakes.js';
 import { seeded } from '../properties.js';
 
 test.each([
@@ -60,4 +63,20 @@ test.each<readonly [SettingsFlags, boolean, string | undefined, string | undefin
   const machine = { hostname: 'mq1', user: 'me', broker, actsAsTool };
   const [{ ssh }] = resolveSettings({ flags, env: {}, config: emptyConfig, machine }).nodes;
   expect([ssh.host.value, ssh.localTools]).toEqual([host, order]);
+});
+
+test('a computed name comes from the tool, then from HTTP, then from the host name', async () => {
+  const broker = { hasTools: true, file: 'env.conf', ...parseEnvConf('. /etc/default/rabbitmq') };
+  const machine = { hostname: 'mq1', user: 'me', broker };
+  const settings = resolveSettings({ flags: {}, env: {}, config: emptyConfig, machine });
+  const found = (node: string | undefined, overview: unknown) => {
+    const run = async () => ({ stdout: JSON.stringify({ node }), stderr: '', code: node ? 0 : 69, seconds: 0 });
+    const openApi = () => fakeApi({ 'GET overview': overview });
+    return openCluster(settings, { env: {}, warn: () => {}, openApi, openHost: () => ({ run }) as never }).target();
+  };
+  const named = await found('app@mq1', { node: 'other@mq1' });
+  expect(named.name).toBe('app@mq1');
+  await expect(named.api.request('GET', 'users' as never)).rejects.toThrow('answered by other@mq1');
+  expect((await found(undefined, { node: 'other@mq1' })).name).toBe('other@mq1');
+  expect((await found(undefined, new Unavailable('refused'))).name).toBe('rabbit@mq1');
 });
