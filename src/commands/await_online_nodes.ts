@@ -4,6 +4,7 @@ import { getListeners } from '../api/overview.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { hasBooted, listensForAmqp } from '../cluster/booted.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { CliError, DataError, Interrupted, NotOverHttp, TimedOut } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -69,9 +70,13 @@ async function listMembersOrEmpty(node: Node, cluster: Cluster): Promise<readonl
     // With Mnesia, a member counts as running while it still boots.
     const isBooting = async (name: string): Promise<boolean> => {
       if (name === node.name || listensForAmqp(listeners, name)) return false;
-      if (listeners.length > 0) return !listeners.some((one) => one.node === name && one.protocol === 'clustering');
+      const own = listeners.filter((one) => one.node === name);
+      if (own.length > 0) return !own.some((one) => one.protocol === 'clustering');
+      const isListed = listeners.length > 0;
+      if (isListed && hasFeature((await node.version()).rabbitmq, 'listeners_only_after_boot')) return true;
+      // On older versions, a peer may have deleted the entries of a running member, which then answers over HTTP.
       const [member] = await cluster.named([name]);
-      return member !== undefined && (await hasBooted(member).catch(ifNoAnswer)) === false;
+      return member !== undefined && (await hasBooted(member).catch((error) => ifNoAnswer(error, isListed))) === false;
     };
     return await Promise.all(
       rows.map(async ({ name = '', running }): Promise<MemberState> => {
@@ -86,7 +91,8 @@ async function listMembersOrEmpty(node: Node, cluster: Cluster): Promise<readonl
 }
 
 /** Without statistics only the member itself knows its listeners. If HTTP does not reach it, the node tool decides. */
-function ifNoAnswer(error: unknown): never {
+function ifNoAnswer(error: unknown, hasStatistics: boolean): false {
   if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+  if (hasStatistics) return false;
   throw new NotOverHttp(`HTTP does not show whether every member has finished booting: ${error.message}`);
 }

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { hasBooted } from '../../src/cluster/booted.js';
 import awaitOnlineNodes from '../../src/commands/await_online_nodes.js';
+import { Unavailable } from '../../src/errors.js';
 import { failed, findingLines, healthOf } from '../checks/clusters.js';
-import { type Answers, booted, fakeApi, runCommand } from '../commands/fakes.js';
+import { type Answers, booted, fakeApi, instanceOf, runCommand } from '../commands/fakes.js';
 
 const listening = (...protocols: readonly string[]): Answers => ({
   'GET health/checks/protocol-listener/amqp': failed({ protocols }),
@@ -53,4 +54,23 @@ test('await_online_nodes waits for a member that Mnesia reports as running', asy
   };
   const { error } = await runCommand(awaitOnlineNodes, { args: { count: '2' }, answers });
   expect([error, asked]).toEqual([undefined, 2]);
+});
+
+test.each<readonly [string, Answers, string]>([
+  ['answers', listening(), 'ended'],
+  ['is silent', { 'GET health/checks/protocol-listener/amqp': new Unavailable('refused') }, 'rabbit@mq2 (booting)'],
+])('await_online_nodes asks an old member without listed listeners, which %s', async (_, answers, expected) => {
+  const version = async () => ({ rabbitmq: '3.10.8' });
+  const rows = ['mq1', 'mq2'].map((host) => ({ name: `rabbit@${host}`, running: true }));
+  const api = fakeApi({ ...booted, ...overview(['mq1', 'amqp']), 'GET nodes': rows });
+  const command = instanceOf(awaitOnlineNodes, {
+    ...{ args: { count: '2' }, settings: { timeout: { value: 0 } }, node: { name: 'rabbit@mq1', api, version } },
+    cluster: { named: async () => [{ name: 'rabbit@mq2', api: fakeApi(answers), version }] },
+  });
+  expect(
+    await Promise.resolve(command.run()).then(
+      () => 'ended',
+      (error) => error.hint,
+    ),
+  ).toContain(expected);
 });
