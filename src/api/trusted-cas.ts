@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { rootCertificates } from 'node:tls';
+import tls from 'node:tls';
 
 /** The bundles of Debian and Alpine, Red Hat, SUSE, and of macOS and the BSDs. */
 const systemBundles = [
@@ -21,9 +21,13 @@ export async function trustedCas(env: NodeJS.ProcessEnv = process.env): Promise<
   const named = [env.SSL_CERT_FILE, env.CURL_CA_BUNDLE, env.NODE_EXTRA_CA_CERTS].flatMap((file) => file || []);
   const files = [...named, ...inDirectories.flat(), ...systemBundles];
   const texts = await Promise.all(files.map((file) => readFile(file, 'latin1').catch(() => '')));
-  const found = [...texts, ...rootCertificates].flatMap((text) => text.match(certificatePattern) ?? []);
+  const found = [...texts, ...runtimeCas()].flatMap((text) => text.match(certificatePattern) ?? []);
   return [...new Map(found.map((pem) => [pem.replace(/\s/g, ''), pem])).values()];
 }
+
+/** Since Node 22.15 this includes the system's store, if --use-system-ca is on. */
+const runtimeCas = (): readonly string[] =>
+  (tls as { getCACertificates?(kind: 'default'): string[] }).getCACertificates?.('default') ?? tls.rootCertificates;
 
 const certificatePattern = /-----BEGIN (?:TRUSTED )?CERTIFICATE-----[^-]+-----END (?:TRUSTED )?CERTIFICATE-----/g;
 
