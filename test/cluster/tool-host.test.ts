@@ -6,7 +6,7 @@ import { NotPermitted, TimedOut } from '../../src/errors.js';
 import type { Host } from '../../src/ssh/host.js';
 import { explainOpenSsh } from '../../src/ssh/openssh-cli.js';
 
-const host = (name: string, run: () => Promise<unknown> = async () => ({})) => ({ name, run }) as Host;
+const host = (name: string, run: () => Promise<unknown> = async () => ({})) => ({ name, run }) as unknown as Host;
 const refused = new NotPermitted('refused');
 const changed = explainOpenSsh('mq2', 'REMOTE HOST IDENTIFICATION HAS CHANGED', false);
 const revoked = explainOpenSsh('mq2', 'REVOKED HOST KEY', false);
