@@ -124,7 +124,9 @@ export class NotPermitted extends CliError {
 }
 
 /** An SSH host key has changed or is revoked. */
-export class WrongHostKey extends NotPermitted {}
+export class WrongHostKey extends NotPermitted {
+  override readonly name = 'NotPermitted';
+}
 
 /** rabbitctl's settings, keys or files are invalid. */
 export class ConfigError extends CliError {
