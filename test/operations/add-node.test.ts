@@ -23,6 +23,13 @@ it('refuses --ram in a cluster with Khepri', async () => {
   expect(JSON.stringify(scene.events)).toContain('a cluster with Khepri has no RAM nodes');
 });
 
+it('removes the file that gives the node up, even if the record was cleared', async () => {
+  const scene = open();
+  const survivor = Object.assign(scene.world.node('rabbit@mq2'), { hasGivenUp: 'rabbit@mq4' });
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expect(survivor.hasGivenUp).toBeUndefined();
+});
+
 it('joins the node and releases the lock', async () => {
   const scene = open();
   expect(await scene.use('run')).toMatchObject({ code: 0 });

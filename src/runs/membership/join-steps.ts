@@ -16,6 +16,7 @@ import { runAsOwner } from '../../ssh/sudo.js';
 import { Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
+import { isMachineFailure } from '../nodes/unreachable.js';
 import { runStepTool } from '../steps/node-tool.js';
 import { awaitSeenByAll } from './agreement.js';
 
@@ -153,20 +154,27 @@ const awaitJoined: Step<JoinFacts> = {
 };
 
 /** A node that has joined under the name of a lost one is no longer given up. */
-async function clearGivenUp({ engine, member, peers }: NodeContext): Promise<void> {
+async function clearGivenUp({ engine, member, peers, warn }: NodeContext): Promise<void> {
   const names = peers.map(({ name }) => name);
   const { api } = engine.cluster;
   const record = await readGivenUp(api, names);
-  const survivor = peers.find(({ name }) => name === record?.survivor);
-  if (survivor === undefined || !record?.nodes.includes(member.name)) return;
-  const remove = `${withBrokerPaths(survivor.name)}${becomeKeeper}become_keeper rm -f -- "$data_dir/rabbitctl-given-up-$1"`;
-  const argv = ['sh', '-c', remove, 'rabbitctl', member.name];
-  const { code, stderr } = await runAsOwner(survivor.node.host, argv, { deadline: 60_000 });
-  if (code !== 0)
-    throw new CheckFailed(`the data of ${survivor.name} still lists ${member.name} as given up`, {
-      hint: stderr.trim(),
+  const isRecorded = record?.nodes.includes(member.name) === true;
+  // The file outlives a record that the operator has cleared.
+  const clearOn = (peer: Member) =>
+    removeGivenUpFile(peer, member.name).catch((error: unknown) => {
+      if ((isRecorded && peer.name === record.survivor) || !isMachineFailure(error)) throw error;
+      warn(`${peer.name} was not checked for a file rabbitctl-given-up-${member.name}: ${(error as Error).message}`);
     });
-  await writeGivenUp(api, { ...record, nodes: record.nodes.filter((name) => name !== member.name) });
+  await Promise.all(peers.map(clearOn));
+  if (isRecorded) await writeGivenUp(api, { ...record, nodes: record.nodes.filter((name) => name !== member.name) });
+}
+
+async function removeGivenUpFile({ name, node }: Member, joined: string): Promise<void> {
+  const remove = `${withBrokerPaths(name)}${becomeKeeper}file=$data_dir/rabbitctl-given-up-$1
+[ ! -e "$file" ] || become_keeper rm -f -- "$file"`;
+  const { code, stderr } = await runAsOwner(node.host, ['sh', '-c', remove, 'rabbitctl', joined], { deadline: 60_000 });
+  if (code !== 0)
+    throw new CheckFailed(`the data of ${name} may still list ${joined} as given up`, { hint: stderr.trim() });
 }
 
 /** The steps that make a node a member. */

@@ -61,6 +61,13 @@ const scripts: readonly (readonly [string, Program])[] = [
   ],
   ...restartScripts,
   [
+    'rabbitctl-given-up-$1',
+    (_world, node, [joined]) => {
+      if (node.hasGivenUp === joined) node.hasGivenUp = undefined;
+      return done;
+    },
+  ],
+  [
     'exec systemd-run',
     (world, node, [unit = '', ...words]) => {
       beginJob(

@@ -100,6 +100,8 @@ export interface SimulatedNode {
   isForced?: boolean;
   /** How many of its replicas know no leader. */
   leaderless?: number;
+  /** The node that a file in its data names as given up. */
+  hasGivenUp?: string | undefined;
   /** How many MQTT messages it retains. Undefined without the plugin. */
   retained?: number;
   /** The broker has run since the stop record was written. */
