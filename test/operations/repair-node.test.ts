@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { QueueCopies } from '../../src/checks/survey/queue-copies.js';
 import { parseDataContents, queuesNotAmong, queuesOnlyInData } from '../../src/operations/repair-node/node-data.js';
-import { replicasToRestore } from '../../src/operations/repair-node/plan.js';
+import { rejoinObstacles, replicasToRestore } from '../../src/operations/repair-node/plan.js';
 import { script } from '../../src/ssh/script.js';
 
 const queue = (name: string, type: string, nodes: string) => ({
@@ -103,4 +103,16 @@ it('keeps the files of a replica through a repeated attempt, and after RabbitMQ 
 it.each(['__k_ln_17', '__k__ln_17'])('knows the stream köln by the folder %s', (name) => {
   const stream = { type: 'stream', vhost: '/', name: 'köln', members: ['rabbit@mq2'] } as unknown as QueueCopies;
   expect(queuesNotAmong([{ type: 'stream', name }], [stream])).toEqual([]);
+});
+
+it('gives a node with moved parts a command that sets all its data aside, and then add-node', () => {
+  const place = mkdtempSync(join(tmpdir(), 'rabbitctl-by-hand-'));
+  const shell = (text: string) => spawnSync('sh', ['-ec', text], { cwd: place, encoding: 'utf8' });
+  shell('mkdir -p base/r@a q/r@a q/r@b; touch base/r@a-feature_flags q/r@a/1.wal');
+  const data = parseDataContents(`directory ${place}/base/r@a\nmoved ${place}/q\nentries ${place}/q/r@a\n`);
+  const message = rejoinObstacles(data, 'r@a', false)[0]?.message ?? '';
+  expect(message).toMatch(/add-node .*r@a$/);
+  expect(shell(/machine of r@a: (.*)/.exec(message)?.[1] ?? 'false').status).toBe(0);
+  expect(shell('ls -d */r@*; ls q/rabbitctl-*/r@a').stdout).toBe('q/r@b\n1.wal\n');
+  rmSync(place, { recursive: true });
 });

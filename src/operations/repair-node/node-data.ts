@@ -15,6 +15,8 @@ export interface DataContents {
   readonly obstacles: readonly string[];
   /** The directories of quorum queues, streams or the write-ahead log that are not in their usual place. */
   readonly moved: readonly string[];
+  /** Shell patterns for the node's files in those directories. */
+  readonly movedEntries: readonly string[];
   /** A setting gives the broker its Erlang cookie, so the cookie file has no effect. */
   readonly setsCookie: boolean;
   /** In bytes; NaN if unknown. */
@@ -55,6 +57,7 @@ export function parseDataContents(text: string): DataContents {
       directory: all('directory')[0] ?? '',
       obstacles: all('obstacle'),
       moved: all('moved'),
+      movedEntries: all('entries'),
       setsCookie: all('cookie').length > 0,
     },
     ...{ size: Number(all('size')[0]) * 1024, free: Number(all('free')[0]) * 1024 },

@@ -1,3 +1,5 @@
+import { posix } from 'node:path';
+import { commandOnMachine, commandToType } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { asUnknown } from '../../checks/as-unknown.js';
 import { listDeadReplicas } from '../../checks/dead-replicas.js';
@@ -31,6 +33,7 @@ import { withoutNodes } from '../../runs/membership/agreement.js';
 import { preflight } from '../../runs/preflight/preflight.js';
 import type { NodePlan, Plan } from '../../runs/records/plan.js';
 import { isDown } from '../../ssh/broker-service.js';
+import { quoteWord } from '../../ssh/quote.js';
 import { withoutLostQueues } from '../remove-node/procedure.js';
 import {
   asideText,
@@ -80,7 +83,11 @@ export async function planRepair(
       (await membership(withoutNodes(survey, [member.name]), options)).filter(({ node }) => node !== member.name),
     broker: canBeManaged(member),
     'data-directory': () =>
-      toVerdicts('data-directory', obstacles(data, leaving ? undefined : freeLimit), 'the data can be set aside'),
+      toVerdicts(
+        'data-directory',
+        leaving ? rejoinObstacles(data, member.name, leaving.listed) : obstacles(data, freeLimit),
+        'the data can be set aside',
+      ),
     ...(leaving === undefined
       ? { changes: changesOf(member, cluster, data) }
       : await rejoinChecks(leaving, members, data, repair)),
@@ -196,6 +203,27 @@ export function obstacles(data: DataContents, limit?: number): readonly RunFindi
     level: 'blocker',
     message: `${data.directory} cannot be set aside: ${reason}`,
   }));
+}
+
+/** A rejoin cannot move parts that are outside the data directory, so it names the steps by hand. */
+export function rejoinObstacles(data: DataContents, node: string, isListed: boolean): readonly RunFinding[] {
+  if (data.moved.length === 0 || data.obstacles.length > 0) return obstacles(data);
+  // The log comes first, and the data directory last, because one part may be inside another.
+  const entries = data.movedEntries.toSorted((a, b) => Number(b.endsWith('.wal')) - Number(a.endsWith('.wal')));
+  const beside = (path: string) => `"$(mktemp -d ${quoteWord(`${posix.dirname(path)}/rabbitctl-repair-XXXXXX`)})"`;
+  const own = quoteWord(data.directory);
+  const moves = [
+    ...entries.map((pattern) => `mv ${pattern} ${beside(pattern)}`),
+    `mv ${own} ${own}-feature_flags ${beside(data.directory)}`,
+  ];
+  const message = [
+    `${data.directory} cannot be set aside: a part of the data is in ${data.moved.join(' and ')}`,
+    'To join it by hand, without the messages that only this node has, stop its broker.',
+    ...(isListed ? [`Remove it from the members: ${commandToType('remove-node', [node])}`] : []),
+    `Move its data aside, ${commandOnMachine(node, ['sh', '-ec', moves.join('; ')])}`,
+    `Start its broker, then run: ${commandToType('add-node', [node], { 'with-replicas': true, 'sync-cookie': true })}`,
+  ].join('\n');
+  return [{ level: 'blocker', message }];
 }
 
 /** Always a blocker: transient and mirrored queues have no record of what they got during the partition. */

@@ -14,6 +14,9 @@ base=$(dirname -- "$data")
 set -- .
 for part in $moved_parts; do
   echo "moved ${part#*:}"
+  entries=${part#*:}/$(part_entries "${part%%:*}")
+  # shellcheck disable=SC2086 # the entries are a pattern
+  ! ls -d $entries >/dev/null 2>&1 || echo "entries $entries"
   set -- "$@" "${part#*:}"
 done
 printf '%s\n' "$data_obstacles" | sed -n 's/^./obstacle &/p'
