@@ -56,21 +56,16 @@ export function restoreOntoNewMachines(
     operator = new Operator(lab(), { hosts });
     await onAll('cp -aT /etc/rabbitmq /root/original-settings');
     if (!isSweep) await Promise.all(hosts.map((host) => host.reset()));
-    if (withMovedParts) {
-      const move = async (host: LabHost, index: number) => {
-        await host.stopBroker();
-        await shell(
-          host,
-          `${makeDisk}\ncd /var/lib/rabbitmq/mnesia/${host.node}; mkdir -p stream\n${movedParts[index]}`,
-        );
-        await host.startBroker();
-      };
-      await Promise.all(hosts.map(move));
-    }
     for (const host of hosts.slice(1)) {
       for (const step of [['stop_app'], ['join_cluster', first.node], ['start_app']])
         outputOf(step.join(' '), await host.ctl(...step));
       await host.awaitBroker();
+    }
+    // After the joins, because their reset empties the data directory, links included.
+    for (const [index, host] of withMovedParts ? hosts.entries() : []) {
+      await host.stopBroker();
+      await shell(host, `${makeDisk}\ncd /var/lib/rabbitmq/mnesia/${host.node}; mkdir -p stream\n${movedParts[index]}`);
+      await host.startBroker();
     }
     await onAll(`${makeKeys}\n${placeKey}\n${placeCertificate}`);
     await sessions(first).once(async (connection) => {
@@ -176,6 +171,7 @@ export function restoreOntoNewMachines(
       `find /etc/rabbitmq /var/lib/rabbitmq/mnesia -mindepth 1 -delete
 rm -rf ${cookie} ${certificate} /var/lib/rabbitmq/rabbitctl-* /var/lib/rabbitctl/brokers`,
     );
+    if (withMovedParts) await onAll('ls /srv/disk/*.wal || ls /srv/disk/stream/*/*.segment');
     if (withMovedParts) await onAll('rm -rf /srv/disk /var/lib/rabbitmq/raft');
     if (withFaults) await shell(last, 'echo NODENAME=fresh > /etc/rabbitmq/rabbitmq-env.conf');
     // Debian's package starts its broker, which generates a cookie. An RPM does not.
