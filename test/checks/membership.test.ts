@@ -75,7 +75,7 @@ test('reports a running node that does not answer, and allows for a missing plug
 
 test('detects a missing plugin from the listeners that the peers report', async () => {
   const view = [row(mq1), row(mq2), row(mq3, { enabled_plugins: undefined })];
-  const listeners = [{ node: mq3, protocol: 'amqp', port: 5672 }];
+  const listeners = [mq1, mq3].map((node) => ({ node, protocol: 'amqp', port: 5672 }));
   const overview = { node: mq1, rabbitmq_version: '4.0.5', listeners };
   const report = await healthOf([{ view, answers: { 'GET overview': overview } }, { view }, { silent: refused }]);
   expect(findingLines(report)).toContain(
@@ -136,7 +136,10 @@ test('reports a node blocked by an unknown peer, and does not treat dropped pack
 });
 
 test('detects suspended listeners from a closed port that the peers list', async () => {
-  const listeners = [{ node: mq3, protocol: 'http', port: 15672 }];
+  const listeners = [
+    { node: mq1, protocol: 'amqp', port: 5672 },
+    { node: mq3, protocol: 'http', port: 15672 },
+  ];
   const overview = { node: mq1, rabbitmq_version: '4.0.5', listeners };
   const report = await healthOf([{ answers: { 'GET overview': overview } }, {}, { silent: refused }]);
   const found = report.findings.find(({ check }) => check === 'reach');

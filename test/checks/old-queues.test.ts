@@ -106,10 +106,11 @@ test('no option lets a plan go to a version that requires the flag', async () =>
 });
 
 describe('a run', () => {
-  async function run({ cluster, node }: Broker, featureFlags: 'enable' | 'leave') {
+  async function run({ cluster, node }: Broker, featureFlags: 'enable' | 'leave', options = {}) {
     const events: string[] = [];
     const engine = {
       ...{ cluster, members: [{ name: node.name, node }], outsiders: [], signal: new AbortController().signal },
+      plan: { options },
       clock: { now: () => 0, sleep: async () => {} },
       stopwatch: { waiting: (work: () => unknown) => work() },
       emit: ({ event, message }: Record<string, string>) => events.push(`${event}: ${message}`),
@@ -124,6 +125,12 @@ describe('a run', () => {
       'note: these quorum queues are now ready for rabbitmq_4.0.0: orders in shop',
     );
     expect(given.state).toMatchObject({ isOld: false, enabled: choice === 'enable' ? names : [] });
+  });
+
+  test('pauses a way, whose next steps need the flags', async () => {
+    await expect(run(broker({ missing: 'rabbit@mq3' }), 'enable', { via: 'auto' })).rejects.toThrow(
+      'repair-node rabbit@mq3',
+    );
   });
 
   test.each([
