@@ -33,7 +33,11 @@ withLab('trixie', 'in place of the node tools', (lab) => {
       join(operator.home, 'user.pp'),
       `rabbitmq_user { 'app': password => 'secret', tags => ['monitoring'] }`,
     );
-    const apply = `cd; "$@" install-links "$HOME" >/dev/null && PATH=$HOME:$PATH puppet apply --detailed-exitcodes user.pp`;
+    // Empty stored facts keep Facter from surveying this machine, which includes the addresses of cloud metadata.
+    const facts = '--certname test --facts_terminus json --client_datadir "$HOME" --server_datadir "$HOME"';
+    const apply = `cd; mkdir -p facts; echo '{"name":"test","values":{}}' > facts/test.json
+      "$@" install-links "$HOME" >/dev/null
+      PATH=$HOME:$PATH RABBITMQ_NODENAME=${host.node} puppet apply ${facts} --detailed-exitcodes user.pp`;
     const expectExit = async (wanted: number) => {
       const { code, stdout, stderr } = await operator.shell(apply, 600);
       expect(code, stdout + stderr).toBe(wanted);
