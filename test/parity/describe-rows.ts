@@ -171,13 +171,13 @@ class SuiteRun {
     const { way } = this.#options;
     const anonymous = way === 'links-without-login';
     const links = way === 'rabbitctl' ? undefined : new Operator(lab, { hosts: lab.hosts, anonymous });
-    if (links) outputOf('install-links', await links.run('install-links', links.home));
     const bench = new Bench(lab, {
       links,
       batched: this.#options.batched === true && !startsEach,
       matchesRecording: (row, tool) => known[this.#keys.get(row) ?? '']?.tool === recordedAnswer(lab, tool),
     });
     const prepared = (this.#options.prepare?.(lab, { isOwn }) ?? Promise.resolve(async () => {})).then(async (end) => {
+      if (links) outputOf('install-links', await links.run('install-links', links.home));
       if (anonymous) await Promise.all(lab.hosts.map((host) => host.ctl('delete_user', 'guest')));
       return end;
     });
