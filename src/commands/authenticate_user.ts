@@ -33,6 +33,8 @@ export default class AuthenticateUser extends BaseCommand<typeof AuthenticateUse
     try {
       await this.cluster.api.request('GET', path`whoami`, { login: { username, password } });
     } catch (error) {
+      // The request that identifies the node was refused for guest, so the password was not checked.
+      if (error instanceof LoginRefused && !error.credentialsGiven) throw error;
       if (error instanceof LoginRefused) throw authenticationError(username, error);
       // The password was not checked: basic authentication is off, or a gateway is in front of the API.
       if (error instanceof NotPermitted && !(error instanceof TagNeeded))

@@ -230,3 +230,10 @@ it.each([
   expect(calls().at(-1)).toMatchObject({ words: ['--node', 'rabbit@mq1', name, 'a'], stdin: 'secret\n' });
   expect((await run(['--config', config, name, 'a', 'secret'])).stdout).toBe(theirs.replace('Password: \n', ''));
 });
+
+it('authenticate_user does not blame the password when guest may not identify the node', async () => {
+  const { url } = await broker({ 'GET overview': 401, 'GET whoami': { name: 'a' } });
+  const { config } = nodeTool(url, { stdout: 'Success\n' });
+  const ran = await run(['--config', config, '-n', 'rabbit@mq1', '-q', 'authenticate_user', 'a', 'secret']);
+  expect(ran).toEqual({ code: 0, stdout: 'Success\n', stderr: '' });
+});
