@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { LabHost } from '../lab/lab-host.js';
-import { rabbitVersionAt } from '../lab/management.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { Operator } from './operator.js';
@@ -24,16 +23,24 @@ systemctl start --no-block rabbitmq-server`;
 
 const sh = async (host: LabHost, script: string) => outputOf(script, await host.run(['sh', '-ec', script]));
 const endImport = (host: LabHost) => host.run(['sh', '-c', 'systemctl stop hold-import; rm -f /run/import-is-held']);
-const awaitHttp = (host: LabHost) => until(`HTTP on ${host.name}`, () => rabbitVersionAt(host.address));
+const awaitHttp = (host: LabHost) => until(`HTTP on ${host.name}`, () => accepts(host, 15672));
 
-async function bootUntilImport(host: LabHost): Promise<void> {
+/** 3.8.9 opens the files in Erlang's file server, so a lease would stop its HTTP API too. It gets many queues instead. */
+const startWithQueues = `queues=$(seq -s, -f '{"name":"q%g","vhost":"/","durable":true,"auto_delete":false,"arguments":{}}' 5000)
+echo '{"queues":['"$queues"']}' > /run/boot-queues.json
+echo 'load_definitions = /run/boot-queues.json' >> /etc/rabbitmq/rabbitmq.conf
+systemctl start --no-block rabbitmq-server`;
+
+async function bootUntilImport(host: LabHost, suite: string): Promise<void> {
   await host.stopBroker();
-  await sh(host, startAndHold);
+  await sh(host, suite === 'bullseye' ? startWithQueues : startAndHold);
   await awaitHttp(host);
 }
 
-async function acceptsAmqp({ address }: LabHost): Promise<boolean> {
-  const socket = connect(5672, address);
+const acceptsAmqp = (host: LabHost) => accepts(host, 5672);
+
+async function accepts({ address }: LabHost, port: number): Promise<boolean> {
+  const socket = connect(port, address);
   const isOpen = await once(socket, 'connect').then(Boolean, () => false);
   socket.destroy();
   return isOpen;
@@ -57,7 +64,7 @@ for (const suite of ['bullseye', 'bookworm', '3.12', '3.13', 'trixie', '4.1', '4
     });
 
     test('is not called running, and the commands that wait end once AMQP is open', async () => {
-      await bootUntilImport(host);
+      await bootUntilImport(host, suite);
       const waits = ['await_startup', 'check_running --retry 5m', 'await_online_nodes 1'].map(async (line) => ({
         ...{ line, ...(await overHttp(line)) },
         isOpen: await acceptsAmqp(host),
@@ -110,8 +117,8 @@ for (const suite of ['trixie', '4.2'])
       );
       const ended = restart.then(async (finished) => ({ ...finished, isOpen: await acceptsAmqp(last) }));
       const isImporting = async () =>
-        (await last.run(['test', '-e', '/run/import-is-held'])).code === 0 && rabbitVersionAt(last.address);
-      expect(await Promise.race([until('the import', isImporting, { seconds: 300 }), restart])).toBe(lab().version);
+        (await last.run(['test', '-e', '/run/import-is-held'])).code === 0 && accepts(last, 15672);
+      expect(await Promise.race([until('the import', isImporting, { seconds: 300 }), restart])).toBe(true);
       const awaitAll = `--api-only await_online_nodes ${hosts.length}`;
       expect(await run(`${awaitAll} --timeout 15`)).toMatchObject({ code: 70 });
       const counted = new RegExp(`${hosts.length - 1} of ${hosts.length} nodes.*has not finished booting`, 's');

@@ -121,7 +121,10 @@ class SuiteRun {
     this.#title = title;
     this.suite = suite;
     this.#options = options;
-    const isAsked = (row: Row) => applies(row, suite.version) && new RegExp(only ?? '').test(nameOf(row));
+    // Some rows need guest, or count the logins, including that of guest.
+    const fits = (row: Row) =>
+      options.way !== 'links-without-login' || !/guest|track_auth_attempt/.test(JSON.stringify(row));
+    const isAsked = (row: Row) => fits(row) && applies(row, suite.version) && new RegExp(only ?? '').test(nameOf(row));
     const [allReads, allWrites] = [reads.filter(isAsked), writes.filter(isAsked)];
     this.#keys = keysOf(title, [...allReads, ...allWrites]);
     const alike = answersAlike(suite.name, earlier);
