@@ -6,6 +6,7 @@ import { text } from '../cli/flags/input.js';
 import { hasBooted, listensForAmqp } from '../cluster/booted.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
+import { isServerError } from '../cluster/fallback.js';
 import { CliError, DataError, Interrupted, NotOverHttp, TimedOut } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -59,7 +60,7 @@ export default class AwaitOnlineNodes extends BaseCommand<typeof AwaitOnlineNode
 
 interface MemberState {
   readonly name: string;
-  readonly state: 'running' | 'booting' | 'down';
+  readonly state: 'running' | 'booting' | 'down' | 'cannot list the members';
 }
 
 /** Lists the members. Returns [] if the node does not answer within the command's timeout. */
@@ -86,6 +87,8 @@ async function listMembersOrEmpty(node: Node, cluster: Cluster): Promise<readonl
     );
   } catch (error) {
     if (error instanceof TimedOut) return [];
+    // With Khepri, a node fails to list the members until a moment after AMQP has opened.
+    if (isServerError(error)) return [{ name: node.name, state: 'cannot list the members' }];
     throw error;
   }
 }

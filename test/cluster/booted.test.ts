@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { ApiUnavailable } from '../../src/api/errors.js';
 import { hasBooted } from '../../src/cluster/booted.js';
 import awaitOnlineNodes from '../../src/commands/await_online_nodes.js';
 import { Unavailable } from '../../src/errors.js';
@@ -73,4 +74,15 @@ test.each<readonly [string, Answers, string]>([
       (error) => error.hint,
     ),
   ).toContain(expected);
+});
+
+test('await_online_nodes waits out the server error at the end of a boot', async () => {
+  let asked = 0;
+  const nodes = () => {
+    if (++asked === 1) throw new ApiUnavailable('server', 'HTTP 500', { reached: true });
+    return [{ name: 'rabbit@mq1', running: true }];
+  };
+  const answers = { ...booted, 'GET overview': {}, 'GET nodes': nodes };
+  const { error } = await runCommand(awaitOnlineNodes, { args: { count: '1' }, answers });
+  expect([error, asked]).toEqual([undefined, 2]);
 });
