@@ -119,7 +119,11 @@ const migrationPlan = single('json', {
     }),
     clients: objects(each(text, 'declaration outcome way advice')),
   }),
-  verdicts: objects(each(text, 'check level node message override')),
+  verdicts: objects({
+    ...each(text, 'check level node message override'),
+    ...each(texts, 'names settings'),
+    ...each(orElse(boolean, false), 'minor unchecked'),
+  }),
 });
 
 /** A document in a format that another program defines. */
