@@ -64,7 +64,10 @@ export function restoreOntoNewMachines(
     // After the joins, because their reset empties the data directory, links included.
     for (const [index, host] of withMovedParts ? hosts.entries() : []) {
       await host.stopBroker();
-      await shell(host, `${makeDisk}\ncd /var/lib/rabbitmq/mnesia/${host.node}; mkdir -p stream\n${movedParts[index]}`);
+      await shell(
+        host,
+        `${makeDisk}\ncd /var/lib/rabbitmq/mnesia/${host.node}; install -d -o rabbitmq -g rabbitmq stream\n${movedParts[index]}`,
+      );
       await host.startBroker();
     }
     await onAll(`${makeKeys}\n${placeKey}\n${placeCertificate}`);
