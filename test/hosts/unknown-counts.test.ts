@@ -31,6 +31,7 @@ withLab('trixie', 'the counts in a plan', (lab) => {
     await expectCounts('7 messages');
     const verdicts = await plan('restart-node');
     expect(verdicts.filter(({ unchecked }) => unchecked)).toMatchObject([
+      { check: 'consumers', level: 'warning' },
       { check: 'capacity', level: 'warning', message: expect.stringContaining('file descriptors') },
     ]);
     expect(messagesOf(verdicts, 'unreplicated')).toMatch(/unavailable while this node restarts: .*only\.classic/);
