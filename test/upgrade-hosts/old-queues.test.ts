@@ -30,7 +30,11 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'flag' }, 'quorum queues that 3.13
       outputOf(call, await host.ctl('eval', `[ok = ${call} || ${queues}, {Group, _} <- [amqqueue:get_pid(Q)]].`));
     };
     const replicas = (verb: string) => `ra:${verb}_server(quorum_queues, {Group, node()})`;
-    const dropLast = `rabbit_quorum_queue:delete_member(Q, '${last.node}')`;
+    // A queue refuses a change of its members during an election.
+    const dropLast = (prefix: string) =>
+      until('the replicas to go', () =>
+        onQueues(first, prefix, `rabbit_quorum_queue:delete_member(Q, '${last.node}')`).then(() => true),
+      );
 
     await lab().formCluster();
     await publish(lab(), [...(await presentPackages('3.13')), ...(await packagesOf('3.13', '4.2'))]);
@@ -43,7 +47,7 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'flag' }, 'quorum queues that 3.13
 
     // No leader may hear from the last node after its upgrade: its replicas are removed, or do not run.
     await type(`rabbitctl -n ${last.node} drain`, 0);
-    await onQueues(first, 'shrunk', dropLast);
+    await dropLast('shrunk');
     for (const host of [first, second]) await onQueues(host, 'dead', replicas('stop'));
     await last.stopBroker();
     const install = 'apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y rabbitmq-server=4.2.5-1';
@@ -67,7 +71,7 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'flag' }, 'quorum queues that 3.13
 
     await type(mend, 0);
     expect(await type('rabbitctl enable_feature_flag all', 69)).not.toContain('shrunk-');
-    await onQueues(first, 'dead-then-shrunk', dropLast);
+    await dropLast('dead-then-shrunk');
     await type(`${repair} --yes`, 0);
     expect(await type('rabbitctl enable_feature_flag all', 69)).toMatch(/3\.13: dead-then-shrunk$/m);
 
