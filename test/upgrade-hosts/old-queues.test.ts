@@ -77,7 +77,9 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'flag' }, 'quorum queues that 3.13
 
     // Simulates a package that was installed without a restart, so that the run has a turn.
     await last.run(['touch', '/var/lib/dpkg/info/rabbitmq-server.list']);
-    expect(await type(`${upgrade} --feature-flags enable --yes`, 0)).toMatch(/ready for rabbitmq_4\.0\.0:\s+dead-then/);
+    expect(await type(`${upgrade} --feature-flags enable --allow-flags-off --yes`, 0)).toMatch(
+      /ready for rabbitmq_4\.0\.0:\s+dead-then/,
+    );
     expect(await type('rabbitctl list_feature_flags name state', 0)).toContain('rabbitmq_4.0.0\tenabled');
     for (const name of watched) {
       await publishAll(broker, name, 20);
