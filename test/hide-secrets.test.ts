@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { hideInLog } from '../src/cli/support/log-lines.js';
 import { Terminal } from '../src/cli/terminal.js';
-import { fieldsText } from '../src/cluster/definitions/differences.js';
+import { fieldsText } from '../src/definitions/differences.js';
 import { DataError } from '../src/errors.js';
 import { errorText } from '../src/format/error-text.js';
 import { hideInArgument, hideInJson, hideInReport, hideInUri, hideSecrets } from '../src/hide-secrets.js';

@@ -2,10 +2,10 @@
 // (mc_amqpl:convert_from). Before, the plugin converted them on arrival, so a copy has all that the queue had.
 import { listConnections } from '../api/connections.js';
 import { getCurrentUser } from '../api/users.js';
-import { compareVersions } from '../cluster/capabilities.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { orUnknown } from '../cluster/definitions/import-preview.js';
+import { orUnknown } from '../definitions/import-preview.js';
 import { counted } from '../format/prose.js';
+import { compareVersions } from '../versions/capabilities.js';
 import type { Message } from './message.js';
 
 /** What the conversion loses, as the object of a sentence. */

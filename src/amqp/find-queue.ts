@@ -1,9 +1,9 @@
 import type { Queue } from '../api/queues.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { typeOfQueue } from '../cluster/definitions/quorum/convert.js';
-import { getDefinition } from '../cluster/queues/delivery-limit.js';
 import { DataError } from '../errors.js';
+import { typeOfQueue } from '../queues/quorum/convert.js';
+import { getDefinition } from '../queues/rules/delivery-limit.js';
 
 /** Returns a queue's definition with its type. Throws DataError if it does not exist, and the errors of the API. */
 export async function findQueue(

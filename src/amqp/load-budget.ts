@@ -1,7 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
-import { quorumCountLagMs } from '../cluster/message-counts.js';
-import { bytesIn, type Filling, type LengthLimits } from '../cluster/queues/room.js';
 import { CheckFailed } from '../errors.js';
+import { quorumCountLagMs } from '../queues/message-counts.js';
+import { bytesIn, type Filling, type LengthLimits } from '../queues/rules/room.js';
 
 /** Both give the ready messages, because only these count against a length limit. */
 export interface Gauges {

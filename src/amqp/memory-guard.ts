@@ -4,7 +4,7 @@ import { getNodeWithMemory, listNodes } from '../api/nodes.js';
 import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { stopwatch } from '../clock.js';
-import { orUnknown } from '../cluster/definitions/import-preview.js';
+import { orUnknown } from '../definitions/import-preview.js';
 import { CheckFailed } from '../errors.js';
 import { counted } from '../format/prose.js';
 

@@ -1,7 +1,7 @@
 import { type CurrentUser, getCurrentUser } from '../api/users.js';
-import { compareVersions } from '../cluster/capabilities.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { DataError } from '../errors.js';
+import { compareVersions } from '../versions/capabilities.js';
 import { amqp10Losses, convertsAmqp10, isFromAmqp10 } from './amqp10.js';
 import { maxBodyBytes } from './message-line.js';
 import { filterForOversizedHeaders } from './oversized-headers.js';

@@ -4,7 +4,7 @@ import { listNodes } from '../api/nodes.js';
 import type { Overview } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
 import { systemClock } from '../clock.js';
-import { orUnknown } from '../cluster/definitions/import-preview.js';
+import { orUnknown } from '../definitions/import-preview.js';
 
 /** In ms. The statistics list a new connection within about 5 s. */
 const [pause, patience] = [1000, 12_000];

@@ -2,8 +2,8 @@ import { AccessRefused } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { publish } from '../api/messages.js';
 import { whoAmI } from '../api/users.js';
-import { orUnknown } from '../cluster/definitions/import-preview.js';
-import { permits, visiblePermissions } from '../cluster/queues/entrance.js';
+import { orUnknown } from '../definitions/import-preview.js';
+import { permits, visiblePermissions } from '../queues/rules/entrance.js';
 import type { Message } from './message.js';
 
 /**

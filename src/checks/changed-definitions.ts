@@ -1,8 +1,8 @@
 import type { Fields } from '../api/definitions.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
+import { entersSpan, type VersionSpan } from '../versions/upgrade-path.js';
 import { judgeDefinitions, type LiveKind, queuesAndPolicies } from './live-definitions.js';
-import { entersSpan, type VersionSpan } from './tables/upgrade-path.js';
 
 /** Finds the objects that `to` still accepts, but treats differently than `from`. Throws API errors. */
 export function changedDefinitions(api: ManagementApi, from: string, to: string) {

@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
-import type { ToolNode } from '../cluster/ask-queues.js';
 import { CheckFailed } from '../errors.js';
+import type { ToolNode } from '../queues/ask-queues.js';
 import { script } from '../ssh/script.js';
 import { type HealthFinding, joinNames, queueNames } from './finding.js';
 import { askEach, type NamedNode } from './node-queries.js';

@@ -1,6 +1,6 @@
 import { hideInLog } from '../hide-secrets.js';
+import { latestAttempts, reasonInLog } from './boot-failures.js';
 import { crashReasons, logExcerpt } from './crash-reasons.js';
-import { latestAttempts, reasonInLog } from './tables/boot-failures.js';
 
 export interface FailedBoot {
   /** In plain words if the failure is a known one, otherwise in the broker's. Undefined if the log shows none. */

@@ -1,17 +1,17 @@
 import { commandToType } from '../advice.js';
 import type { Fields } from '../api/definitions.js';
 import { type FeatureFlag, listFeatureFlags, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
-import { type CheckedKind, findRefusals } from '../cluster/definitions/refusals.js';
-import { migrationAdvice } from '../cluster/mirroring.js';
+import { type CheckedKind, findRefusals } from '../definitions/refusals.js';
 import { CheckFailed } from '../errors.js';
+import { migrationAdvice } from '../queues/mirroring.js';
 import { runAsRoot } from '../ssh/sudo.js';
+import { unreportedFeatures } from '../versions/version-requirements.js';
 import { type HealthFinding, joinNames, notChecked, type Outcome } from './finding.js';
 import { judgeDefinitions, queuesAndPolicies } from './live-definitions.js';
 import { hiddenVhosts, hiddenVhostsReason } from './missing-data.js';
 import { firstNode, type NamedNode } from './node-queries.js';
 import { enablesRiskyFlag, type FlagRisk, judgeRiskyFlag, mayHaveOldQueues } from './old-queues.js';
 import { answering, type Snapshot } from './snapshot.js';
-import { unreportedFeatures } from './tables/version-requirements.js';
 
 /** Returns one finding for each deprecated feature that the broker or its definitions show to be in use. */
 export async function checkDeprecatedFeatures(snapshot: Pick<Snapshot, 'nodes'>): Promise<Outcome> {

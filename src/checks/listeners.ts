@@ -4,10 +4,10 @@ import { path } from '../api/management-api.js';
 import { getEffectiveConfiguration } from '../api/nodes.js';
 import { listenersViaTool } from '../cluster/discovery.js';
 import { CheckFailed, NotFound } from '../errors.js';
+import { settingsOfTerms } from '../versions/config-settings.js';
 import type { HealthFinding, Outcome } from './finding.js';
 import { eachNode } from './node-queries.js';
 import type { AnsweringNode, Snapshot } from './snapshot.js';
-import { settingsOfTerms } from './tables/config-settings.js';
 
 /** Finds configured ports on which a node does not listen. */
 export const checkListeners = (snapshot: Snapshot): Promise<Outcome> =>

@@ -4,11 +4,11 @@ import { listParameters } from '../api/parameters.js';
 import { listPolicies, type PolicyKind } from '../api/policies.js';
 import { queueItems } from '../api/queues.js';
 import { bindingItems, exchangeItems } from '../api/topology.js';
-import { refusalRules } from '../cluster/definitions/refusals.js';
+import { refusalRules } from '../definitions/refusals.js';
 import { NotPermitted } from '../errors.js';
 import { collectItems } from '../items.js';
+import { entersSpan } from '../versions/upgrade-path.js';
 import { joinNames, queueName } from './finding.js';
-import { entersSpan } from './tables/upgrade-path.js';
 
 /**
  * Applies `judge` to the objects of these kinds that the user may see. Returns each distinct problem with all its

@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
-import type { ToolNode } from '../cluster/ask-queues.js';
 import { CheckFailed } from '../errors.js';
+import type { ToolNode } from '../queues/ask-queues.js';
 
 /** Describes a node whose metadata store has lost its files (see src/cluster/prepare-join.ts), and how to save it. */
 export function deletedMetadata(node: string): { readonly message: string; readonly advice: string } {

@@ -1,8 +1,8 @@
 import { commandToType } from '../advice.js';
 import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
-import { migrationAdvice } from '../cluster/mirroring.js';
-import { listQueuesWithPolicies } from '../cluster/queue-policies.js';
+import { migrationAdvice } from '../queues/mirroring.js';
+import { listQueuesWithPolicies } from '../queues/queue-policies.js';
 import { type HealthFinding, joinNames, queueName } from './finding.js';
 import { type NamedNode, runsAtLeast } from './node-queries.js';
 import { type CriticalQueue, criticalQueues } from './quorum.js';

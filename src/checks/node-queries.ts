@@ -3,11 +3,11 @@ import { ApiRefused, ApiUnavailable } from '../api/errors.js';
 import type { Path } from '../api/management-api.js';
 import { getOverview, identityColumns } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
-import { compareVersions } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
 import { withToolOptions } from '../cluster/tool-words.js';
 import { CheckFailed, CliError, Interrupted, NotFound, TimedOut } from '../errors.js';
 import { parseToolJson } from '../ssh/rabbitmqctl.js';
+import { compareVersions } from '../versions/capabilities.js';
 import { type CheckName, type HealthFinding, type Outcome, outcome } from './finding.js';
 import { type AnsweringNode, answering, type Snapshot } from './snapshot.js';
 

@@ -3,10 +3,10 @@
 
 import { commandToType } from '../advice.js';
 import type { FeatureFlag } from '../api/feature-flags.js';
-import type { ToolNode } from '../cluster/ask-queues.js';
-import { compareVersions } from '../cluster/capabilities.js';
 import { CheckFailed, CliError, Interrupted } from '../errors.js';
+import type { ToolNode } from '../queues/ask-queues.js';
 import { script } from '../ssh/script.js';
+import { compareVersions } from '../versions/capabilities.js';
 import { decodeQueue } from './dead-replicas.js';
 import { joinNames, queueNames } from './finding.js';
 

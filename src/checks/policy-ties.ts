@@ -3,8 +3,8 @@ import type { ManagementApi } from '../api/management-api.js';
 import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
 import { queueItems } from '../api/queues.js';
 import { exchangeItems } from '../api/topology.js';
-import { type PolicyTarget, patternMatches, policiesThatMatch } from '../cluster/policies.js';
 import { CliError, Interrupted, NotOverHttp } from '../errors.js';
+import { type PolicyTarget, patternMatches, policiesThatMatch } from '../queues/policies.js';
 import { joinNames, queueName } from './finding.js';
 
 /** A remark of `health` that changes neither its level nor its exit code. */

@@ -1,6 +1,6 @@
 import { type Queue, queueItems } from '../api/queues.js';
-import { countMessages } from '../cluster/message-counts.js';
 import { CliError, Interrupted } from '../errors.js';
+import { countMessages } from '../queues/message-counts.js';
 import type { AnsweringNode } from './snapshot.js';
 
 export interface ScannedQueue {

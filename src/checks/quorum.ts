@@ -3,8 +3,8 @@ import { ApiRefused } from '../api/errors.js';
 import { path } from '../api/management-api.js';
 import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
-import { listPlacements } from '../cluster/queue-replicas.js';
 import { CheckFailed, NotFound } from '../errors.js';
+import { listPlacements } from '../queues/queue-replicas.js';
 import { type HealthFinding, joinNames, type Outcome, queueNames } from './finding.js';
 import {
   askNodeTool,

@@ -1,5 +1,5 @@
 import { commandToType } from '../advice.js';
-import { compareVersions } from '../cluster/capabilities.js';
+import { compareVersions } from '../versions/capabilities.js';
 import { type HealthFinding, type Outcome, outcome } from './finding.js';
 import type { Snapshot } from './snapshot.js';
 

@@ -1,7 +1,7 @@
-import { hasFeature } from '../cluster/capabilities.js';
 import type { Term } from '../format/erlang/term.js';
 import type { Result, Row, Rows } from '../format/result.js';
 import { tableCell } from '../format/table-cell.js';
+import { hasFeature } from '../versions/capabilities.js';
 import type { Context } from './context.js';
 
 /**

@@ -1,10 +1,10 @@
 import type { Node } from '../cluster/cluster.js';
-import { describeVersionRange, hasCommand } from '../cluster/command-versions.js';
 import { isServerError } from '../cluster/fallback.js';
 import type { Settings } from '../config/settings.js';
 import { CliError, DataError, NotOverHttp, NotPermitted, OutputWithheld, Unavailable } from '../errors.js';
 import type { PassThroughResult } from '../format/result.js';
 import type { ExecOptions } from '../ssh/host.js';
+import { describeVersionRange, hasCommand } from '../versions/command-versions.js';
 import type { CommandClass } from './command.js';
 import type { NodeToolOptions } from './context.js';
 import type { ParsedInput } from './parse.js';

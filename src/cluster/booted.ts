@@ -1,7 +1,7 @@
 import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { getListeners, type Listener } from '../api/overview.js';
-import { hasFeature } from './capabilities.js';
+import { hasFeature } from '../versions/capabilities.js';
 import type { Node } from './cluster.js';
 
 /**

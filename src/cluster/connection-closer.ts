@@ -5,7 +5,7 @@ import type { ManagementApi } from '../api/management-api.js';
 import { hasStatisticsDisabled } from '../api/overview.js';
 import { type Clock, systemClock } from '../clock.js';
 import { DataError, TimedOut } from '../errors.js';
-import { hasFeature } from './capabilities.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export interface CloserOptions {
   /** The version of the node that answers. */

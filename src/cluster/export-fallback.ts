@@ -3,7 +3,7 @@ import { type Fields, rewriteList } from '../api/definitions.js';
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import { CheckFailed, CliError, Interrupted, NotFound, Unavailable } from '../errors.js';
-import { hasFeature } from './capabilities.js';
+import { hasFeature } from '../versions/capabilities.js';
 import type { Node } from './cluster.js';
 import { isServerError } from './fallback.js';
 import { toolNotice } from './tool-notice.js';

@@ -3,7 +3,7 @@ import type { ManagementApi } from '../api/management-api.js';
 import { noSuchVhost } from '../api/refusals.js';
 import { getVhost, listVhosts, putVhost, type VhostDefinition } from '../api/vhosts.js';
 import { CliError } from '../errors.js';
-import { hasFeature } from './capabilities.js';
+import { hasFeature } from '../versions/capabilities.js';
 import type { Cluster } from './cluster.js';
 import { warnIfFiltered } from './visibility.js';
 

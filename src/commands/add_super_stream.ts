@@ -4,11 +4,11 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { integer, option, text, vhost } from '../cli/flags/input.js';
 import { checkSuperStream } from '../cli/flags/queues.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import { Atom } from '../format/erlang/term.js';
 import { type Result, value } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
   static override readonly section = 'plugin';

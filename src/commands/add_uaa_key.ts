@@ -1,7 +1,7 @@
 import { type Banner, type Needs, NodeToolCommand } from '../cli/base-command.js';
 import { addSigningKey, checkSigningKey, signingKeyBanner, signingKeyInput } from '../cli/support/signing-key.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import type { Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class AddUaaKey extends NodeToolCommand<typeof AddUaaKey> {
   static override readonly section = 'plugin';

@@ -3,9 +3,9 @@ import { explainRejectedPassword, getUser, putUser } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, optional, secret, text } from '../cli/flags/input.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class AddUser extends BaseCommand<typeof AddUser> {
   static override readonly section = 'user_management';

@@ -9,10 +9,10 @@ import type { Context } from '../cli/context.js';
 import { option, text } from '../cli/flags/input.js';
 import { checkQueueType, defaultQueueType } from '../cli/flags/queues.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import { withPartialProgress } from '../cluster/explain-errors.js';
+import { withPartialProgress } from '../cli/support/explain-errors.js';
 import { DataError, Interrupted, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class AddVhost extends BaseCommand<typeof AddVhost> {
   static override readonly section = 'virtual_hosts';

@@ -1,7 +1,7 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { alarmLine } from '../cluster/status/cluster-status-format.js';
-import { getAlarms } from '../cluster/status/node-check.js';
 import { type Result, value } from '../format/result.js';
+import { alarmLine } from '../status/cluster-status-format.js';
+import { getAlarms } from '../status/node-check.js';
 
 export default class Alarms extends BaseCommand<typeof Alarms> {
   static override readonly section = 'observability_and_health_checks';

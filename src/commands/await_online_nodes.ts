@@ -4,11 +4,11 @@ import { getListeners } from '../api/overview.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { hasBooted, listensForAmqp } from '../cluster/booted.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { isServerError } from '../cluster/fallback.js';
 import { CliError, DataError, Interrupted, NotOverHttp, TimedOut } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 const defaultTimeout = 300;
 

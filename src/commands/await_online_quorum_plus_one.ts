@@ -1,8 +1,8 @@
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import { pollHealthCheck } from '../cluster/status/node-check.js';
 import { nothing, type Result, value } from '../format/result.js';
+import { pollHealthCheck } from '../status/node-check.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 const defaultTimeout = 120;
 const singleNodePrefix = 'Target node seems to be the only one in a single node cluster, the';

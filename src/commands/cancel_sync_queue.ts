@@ -1,9 +1,9 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import { declareQuorumCommand } from '../cluster/mirroring.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { declareQuorumCommand } from '../queues/mirroring.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class CancelSyncQueue extends BaseCommand<typeof CancelSyncQueue> {
   static override readonly section = 'replication';

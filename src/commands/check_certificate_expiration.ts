@@ -3,9 +3,9 @@ import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { integer, oneOf } from '../cli/flags/input.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class CheckCertificateExpiration extends BaseCommand<typeof CheckCertificateExpiration> {
   static override readonly section = 'observability_and_health_checks';

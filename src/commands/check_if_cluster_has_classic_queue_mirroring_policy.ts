@@ -1,7 +1,7 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { listMirroringPolicies } from '../cluster/mirroring.js';
 import { CheckFailed } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
+import { listMirroringPolicies } from '../queues/mirroring.js';
 
 export default class CheckIfClusterHasClassicQueueMirroringPolicy extends BaseCommand<
   typeof CheckIfClusterHasClassicQueueMirroringPolicy

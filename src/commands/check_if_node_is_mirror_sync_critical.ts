@@ -2,10 +2,10 @@ import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import { singleNodeExemption } from '../cluster/status/node-check.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
+import { singleNodeExemption } from '../status/node-check.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class CheckIfNodeIsMirrorSyncCritical extends BaseCommand<typeof CheckIfNodeIsMirrorSyncCritical> {
   static override readonly section = 'deprecated';

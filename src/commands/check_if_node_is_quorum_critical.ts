@@ -2,10 +2,10 @@ import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import { type CheckExemption, singleNodeExemption } from '../cluster/status/node-check.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
+import { type CheckExemption, singleNodeExemption } from '../status/node-check.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class CheckIfNodeIsQuorumCritical extends BaseCommand<typeof CheckIfNodeIsQuorumCritical> {
   static override readonly section = 'observability_and_health_checks';

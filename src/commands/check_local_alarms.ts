@@ -1,9 +1,9 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import { alarmLine } from '../cluster/status/cluster-status-format.js';
-import { getAlarms } from '../cluster/status/node-check.js';
 import { CheckFailed } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
+import { alarmLine } from '../status/cluster-status-format.js';
+import { getAlarms } from '../status/node-check.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class CheckLocalAlarms extends BaseCommand<typeof CheckLocalAlarms> {
   static override readonly section = 'deprecated';

@@ -2,9 +2,9 @@ import { type HealthCheckResponse, healthCheckIfSupported } from '../api/health.
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
-import { listenerJson, localListeners, localListenersOrEmpty } from '../cluster/status/listeners.js';
 import { CheckFailed, DataError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
+import { listenerJson, localListeners, localListenersOrEmpty } from '../status/listeners.js';
 
 export default class CheckPortListener extends BaseCommand<typeof CheckPortListener> {
   static override readonly section = 'observability_and_health_checks';

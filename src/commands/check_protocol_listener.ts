@@ -2,9 +2,9 @@ import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
-import { listenerJson, localListenersOrEmpty, normaliseProtocol } from '../cluster/status/listeners.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
+import { listenerJson, localListenersOrEmpty, normaliseProtocol } from '../status/listeners.js';
 
 export default class CheckProtocolListener extends BaseCommand<typeof CheckProtocolListener> {
   static override readonly section = 'observability_and_health_checks';

@@ -3,8 +3,8 @@ import { isFound } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { nothing, type Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class ClearPermissions extends BaseCommand<typeof ClearPermissions> {
   static override readonly section = 'access_control';

@@ -1,11 +1,11 @@
 import { listClientConnections } from '../api/connections.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, integer, milliseconds, text, vhost } from '../cli/flags/input.js';
+import { closeConnections } from '../cli/support/client-connections.js';
 import { okValue } from '../cli/support/ok-value.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import { closeConnections } from '../cluster/client-connections.js';
 import { DataError, NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class CloseAllConnections extends BaseCommand<typeof CloseAllConnections> {
   static override readonly section = 'operations';

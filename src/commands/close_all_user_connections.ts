@@ -2,7 +2,7 @@ import { listUserConnections } from '../api/connections.js';
 import { mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
-import { closeConnections } from '../cluster/client-connections.js';
+import { closeConnections } from '../cli/support/client-connections.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

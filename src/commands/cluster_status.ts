@@ -1,8 +1,8 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { gatherClusterStatus } from '../cluster/status/cluster-status.js';
-import { clusterStatusJson, clusterStatusTerm, clusterStatusText } from '../cluster/status/cluster-status-format.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
+import { gatherClusterStatus } from '../status/cluster-status.js';
+import { clusterStatusJson, clusterStatusTerm, clusterStatusText } from '../status/cluster-status-format.js';
 
 export default class ClusterStatus extends BaseCommand<typeof ClusterStatus> {
   static override readonly section = 'cluster_management';

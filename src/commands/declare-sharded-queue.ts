@@ -4,9 +4,9 @@ import { shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operation
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, count, jsonOption } from '../cli/flags/topology.js';
 import { httpTo } from '../cli/support/access.js';
-import { shardName } from '../cluster/shards.js';
 import type { Result } from '../format/result.js';
 import { declareShardedQueueSpec } from '../operations/sharded-queue/spec.js';
+import { shardName } from '../queues/shards.js';
 import { parseNamedAction } from '../runs/options/named-action.js';
 import { checkOptions } from '../runs/options/operation-flags.js';
 import { operation, withArguments } from '../runs/runner/dispatch.js';

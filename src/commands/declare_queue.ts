@@ -4,11 +4,11 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { oneOf, rabbitctlOnly, text, vhost, withDefault } from '../cli/flags/input.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, declareFlags } from '../cli/flags/topology.js';
-import { isSupported, unsupportedText } from '../cluster/capabilities.js';
-import { declareQuorumCommand } from '../cluster/mirroring.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { isOneEditApart } from '../nearest.js';
+import { declareQuorumCommand } from '../queues/mirroring.js';
+import { isSupported, unsupportedText } from '../versions/capabilities.js';
 
 const types = oneOf(
   "queue type; defaults to the virtual host's default type",

@@ -13,10 +13,10 @@ import {
   urisWithPasswords,
 } from '../cli/flags/links.js';
 import { checkNewName } from '../cli/flags/topology.js';
-import { declareLink } from '../cluster/links.js';
-import { findDeliveryLimit } from '../cluster/queues/delivery-limit.js';
+import { declareLink } from '../cli/support/links.js';
 import { CliError, NotFound, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { findDeliveryLimit } from '../queues/rules/delivery-limit.js';
 
 export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
   static override readonly section = 'parameters';

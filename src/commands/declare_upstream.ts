@@ -12,7 +12,7 @@ import {
   urisWithPasswords,
 } from '../cli/flags/links.js';
 import { checkNewName, count } from '../cli/flags/topology.js';
-import { declareLink } from '../cluster/links.js';
+import { declareLink } from '../cli/support/links.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -10,9 +10,9 @@ import {
   resolveEncryption,
 } from '../cli/support/encryption-input.js';
 import { okValue } from '../cli/support/ok-value.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { printErlang } from '../format/erlang/print.js';
 import type { Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class Decode extends BaseCommand<typeof Decode> {
   static override readonly section = 'configuration';

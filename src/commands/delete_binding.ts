@@ -18,7 +18,7 @@ import {
   refuseDefaultExchange,
   requireSourceAndDestination,
 } from '../cli/flags/topology.js';
-import { changeMatches, type Match } from '../cluster/change-matches.js';
+import { changeMatches, type Match } from '../cli/support/change-matches.js';
 import { warnIfClosed } from '../cluster/visibility.js';
 import { type DataError, NothingToRemove, UsageError } from '../errors.js';
 import { AmqpTable, type Properties } from '../format/erlang/term.js';

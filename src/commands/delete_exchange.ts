@@ -5,7 +5,7 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming, optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { idempotently, pattern } from '../cli/flags/topology.js';
-import { changeMatches, type Match } from '../cluster/change-matches.js';
+import { changeMatches, type Match } from '../cli/support/change-matches.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { warnIfClosed } from '../cluster/visibility.js';
 import { NothingToRemove, UsageError } from '../errors.js';

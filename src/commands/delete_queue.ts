@@ -6,16 +6,16 @@ import { flag, optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.j
 import { ifExists } from '../cli/flags/scripts.js';
 import { pattern } from '../cli/flags/topology.js';
 import { fallbackReason } from '../cli/node-tool.js';
+import { requireNameOrPattern } from '../cli/support/change-matches.js';
 import { erlangBinary, evaluateOnAnyNode } from '../cli/support/evaluate.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import { requireNameOrPattern } from '../cluster/change-matches.js';
-import { requireQueueGone } from '../cluster/explain-errors.js';
+import { requireQueueGone } from '../cli/support/explain-errors.js';
+import { deleteMatchingQueues } from '../cli/support/matching-queues.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { deleteMatchingQueues } from '../cluster/matching-queues.js';
-import { countQuestion } from '../cluster/message-counts.js';
 import { CheckFailed, DataError, NotFound, NotOverHttp, UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { type Result, value } from '../format/result.js';
+import { countQuestion } from '../queues/message-counts.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   static override readonly section = 'queues';

@@ -2,9 +2,9 @@ import { deleteUser, isProtectedUser } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { NoSuchUser, NotFound, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class DeleteUser extends BaseCommand<typeof DeleteUser> {
   static override readonly section = 'user_management';

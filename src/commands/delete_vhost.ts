@@ -8,12 +8,12 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { pattern } from '../cli/flags/topology.js';
-import { changeMatches, Kept, type Match, requireNameOrPattern, skipped } from '../cluster/change-matches.js';
-import { countQueues } from '../cluster/matching-queues.js';
-import { messagesText } from '../cluster/message-counts.js';
+import { changeMatches, Kept, type Match, requireNameOrPattern, skipped } from '../cli/support/change-matches.js';
+import { countQueues } from '../cli/support/matching-queues.js';
 import { CheckFailed, CliError, DataError, Interrupted } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { nothing, type Result } from '../format/result.js';
+import { messagesText } from '../queues/message-counts.js';
 
 export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
   static override readonly section = 'virtual_hosts';

@@ -6,9 +6,10 @@ import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { httpTo } from '../cli/support/access.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { compareDefinitions, differencesJson, differencesText } from '../cluster/definitions/differences.js';
-import { jsonPieces, writePieces } from '../cluster/definitions/lazy-list.js';
-import { placeForComparison } from '../cluster/definitions/placement.js';
+import { runParameters } from '../cluster/runs/lock-record.js';
+import { compareDefinitions, differencesJson, differencesText } from '../definitions/differences.js';
+import { jsonPieces, writePieces } from '../definitions/lazy-list.js';
+import { placeForComparison } from '../definitions/placement.js';
 import {
   type DefinitionsFile,
   type DefinitionsSource,
@@ -17,8 +18,7 @@ import {
   loadDefinitions,
   type ReadDefinitionsOptions,
   requireDefinitions,
-} from '../cluster/definitions/read-definitions.js';
-import { runParameters } from '../cluster/runs/lock-record.js';
+} from '../definitions/read-definitions.js';
 import { UsageError } from '../errors.js';
 import { readingFile } from '../file-error.js';
 import type { Result } from '../format/result.js';

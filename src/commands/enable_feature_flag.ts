@@ -3,7 +3,7 @@ import type { ManagementApi } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text } from '../cli/flags/input.js';
 import { fallbackReason } from '../cli/node-tool.js';
-import { withPartialProgress } from '../cluster/explain-errors.js';
+import { withPartialProgress } from '../cli/support/explain-errors.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -2,9 +2,9 @@ import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { protectVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class EnableVhostDeletionProtection extends BaseCommand<typeof EnableVhostDeletionProtection> {
   static override readonly section = 'virtual_hosts';

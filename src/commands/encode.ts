@@ -8,8 +8,8 @@ import {
   passphrase,
 } from '../cli/support/encryption-input.js';
 import { okValue } from '../cli/support/ok-value.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import type { Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class Encode extends BaseCommand<typeof Encode> {
   static override readonly section = 'configuration';

@@ -1,10 +1,10 @@
 import { getEffectiveConfiguration } from '../api/nodes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { NotFound, NotOverHttp } from '../errors.js';
 import { parseErlang } from '../format/erlang/parse.js';
 import { charlistsAsText } from '../format/json-value.js';
 import { type Result, value } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class Environment extends BaseCommand<typeof Environment> {
   static override readonly section = 'configuration';

@@ -1,10 +1,10 @@
 import { NodeToolCommand } from '../cli/base-command.js';
 import { requestedFormatter } from '../cli/flags/global.js';
 import { optional, text, words } from '../cli/flags/input.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { readText } from '../text-lines.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class Eval extends NodeToolCommand<typeof Eval> {
   static override readonly section = 'operations';

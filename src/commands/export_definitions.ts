@@ -6,7 +6,7 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { oneOf, option, parsedOption, rabbitctlOnly, repeatedOption, text } from '../cli/flags/input.js';
 import { selectionFlags, someOf } from '../cli/flags/queues.js';
 import { decodeBase64Output, redirectToFile, writeFileAtomically } from '../cli/support/definitions-file.js';
-import type { Transformation } from '../cluster/definitions/transform.js';
+import type { Transformation } from '../definitions/transform.js';
 import { DataError, NotOverHttp, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { plainVersion } from '../quantities.js';
@@ -123,13 +123,13 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
     if (flags.format === 'erlang') throw new NotOverHttp('HTTP exports JSON only');
     let chunks = exportDefinitions(cluster.api, undefined, { signal });
     if (flags['boot-file'] !== undefined) {
-      const { correctedBootFile } = await import('../cluster/definitions/boot/correct.js');
+      const { correctedBootFile } = await import('../definitions/boot/correct.js');
       chunks = correctedBootFile(cluster, await cluster.target(), flags['boot-file'], {
         targetVersion: flags['target-version'],
         queueTypes: new Map(flags['default-queue-type']),
       });
     } else if (this.#ownOption !== undefined) {
-      const { transformExport } = await import('../cluster/definitions/transform.js');
+      const { transformExport } = await import('../definitions/transform.js');
       chunks = transformExport(chunks, {
         names: flags.transform ?? [],
         vhost: flags['only-vhost'],

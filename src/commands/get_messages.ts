@@ -4,11 +4,11 @@ import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { byteSize, integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
-import { findDeliveryLimit } from '../cluster/queues/delivery-limit.js';
 import { CliError, DataError, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { AmqpTable, type Properties } from '../format/erlang/term.js';
 import { counted } from '../format/prose.js';
 import type { Result } from '../format/result.js';
+import { findDeliveryLimit } from '../queues/rules/delivery-limit.js';
 
 export default class GetMessages extends BaseCommand<typeof GetMessages> {
   static override readonly section = 'queues_and_messages';

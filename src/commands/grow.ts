@@ -4,9 +4,9 @@ import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, text } from '../cli/flags/input.js';
 import { checkMembership, checkStrategy, membership } from '../cli/flags/queues.js';
 import { runWithUnknownOutcome } from '../cli/support/unknown-outcome.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class Grow extends BaseCommand<typeof Grow> {
   static override readonly section = 'cluster_management';

@@ -1,6 +1,6 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { option, optional, secret, text } from '../cli/flags/input.js';
-import { hashPassword } from '../cluster/password-hash.js';
+import { hashPassword } from '../definitions/password-hash.js';
 import { DataError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

@@ -3,28 +3,23 @@ import { noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { deserialiseError, openDefinitions } from '../cli/support/definitions-file.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import {
-  checkBodyLimit,
-  importOnNodeCommand,
-  importWithoutGrants,
-  tooLargeError,
-} from '../cluster/definitions/import.js';
-import { explainFailedImport, verifyImport } from '../cluster/definitions/import-outcome.js';
-import { JsonSyntaxError } from '../cluster/definitions/json-scanner.js';
-import { missingTargetVhost, type PlacedDefinitions, placeDefinitions } from '../cluster/definitions/placement.js';
+import { checkBodyLimit, importOnNodeCommand, importWithoutGrants, tooLargeError } from '../definitions/import.js';
+import { explainFailedImport, verifyImport } from '../definitions/import-outcome.js';
+import { JsonSyntaxError } from '../definitions/json-scanner.js';
+import { missingTargetVhost, type PlacedDefinitions, placeDefinitions } from '../definitions/placement.js';
 import {
   type DefinitionsFile,
   describeOtherContent,
   loadDefinitions,
   requireDefinitions,
-} from '../cluster/definitions/read-definitions.js';
-import { describeCopiedLinks, describeKeptQueueType, withoutLinks } from '../cluster/definitions/vhost-copy.js';
-import { withQuorumQueueHint } from '../cluster/mirroring.js';
+} from '../definitions/read-definitions.js';
+import { describeCopiedLinks, describeKeptQueueType, withoutLinks } from '../definitions/vhost-copy.js';
 import { DataError, NotFound, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 import { visible } from '../format/visible.js';
+import { withQuorumQueueHint } from '../queues/mirroring.js';
 import { EncodingError } from '../text-input.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class ImportDefinitions extends BaseCommand<typeof ImportDefinitions> {
   static override readonly section = 'definitions';
@@ -80,7 +75,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     if (placed?.vhost !== undefined && !(parsed instanceof JsonSyntaxError)) await this.checkCopy(parsed, placed.vhost);
     if (flags['dry-run'] && placed !== undefined) {
       await checkBodyLimit(cluster, source, rabbitmq, note);
-      const { dryRunImport } = await import('../cluster/definitions/dry-run.js');
+      const { dryRunImport } = await import('../definitions/dry-run.js');
       return dryRunImport(api, placed, {
         signal,
         version: rabbitmq,

@@ -3,13 +3,13 @@ import { getOverview } from '../api/overview.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text } from '../cli/flags/input.js';
 import { withFailureHint } from '../cli/node-tool.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
 import { isRunningViaTool } from '../cluster/discovery.js';
 import { prepareJoinWords } from '../cluster/prepare-join.js';
 import { headOf, hostOf, isLoopback } from '../config/addresses.js';
 import { CliError, DataError, Interrupted, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
   static override readonly section = 'cluster_management';

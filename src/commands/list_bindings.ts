@@ -4,10 +4,10 @@ import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
+import { bindingColumns } from '../cli/support/columns/exchanges-and-bindings.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
-import { bindingColumns } from '../cluster/columns/exchanges-and-bindings.js';
-import { groupBindings, withShardsGrouped } from '../cluster/shards.js';
 import type { Result } from '../format/result.js';
+import { groupBindings, withShardsGrouped } from '../queues/shards.js';
 
 export default class ListBindings extends ListCommand<typeof ListBindings> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,8 +1,8 @@
 import { channelItems } from '../api/connections.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
+import { channelColumns, defaultChannelColumns } from '../cli/support/columns/clients.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
-import { channelColumns, defaultChannelColumns } from '../cluster/columns/clients.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 import { prefetchFirstBatch } from '../items.js';

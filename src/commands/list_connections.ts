@@ -1,8 +1,8 @@
 import { type Connection, connectionItems } from '../api/connections.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
+import { connectionColumns, defaultConnectionColumns } from '../cli/support/columns/clients.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
-import { connectionColumns, defaultConnectionColumns } from '../cluster/columns/clients.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';

@@ -4,11 +4,11 @@ import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
+import { consumerColumns, defaultConsumerColumns } from '../cli/support/columns/clients.js';
 import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../cli/support/rows-over-http.js';
-import { consumerColumns, defaultConsumerColumns } from '../cluster/columns/clients.js';
-import { groupConsumers, withShardsGrouped } from '../cluster/shards.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
+import { groupConsumers, withShardsGrouped } from '../queues/shards.js';
 
 export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   static override readonly section = 'observability_and_health_checks';

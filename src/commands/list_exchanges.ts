@@ -3,8 +3,8 @@ import { exchangeItems } from '../api/topology.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
+import { exchangeColumns } from '../cli/support/columns/exchanges-and-bindings.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
-import { exchangeColumns } from '../cluster/columns/exchanges-and-bindings.js';
 import type { Result } from '../format/result.js';
 
 export default class ListExchanges extends ListCommand<typeof ListExchanges> {

@@ -1,8 +1,8 @@
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, verbose } from '../cli/flags/input.js';
+import { listPluginConnections } from '../cli/support/client-connections.js';
+import { mqttColumns } from '../cli/support/columns/clients.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
-import { listPluginConnections } from '../cluster/client-connections.js';
-import { mqttColumns } from '../cluster/columns/clients.js';
 import type { Result } from '../format/result.js';
 
 export default class ListMqttConnections extends ListCommand<typeof ListMqttConnections> {

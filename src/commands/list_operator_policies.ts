@@ -3,8 +3,8 @@ import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { policyRows } from '../cluster/policies.js';
 import type { Result } from '../format/result.js';
+import { policyRows } from '../queues/policies.js';
 
 export default class ListOperatorPolicies extends ListCommand<typeof ListOperatorPolicies> {
   static override readonly section = 'policies';

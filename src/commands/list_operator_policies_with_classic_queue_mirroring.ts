@@ -1,7 +1,7 @@
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { listMirroringPolicies } from '../cluster/mirroring.js';
-import { mirroringPolicyRows } from '../cluster/policies.js';
 import type { Result } from '../format/result.js';
+import { listMirroringPolicies } from '../queues/mirroring.js';
+import { mirroringPolicyRows } from '../queues/policies.js';
 
 export default class ListOperatorPoliciesWithClassicQueueMirroring extends ListCommand<
   typeof ListOperatorPoliciesWithClassicQueueMirroring

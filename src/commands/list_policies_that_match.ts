@@ -3,11 +3,11 @@ import { listPolicies, type Policy } from '../api/policies.js';
 import { getQueue, type Queue } from '../api/queues.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming, option, text, vhost } from '../cli/flags/input.js';
-import { noSuchQueue } from '../cluster/explain-errors.js';
+import { noSuchQueue } from '../cli/support/explain-errors.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { policiesThatMatch, policyJson, policyTermRows } from '../cluster/policies.js';
 import { NotFound, UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
+import { policiesThatMatch, policyJson, policyTermRows } from '../queues/policies.js';
 
 export default class ListPoliciesThatMatch extends BaseCommand<typeof ListPoliciesThatMatch> {
   static override readonly section = 'policies';

@@ -5,20 +5,20 @@ import { columnsOf, flag, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
 import { withFailureHint } from '../cli/node-tool.js';
-import { handleMissingColumns, pickColumns, refuseColumns } from '../cli/support/rows-over-http.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import type { Cluster } from '../cluster/cluster.js';
 import {
   hasExactArguments,
   httpFields,
   queueColumns,
   queuesWithTotals,
   requireStatistics,
-} from '../cluster/columns/queues.js';
-import { quorumQueueHintFor } from '../cluster/mirroring.js';
-import { groupQueues, withShardsGrouped } from '../cluster/shards.js';
+} from '../cli/support/columns/queues.js';
+import { handleMissingColumns, pickColumns, refuseColumns } from '../cli/support/rows-over-http.js';
+import type { Cluster } from '../cluster/cluster.js';
 import type { Result } from '../format/result.js';
 import { collectItems, mapBatches } from '../items.js';
+import { quorumQueueHintFor } from '../queues/mirroring.js';
+import { groupQueues, withShardsGrouped } from '../queues/shards.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class ListQueues extends ListCommand<typeof ListQueues> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,8 +1,8 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, verbose, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
+import { onlyOnNodeColumns } from '../cli/support/columns/http-column.js';
 import { pickColumns } from '../cli/support/rows-over-http.js';
-import { onlyOnNodeColumns } from '../cluster/columns/http-column.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 

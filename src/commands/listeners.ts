@@ -1,7 +1,7 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { listenerJson, listenerLine, localListeners } from '../cluster/status/listeners.js';
 import { Atom } from '../format/erlang/term.js';
 import { type Result, value } from '../format/result.js';
+import { listenerJson, listenerLine, localListeners } from '../status/listeners.js';
 
 export default class Listeners extends BaseCommand<typeof Listeners> {
   static override readonly section = 'observability_and_health_checks';

@@ -2,11 +2,11 @@ import { getNodeWithMemory } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { oneOf } from '../cli/flags/input.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import { bytesPerUnit, formatDecimal, type MemoryUnit, memoryCategories } from '../cluster/status/node-status.js';
 import { UsageError } from '../errors.js';
 import { Float } from '../format/erlang/term.js';
 import { type Result, value } from '../format/result.js';
+import { bytesPerUnit, formatDecimal, type MemoryUnit, memoryCategories } from '../status/node-status.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class MemoryBreakdown extends BaseCommand<typeof MemoryBreakdown> {
   static override readonly section = 'observability_and_health_checks';

@@ -3,9 +3,9 @@ import { path } from '../api/management-api.js';
 import { expectObject } from '../api/shapes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { hasBooted } from '../cluster/booted.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 const alternativesHint =
   'Use one of the options covered in https://www.rabbitmq.com/monitoring.html#health-checks instead.';

@@ -4,10 +4,10 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { pattern } from '../cli/flags/topology.js';
-import { requireNameOrPattern } from '../cluster/change-matches.js';
-import { noSuchQueue, requireQueueGone } from '../cluster/explain-errors.js';
+import { requireNameOrPattern } from '../cli/support/change-matches.js';
+import { noSuchQueue, requireQueueGone } from '../cli/support/explain-errors.js';
+import { purgeMatchingQueues } from '../cli/support/matching-queues.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { purgeMatchingQueues } from '../cluster/matching-queues.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {

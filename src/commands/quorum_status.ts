@@ -1,11 +1,11 @@
 import { quorumStatus } from '../api/queues.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import { explainQuorumRefusal } from '../cluster/explain-errors.js';
+import { explainQuorumRefusal } from '../cli/support/explain-errors.js';
 import { NotOverHttp } from '../errors.js';
 import { Atom, type Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class QuorumStatus extends BaseCommand<typeof QuorumStatus> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,9 +1,9 @@
 import { commandToType } from '../advice.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import { listMirroringPolicies, stopMirroring } from '../cluster/mirroring.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { listMirroringPolicies, stopMirroring } from '../queues/mirroring.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand<
   typeof RemoveClassicQueueMirroringFromPolicies
@@ -33,7 +33,7 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
   }
 
   async #confirmNewLimits(version: string): Promise<void> {
-    const { findMirroringPolicies, gainWarnings } = await import('../cluster/definitions/mirroring-policies.js');
+    const { findMirroringPolicies, gainWarnings } = await import('../definitions/mirroring-policies.js');
     const warnings = gainWarnings(await findMirroringPolicies(this.cluster.api, version));
     if (warnings.length === 0) return;
     if (this.context.hidesNotes && !this.context.flags.yes)

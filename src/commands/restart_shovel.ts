@@ -2,10 +2,10 @@ import { listShovels, restartShovel } from '../api/links.js';
 import { mapMissingRoute } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { noOutput, nothing, type Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class RestartShovel extends BaseCommand<typeof RestartShovel> {
   static override readonly section = 'plugin';

@@ -2,7 +2,7 @@ import { putGlobalParameter } from '../api/parameters.js';
 import { withRefusalExitCode } from '../api/refusals.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { json, text } from '../cli/flags/input.js';
-import { hideInToolOutput, parseParameterValue } from '../cluster/links.js';
+import { hideInToolOutput, parseParameterValue } from '../cli/support/links.js';
 import { nothing, type Result } from '../format/result.js';
 import { hideInJson } from '../hide-secrets.js';
 

@@ -4,7 +4,7 @@ import { getUser } from '../api/users.js';
 import { getVhost, listVhosts } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
-import { withPartialProgress } from '../cluster/explain-errors.js';
+import { withPartialProgress } from '../cli/support/explain-errors.js';
 import { DataError, NotOverHttp, Unavailable } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -3,8 +3,8 @@ import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.j
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming } from '../cli/flags/input.js';
 import { policyArguments, policyBanner, policyOptions } from '../cli/flags/topology.js';
-import { withQuorumQueueHint } from '../cluster/mirroring.js';
 import { nothing, type Result } from '../format/result.js';
+import { withQuorumQueueHint } from '../queues/mirroring.js';
 
 export default class SetPolicy extends BaseCommand<typeof SetPolicy> {
   static override readonly section = 'policies';
@@ -25,7 +25,7 @@ export default class SetPolicy extends BaseCommand<typeof SetPolicy> {
     const { cluster, args, flags, version } = this;
     const policy = parsePolicy({ args, flags });
     if (flags['dry-run']) {
-      const { dryRunPolicy } = await import('../cluster/definitions/dry-run.js');
+      const { dryRunPolicy } = await import('../definitions/dry-run.js');
       return dryRunPolicy(this.context, 'policies', policy);
     }
     const put = putPolicy(cluster.api, flags.vhost, args.name, policy);

@@ -2,9 +2,9 @@ import { noSuchUser } from '../api/refusals.js';
 import { changeUser, existingPasswordFields } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, words } from '../cli/flags/input.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 /** rabbit_auth_backend_internal MAX_USER_TAGS. */
 const maxTags = 32;

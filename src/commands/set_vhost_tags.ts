@@ -1,10 +1,10 @@
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, words } from '../cli/flags/input.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { changeVhost } from '../cluster/vhosts.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class SetVhostTags extends BaseCommand<typeof SetVhostTags> {
   static override readonly section = 'virtual_hosts';

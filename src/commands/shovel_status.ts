@@ -1,11 +1,11 @@
 import { formatLastChanged, listShovels, type Shovel } from '../api/links.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { mapsAsRows } from '../cli/support/rows-over-http.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { NotOverHttp } from '../errors.js';
 import type { Properties, Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {
   static override readonly section = 'plugin';

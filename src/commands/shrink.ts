@@ -3,9 +3,9 @@ import { mapNotFound } from '../api/refusals.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text } from '../cli/flags/input.js';
 import { runWithUnknownOutcome } from '../cli/support/unknown-outcome.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class Shrink extends BaseCommand<typeof Shrink> {
   static override readonly section = 'cluster_management';

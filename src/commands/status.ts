@@ -1,14 +1,14 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { oneOf } from '../cli/flags/input.js';
+import { NotOverHttp } from '../errors.js';
+import { type Result, value } from '../format/result.js';
 import {
   bytesPerUnit,
   gatherNodeStatus,
   type MemoryUnit,
   nodeStatusJson,
   nodeStatusText,
-} from '../cluster/status/node-status.js';
-import { NotOverHttp } from '../errors.js';
-import { type Result, value } from '../format/result.js';
+} from '../status/node-status.js';
 
 export default class Status extends BaseCommand<typeof Status> {
   static override readonly section = 'observability_and_health_checks';

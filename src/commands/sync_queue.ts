@@ -2,11 +2,11 @@ import { getQueue, synchroniseQueue } from '../api/queues.js';
 import { mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import { noSuchQueue } from '../cluster/explain-errors.js';
-import { declareQuorumCommand } from '../cluster/mirroring.js';
+import { noSuchQueue } from '../cli/support/explain-errors.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { declareQuorumCommand } from '../queues/mirroring.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class SyncQueue extends BaseCommand<typeof SyncQueue> {
   static override readonly section = 'replication';

@@ -12,7 +12,7 @@ import {
   text,
 } from '../cli/flags/input.js';
 import { pattern } from '../cli/flags/topology.js';
-import { changeMatches, type Match, requireNameOrPattern } from '../cluster/change-matches.js';
+import { changeMatches, type Match, requireNameOrPattern } from '../cli/support/change-matches.js';
 import { DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
@@ -58,14 +58,14 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
 
   async run(): Promise<Result> {
     const { cluster, args, flags, outputFormat, interactive, note, confirm } = this.context;
-    const { planPolicyUpdates } = await import('../cluster/definitions/policy-updates.js');
+    const { planPolicyUpdates } = await import('../definitions/policy-updates.js');
     const { updates, changesReach, losses } = await planPolicyUpdates(cluster, note, {
       ...{ name: args.name, pattern: flags.pattern, set: flags.set, unset: flags.unset, priority: flags.priority },
       kind: flags.operator ? 'operator-policies' : 'policies',
       vhost: flags['all-vhosts'] ? undefined : (flags.vhost ?? '/'),
     });
     if (losses.length > 0) {
-      const { describeLosses } = await import('../cluster/definitions/policy-losses.js');
+      const { describeLosses } = await import('../definitions/policy-losses.js');
       for (const line of describeLosses(losses, flags['dry-run'] ? losses.length : 20)) note(visible(line));
     }
     const cell = (values: object) => (outputFormat === 'text' ? printJson(values) : (values as Match['row'][number]));

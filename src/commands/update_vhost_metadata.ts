@@ -3,10 +3,10 @@ import { protectVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { option, optionalFlag, text } from '../cli/flags/input.js';
 import { checkQueueType, defaultQueueType } from '../cli/flags/queues.js';
-import { hasFeature } from '../cluster/capabilities.js';
 import { changeVhost } from '../cluster/vhosts.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class UpdateVhostMetadata extends BaseCommand<typeof UpdateVhostMetadata> {
   static override readonly section = 'virtual_hosts';

@@ -2,9 +2,9 @@ import { getListeners, hasStatisticsDisabled, type Listener } from '../api/overv
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { memberNames } from '../cluster/discovery.js';
 import { type BalancerProtocol, listenerProtocols, protocolNames } from '../cluster/load-balancer.js';
-import { clusterListenersByTool } from '../cluster/status/node-figures.js';
 import { hostOf } from '../config/addresses.js';
 import { CheckFailed, CliError, DataError, Interrupted } from '../errors.js';
+import { clusterListenersByTool } from '../status/node-figures.js';
 
 /** One protocol of the cluster and each node's endpoint for it. */
 export interface Service {

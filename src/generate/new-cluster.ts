@@ -1,15 +1,15 @@
 import { stringify } from 'yaml';
 import { objectKinds } from '../api/definitions.js';
 import { printJson } from '../api/json.js';
-import { compareVersions } from '../cluster/capabilities.js';
-import { DefinedObjects } from '../cluster/definitions/defined-objects.js';
-import { withoutUndefinedType } from '../cluster/definitions/import.js';
-import { findObstacles, obstacleText } from '../cluster/definitions/import-obstacles.js';
-import { placeDefinitions } from '../cluster/definitions/placement.js';
-import { fileSource, loadDefinitions, requireDefinitions } from '../cluster/definitions/read-definitions.js';
 import { runParameters } from '../cluster/runs/lock-record.js';
 import { hasMigration, withoutMigration } from '../cluster/runs/migration-objects.js';
+import { DefinedObjects } from '../definitions/defined-objects.js';
+import { withoutUndefinedType } from '../definitions/import.js';
+import { findObstacles, obstacleText } from '../definitions/import-obstacles.js';
+import { placeDefinitions } from '../definitions/placement.js';
+import { fileSource, loadDefinitions, requireDefinitions } from '../definitions/read-definitions.js';
 import { DataError } from '../errors.js';
+import { compareVersions } from '../versions/capabilities.js';
 
 /** The options that `generate compose` and `generate kubernetes` share. */
 export interface NewCluster {

@@ -7,10 +7,10 @@ import {
   type Thresholds,
   worstOf,
 } from '../checks/finding.js';
-import { migrationAdvice } from '../cluster/mirroring.js';
 import { type Paint, painter } from '../format/colours.js';
 import { counted, paragraph, shorten } from '../format/prose.js';
 import { visible, visibleLines } from '../format/visible.js';
+import { migrationAdvice } from '../queues/mirroring.js';
 import { runLines } from './current-run.js';
 import { type HealthReport, notCheckedNames, undetectableFeatures } from './report.js';
 

@@ -9,8 +9,8 @@ import {
 } from '../checks/finding.js';
 import type { HealthNote } from '../checks/policy-ties.js';
 import { type AnsweringNode, noView } from '../checks/snapshot.js';
-import { unreportedFeatures } from '../checks/tables/version-requirements.js';
 import { hideInReport } from '../hide-secrets.js';
+import { unreportedFeatures } from '../versions/version-requirements.js';
 import type { RunUnderWay } from './current-run.js';
 
 /** The result of `health`. The JSON output has the same fields in snake_case. */

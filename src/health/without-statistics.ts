@@ -2,8 +2,8 @@ import type { ClusterNode } from '../api/nodes.js';
 import { statisticsOff } from '../checks/missing-data.js';
 import type { NodeAnswers } from '../checks/snapshot.js';
 import { withPartitions } from '../checks/views.js';
-import { figuresByTool } from '../cluster/status/node-figures.js';
 import { CliError, Interrupted } from '../errors.js';
+import { figuresByTool } from '../status/node-figures.js';
 
 /**
  * Adds memory, disk and partitions from the node tool to the view of each node whose statistics are off, or notes why

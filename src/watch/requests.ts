@@ -1,8 +1,8 @@
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
 import { asRecord, columnList, expectList } from '../api/shapes.js';
-import { getAlarms } from '../cluster/status/node-check.js';
 import { CliError, Interrupted } from '../errors.js';
+import { getAlarms } from '../status/node-check.js';
 import {
   type AlarmRecord,
   longestFirst,

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { ApiRefused } from '../../src/api/errors.js';
 import { parseFilter } from '../../src/cli/flags/list.js';
+import { parseNamePattern, wildcardAdvice } from '../../src/cli/flags/name-pattern.js';
 import { parseInput } from '../../src/cli/parse.js';
-import { parseNamePattern, wildcardAdvice } from '../../src/cluster/name-pattern.js';
 import deleteQueue from '../../src/commands/delete_queue.js';
 import deleteVhost from '../../src/commands/delete_vhost.js';
 import purgeQueue from '../../src/commands/purge_queue.js';

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Queue } from '../../src/api/queues.js';
 import { withSettingsFile } from '../../src/checks/preflight/advised-settings.js';
-import type { RoutingExchange } from '../../src/cluster/queues/routes.js';
 import plan from '../../src/commands/migrate-queues/plan.js';
 import { Unavailable } from '../../src/errors.js';
 import { planFromSurvey } from '../../src/operations/migrate-queues/plan/migration-plan.js';
@@ -13,6 +12,7 @@ import {
   type VhostSurvey,
 } from '../../src/operations/migrate-queues/plan/survey.js';
 import type { Selection } from '../../src/operations/migrate-queues/plan/vhost-plan.js';
+import type { RoutingExchange } from '../../src/queues/rules/routes.js';
 import { fakeApi, instanceOf } from './fakes.js';
 
 const orders: Queue = { name: 'orders', durable: true, messages: 10, message_bytes: 1000 };

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { collectBytes, parseDefinitions, textSource } from '../../src/cluster/definitions/read-definitions.js';
-import { describeCopiedLinks, withoutLinks } from '../../src/cluster/definitions/vhost-copy.js';
 import importDefinitions from '../../src/commands/import_definitions.js';
+import { collectBytes, parseDefinitions, textSource } from '../../src/definitions/read-definitions.js';
+import { describeCopiedLinks, withoutLinks } from '../../src/definitions/vhost-copy.js';
 import { runCommand } from './fakes.js';
 
 const limits = { component: 'vhost-limits', name: 'limits', value: { 'max-queues': 9 } };

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { compareVersions } from '../../src/cluster/capabilities.js';
+import { compareVersions } from '../../src/versions/capabilities.js';
 import { installMissing } from '../lab/debian-packages.js';
 import { rabbitVersionAt } from '../lab/management.js';
 import { withLab } from '../lab/with-lab.js';

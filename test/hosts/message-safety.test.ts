@@ -1,6 +1,6 @@
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { compareVersions } from '../../src/cluster/capabilities.js';
+import { compareVersions } from '../../src/versions/capabilities.js';
 import { rabbitVersionAt } from '../lab/management.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';

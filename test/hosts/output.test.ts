@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { compareVersions } from '../../src/cluster/capabilities.js';
+import { compareVersions } from '../../src/versions/capabilities.js';
 import { run, table } from '../cli/world.js';
 import type { Lab } from '../lab/lab.js';
 import { until } from '../lab/until.js';

@@ -1,22 +1,13 @@
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { listQueues } from '../../src/api/queues.js';
-import { hasFeature } from '../../src/cluster/capabilities.js';
-import { policyMismatches } from '../../src/cluster/definitions/quorum/convert.js';
-import { reassignPolicies } from '../../src/cluster/definitions/quorum/policies.js';
-import {
-  declarations,
-  hasRelaxedCheck,
-  redeclarationOutcome,
-} from '../../src/cluster/definitions/quorum/redeclaration.js';
-import {
-  convertSettings,
-  droppableFeatures,
-  foreignKeys,
-  type Settings,
-} from '../../src/cluster/definitions/quorum/settings.js';
-import { findRefusals } from '../../src/cluster/definitions/refusals.js';
+import { findRefusals } from '../../src/definitions/refusals.js';
 import type { VhostPlan } from '../../src/operations/migrate-queues/plan/vhost-plan.js';
+import { policyMismatches } from '../../src/queues/quorum/convert.js';
+import { reassignPolicies } from '../../src/queues/quorum/policies.js';
+import { declarations, hasRelaxedCheck, redeclarationOutcome } from '../../src/queues/quorum/redeclaration.js';
+import { convertSettings, droppableFeatures, foreignKeys, type Settings } from '../../src/queues/quorum/settings.js';
+import { hasFeature } from '../../src/versions/capabilities.js';
 import { api } from '../api/servers.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';

@@ -1,5 +1,5 @@
-import { compareVersions } from '../../src/cluster/capabilities.js';
-import { hasCommand } from '../../src/cluster/command-versions.js';
+import { compareVersions } from '../../src/versions/capabilities.js';
+import { hasCommand } from '../../src/versions/command-versions.js';
 import type { Finished } from '../lab/child-process.js';
 import { commands } from '../surface/snapshot.js';
 import type { Line, Lines } from './tagged-commands.js';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { printJson } from '../../src/api/json.js';
-import { hashPassword } from '../../src/cluster/password-hash.js';
+import { hashPassword } from '../../src/definitions/password-hash.js';
 import {
   changesPassword,
   findMissingDefinitions,

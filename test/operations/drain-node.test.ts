@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { compareVersions } from '../../src/cluster/capabilities.js';
 import type { RunOptions } from '../../src/cluster/runs/run-options.js';
 import type { StateName } from '../../src/cluster/runs/state-name.js';
+import { compareVersions } from '../../src/versions/capabilities.js';
 import { crash } from './simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions, statesOf } from './simulation/scene.js';
 import { versionOf } from './simulation/world.js';

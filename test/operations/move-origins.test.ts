@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../src/amqp/message.js';
-import type { QueueFacts } from '../../src/cluster/queues/queue-facts.js';
 import { type OriginFacts, originOf, routerOf } from '../../src/operations/move-messages/origins.js';
+import type { QueueFacts } from '../../src/queues/rules/queue-facts.js';
 import { seeded } from '../properties.js';
 
 const queue = (name: string, next?: string, messageTtl = Number.POSITIVE_INFINITY): [string, QueueFacts] => [

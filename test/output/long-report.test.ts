@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { LazyList } from '../../src/cluster/definitions/lazy-list.js';
+import { LazyList } from '../../src/definitions/lazy-list.js';
 import { longReportJson } from '../../src/output/print-output.js';
 import { convert, integer, object, objects, table, text } from '../../src/output/shapes/shape.js';
 import { openWriter } from '../../src/output/writers.js';

@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import { compareVersions } from '../../src/cluster/capabilities.js';
+import { compareVersions } from '../../src/versions/capabilities.js';
 import type { Operator } from '../hosts/operator.js';
 import type { Lab } from '../lab/lab.js';
 import { until } from '../lab/until.js';

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { compareVersions } from '../../src/cluster/capabilities.js';
+import { compareVersions } from '../../src/versions/capabilities.js';
 import type { Outcome } from './bench.js';
 import { type Difference, differences } from './differences.js';
 import type { RecordedRow } from './recorded.js';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, test } from 'vitest';
-import { compareVersions } from '../../src/cluster/capabilities.js';
+import { compareVersions } from '../../src/versions/capabilities.js';
 import { Operator } from '../hosts/operator.js';
 import { outputOf } from '../hosts/states.js';
 import type { Lab } from '../lab/lab.js';

@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { compareVersions } from '../../src/cluster/capabilities.js';
+import { compareVersions } from '../../src/versions/capabilities.js';
 import type { Lab } from '../lab/lab.js';
 import { until } from '../lab/until.js';
 

@@ -1,4 +1,4 @@
-import { compareVersions } from '../../src/cluster/capabilities.js';
+import { compareVersions } from '../../src/versions/capabilities.js';
 import type { Lab } from '../lab/lab.js';
 import { isRepacked } from '../lab/repacked.js';
 import { describeRows } from './describe-rows.js';

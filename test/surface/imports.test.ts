@@ -5,10 +5,15 @@ import { importsOfSources, loadedWith } from './source-imports.js';
 
 const sources = importsOfSources();
 
-const belowChecks = ['cluster/', 'config/', 'api/', 'ssh/', 'errors.ts'];
+/** What rabbitctl knows about a cluster and its contents. */
+const model = ['definitions/', 'queues/', 'status/', 'cluster/', 'versions/'];
+
+const belowChecks = [...model, 'config/', 'api/', 'ssh/', 'errors.ts'];
 
 /** The pure files of `format` that folders use to write text for people. */
 const text = ['result', 'visible', 'colours', 'prose', 'grouped', 'time-text'].map((name) => `format/${name}.ts`);
+
+const belowCluster = ['versions/', 'api/', 'format/', 'errors.ts', 'items.ts'];
 
 const belowRuns = [
   'amqp/',
@@ -28,7 +33,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   commands: [
     'amqp/',
     'cli/',
-    'cluster/',
+    ...model,
     'config/',
     'api/',
     'operations/',
@@ -45,8 +50,9 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'items.ts',
     'nearest.ts',
   ],
+  'cli/support': ['api/', 'clock.ts'],
   cli: [
-    'cluster/',
+    ...model,
     'config/',
     'format/',
     'output/',
@@ -58,19 +64,19 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'nearest.ts',
   ],
   config: ['api/', 'ssh/host.ts', 'ssh/terminal.ts', 'errors.ts', 'make-folder.ts', 'nearest.ts'],
-  cluster: [
-    ...['config/', 'api/', 'ssh/', 'format/', 'errors.ts', 'file-error.ts', 'items.ts', 'make-folder.ts', 'nearest.ts'],
-    'clock.ts',
-  ],
-  amqp: ['cluster/', 'api/', 'errors.ts', 'file-error.ts', 'clock.ts', 'format/prose.ts'],
+  definitions: ['queues/', 'cluster/', 'ssh/', 'file-error.ts', 'nearest.ts', ...belowCluster],
+  queues: ['cluster/', ...belowCluster],
+  status: ['cluster/', ...belowCluster],
+  cluster: ['config/', 'ssh/', 'clock.ts', ...belowCluster],
+  amqp: [...model, 'api/', 'errors.ts', 'file-error.ts', 'clock.ts', 'format/prose.ts'],
   checks: [...belowChecks, 'items.ts', 'file-error.ts'],
   diagnosis: ['checks/', ...belowChecks],
   support: ['health/', 'doctor/', 'checks/', ...belowChecks, ...text, 'file-error.ts'],
   health: ['checks/', 'diagnosis/', 'watch/', 'clock.ts', ...belowChecks, ...text, 'nearest.ts'],
   doctor: ['checks/', 'diagnosis/', ...belowChecks, ...text],
-  watch: ['checks/', 'cluster/', 'config/', 'api/', ...text, 'clock.ts', 'errors.ts', 'file-error.ts'],
+  watch: ['checks/', ...model, 'config/', 'api/', ...text, 'clock.ts', 'errors.ts', 'file-error.ts'],
   generate: [
-    'cluster/',
+    ...model,
     'config/',
     'api/',
     'errors.ts',
@@ -140,7 +146,10 @@ it('only onAbort adds abort listeners, because it supports hundreds per signal',
 it('folders import only the folders that they are allowed to', () => {
   const broken = [...sources].flatMap(([file, imports]) => {
     const folder = file.split('/')[1] ?? '';
-    const permitted = [`${folder}/`, ...forAll, ...(allowed[folder] ?? [])].map((place) => `src/${place}`);
+    const listed = Object.entries(allowed).flatMap(([place, list]) =>
+      `${file}/`.startsWith(`src/${place}/`) ? list : [],
+    );
+    const permitted = [`${folder}/`, ...forAll, ...listed].map((place) => `src/${place}`);
     return imports
       .map(({ target }) => target)
       .filter((target) => target.startsWith('src/') && !permitted.some((place) => target.startsWith(place)))

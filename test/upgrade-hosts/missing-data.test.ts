@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Verdict } from '../../src/checks/preflight/verdict.js';
-import { shardName } from '../../src/cluster/shards.js';
+import { shardName } from '../../src/queues/shards.js';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import { Operator } from '../hosts/operator.js';
 import { declareOnlyOn, disableStatistics, fill, messagesOf, verdictsIn } from '../hosts/plan-data.js';

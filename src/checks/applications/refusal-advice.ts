@@ -1,5 +1,5 @@
 import { commandToType, settingCommands } from '../../advice.js';
-import { relaxedCheckSetting } from '../../cluster/definitions/quorum/redeclaration.js';
+import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
 import type { Refusal } from './refusal.js';
 
 /** Returns the known remedies for the first refusals. */

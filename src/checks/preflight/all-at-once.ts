@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
-import { type CountedQueue, type CountRequest, countMessages } from '../../cluster/message-counts.js';
 import { CheckFailed } from '../../errors.js';
+import { type CountedQueue, type CountRequest, countMessages } from '../../queues/message-counts.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { joinNames, queueName } from '../finding.js';
 import { hasStaleMirror } from '../mirrors.js';

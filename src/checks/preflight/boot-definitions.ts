@@ -6,12 +6,13 @@ import { commandHere, commandToType } from '../../advice.js';
 import { type Fields, objectKinds } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
-import { isCorrected } from '../../cluster/definitions/boot/correct.js';
-import { kindSpecs, listOf } from '../../cluster/definitions/document.js';
-import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
-import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
-import { findRefusals, type Refusal } from '../../cluster/definitions/refusals.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { isCorrected } from '../../definitions/boot/correct.js';
+import { kindSpecs, listOf } from '../../definitions/document.js';
+import { findRefusals, type Refusal } from '../../definitions/refusals.js';
+import { typeOfQueue } from '../../queues/quorum/convert.js';
+import { isAtLeast } from '../../queues/quorum/settings.js';
+import { settingsOf } from '../../versions/config-settings.js';
 import { joinNames } from '../finding.js';
 import { bindingName, sourceTypeAdder } from '../live-definitions.js';
 import {
@@ -22,7 +23,6 @@ import {
   surveyBootDefinitions,
 } from '../survey/boot-definitions.js';
 import { pendingMembers, type Survey, sourceVersion, targetVersion } from '../survey/survey.js';
-import { settingsOf } from '../tables/config-settings.js';
 import { isPermitted } from './features.js';
 import { answeringMembers, notChecked, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
 

@@ -2,10 +2,10 @@ import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { commandToType } from '../../advice.js';
 import type { ClusterNode } from '../../api/nodes.js';
-import { compareVersions } from '../../cluster/capabilities.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { compareVersions } from '../../versions/capabilities.js';
+import { seriesOf } from '../../versions/upgrade-path.js';
 import { customDataBase, type MemberSurvey, pendingMembers, targetVersion } from '../survey/survey.js';
-import { seriesOf } from '../tables/upgrade-path.js';
 import { type Check, missingDataBlockers, notChecked, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Checks that the other nodes have enough memory and file descriptors to take over one node's load. */

@@ -1,16 +1,16 @@
 import { type Connection, connectionItems } from '../../api/connections.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
-import { compareVersions } from '../../cluster/capabilities.js';
-import { findMirroringPolicies, gainWarnings } from '../../cluster/definitions/mirroring-policies.js';
-import { findNewRefusals } from '../../cluster/definitions/refusals.js';
+import { findMirroringPolicies, gainWarnings } from '../../definitions/mirroring-policies.js';
+import { findNewRefusals } from '../../definitions/refusals.js';
 import type { CliError } from '../../errors.js';
+import { compareVersions } from '../../versions/capabilities.js';
+import { entersSpan, type VersionSpan } from '../../versions/upgrade-path.js';
 import { changedDefinitions } from '../changed-definitions.js';
 import { joinNames } from '../finding.js';
 import { judgeDefinitions, refusableKinds } from '../live-definitions.js';
 import { askEach } from '../node-queries.js';
 import { type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.js';
-import { entersSpan, type VersionSpan } from '../tables/upgrade-path.js';
 import { answeringMembers, type Check, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.js';
 
 /** Warns about connected clients that the target refuses or treats differently. */

@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
-import { messagesText } from '../../cluster/message-counts.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
+import { messagesText } from '../../queues/message-counts.js';
 import { asUnknown } from '../as-unknown.js';
 import { checkDeadReplicas, withDeadReplicas } from '../dead-replicas.js';
 import { type HealthFinding, joinNames, queueName, queueNames } from '../finding.js';

@@ -1,10 +1,10 @@
-import { compareVersions } from '../../cluster/capabilities.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { erlangIn, incomingErlang } from '../../ssh/packages/erlang-packages.js';
+import { compareVersions } from '../../versions/capabilities.js';
+import { lastKnownPatchBefore } from '../../versions/upgrade-path.js';
+import { erlangRange, isErlangSupported, unmetErlangMinimum } from '../../versions/version-requirements.js';
 import { type MemberSurvey, pendingMembers, sourceVersion, targetVersion } from '../survey/survey.js';
-import { lastKnownPatchBefore } from '../tables/upgrade-path.js';
-import { erlangRange, isErlangSupported, unmetErlangMinimum } from '../tables/version-requirements.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /**

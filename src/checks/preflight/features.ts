@@ -1,11 +1,14 @@
 import { commandToType } from '../../advice.js';
 import type { FeatureFlag } from '../../api/feature-flags.js';
-import { compareVersions } from '../../cluster/capabilities.js';
-import { findMirroringPolicies, leftoverPolicyAdvice } from '../../cluster/definitions/mirroring-policies.js';
-import { migrationAdvice } from '../../cluster/mirroring.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { isErlangOnly } from '../../cluster/runs/run-options.js';
+import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.js';
+import { migrationAdvice } from '../../queues/mirroring.js';
 import { comparePackageVersions } from '../../ssh/packages/package-manager.js';
+import { compareVersions } from '../../versions/capabilities.js';
+import { permitKey, permitOf, settingsOf } from '../../versions/config-settings.js';
+import { entersSpan } from '../../versions/upgrade-path.js';
+import { deniedSince, flagsRequiredBefore, unreportedFeatures } from '../../versions/version-requirements.js';
 import {
   checkStableFlags,
   enableFlagsText,
@@ -24,9 +27,6 @@ import {
   sourceVersion,
   targetVersion,
 } from '../survey/survey.js';
-import { permitKey, permitOf, settingsOf } from '../tables/config-settings.js';
-import { entersSpan } from '../tables/upgrade-path.js';
-import { deniedSince, flagsRequiredBefore, unreportedFeatures } from '../tables/version-requirements.js';
 import { oldAddressClients, oldAddressesText } from './clients.js';
 import {
   answeringMembers,

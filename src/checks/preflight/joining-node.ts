@@ -1,11 +1,11 @@
 import { commandToType } from '../../advice.js';
-import { hasFeature } from '../../cluster/capabilities.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isDown } from '../../ssh/broker-service.js';
+import { hasFeature } from '../../versions/capabilities.js';
+import { seriesOf } from '../../versions/upgrade-path.js';
 import { errorWithHint, joinNames, queueName } from '../finding.js';
 import type { JoiningNode } from '../survey/joining-and-leaving.js';
 import { runningVersions } from '../survey/survey.js';
-import { seriesOf } from '../tables/upgrade-path.js';
 import { brokerFindings } from './reach.js';
 import { type Check, missingDataBlockers, type RunFinding, toVerdicts } from './verdict.js';
 

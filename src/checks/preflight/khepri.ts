@@ -1,6 +1,6 @@
 import { getFullOverview, getOverview } from '../../api/overview.js';
-import { compareVersions } from '../../cluster/capabilities.js';
 import { CheckFailed } from '../../errors.js';
+import { compareVersions } from '../../versions/capabilities.js';
 import { askEach, type NamedNode } from '../node-queries.js';
 import { hasKhepri, pendingMembers, targetVersion } from '../survey/survey.js';
 import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';

@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { messagesText, totalMessages } from '../../cluster/message-counts.js';
+import { messagesText, totalMessages } from '../../queues/message-counts.js';
 import { errorWithHint, joinNames, queueName } from '../finding.js';
 import { maxAdvisedCommands, replicaCommand } from '../replica-commands.js';
 import type { LeavingNode } from '../survey/joining-and-leaving.js';

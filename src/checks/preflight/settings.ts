@@ -1,7 +1,11 @@
 import { commandToType } from '../../advice.js';
-import { compareVersions } from '../../cluster/capabilities.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsRabbitmq } from '../../ssh/sudo.js';
+import { compareVersions } from '../../versions/capabilities.js';
+import { fileRules } from '../../versions/config-keys.js';
+import { type ConfigFinding, configFindings, pluginFindings, pluginsOf } from '../../versions/config-rules.js';
+import { isInterpolated, partitionHandlingOf, type Setting, settingsOfConf } from '../../versions/config-settings.js';
+import { entersSpan } from '../../versions/upgrade-path.js';
 import type { NamedNode } from '../node-queries.js';
 import {
   hasKhepri,
@@ -11,10 +15,6 @@ import {
   sourceVersion,
   targetVersion,
 } from '../survey/survey.js';
-import { fileRules } from '../tables/config-keys.js';
-import { type ConfigFinding, configFindings, pluginFindings, pluginsOf } from '../tables/config-rules.js';
-import { isInterpolated, partitionHandlingOf, type Setting, settingsOfConf } from '../tables/config-settings.js';
-import { entersSpan } from '../tables/upgrade-path.js';
 import { type Check, eachMember, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
 
 /** Finds settings and plugins that prevent the target version from starting or change its behaviour. */

@@ -1,6 +1,6 @@
-import { compareVersions } from '../../cluster/capabilities.js';
 import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
 import type { CliError } from '../../errors.js';
+import { compareVersions } from '../../versions/capabilities.js';
 import { errorWithHint, type Finding, type HealthFinding } from '../finding.js';
 import { askEach } from '../node-queries.js';
 import type { MemberSurvey, Survey } from '../survey/survey.js';

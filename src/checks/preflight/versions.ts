@@ -1,11 +1,9 @@
 import { commandToType } from '../../advice.js';
-import { compareVersions } from '../../cluster/capabilities.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { isErlangOnly } from '../../cluster/runs/run-options.js';
 import { erlangRuntime, isErlangPackage } from '../../ssh/packages/erlang-packages.js';
 import { comparePackageVersions, type Package } from '../../ssh/packages/package-manager.js';
-import { errorWithHint, joinNames } from '../finding.js';
-import { type MemberSurvey, pendingMembers, runningVersions, sourceVersion, targetVersion } from '../survey/survey.js';
+import { compareVersions } from '../../versions/capabilities.js';
 import {
   checkUpgradePath,
   isBeyondTables,
@@ -13,7 +11,9 @@ import {
   type PathFacts,
   pathWarnings,
   seriesOf,
-} from '../tables/upgrade-path.js';
+} from '../../versions/upgrade-path.js';
+import { errorWithHint, joinNames } from '../finding.js';
+import { type MemberSurvey, pendingMembers, runningVersions, sourceVersion, targetVersion } from '../survey/survey.js';
 import { distinctVersions } from '../versions.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 

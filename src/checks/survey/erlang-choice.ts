@@ -13,7 +13,7 @@ import {
   type PackageChange,
   rabbitVersion,
 } from '../../ssh/packages/package-manager.js';
-import { erlangRange, isErlangSupported, unmetErlangMinimum } from '../tables/version-requirements.js';
+import { erlangRange, isErlangSupported, unmetErlangMinimum } from '../../versions/version-requirements.js';
 
 /** A machine that is about to get a package of RabbitMQ. */
 export interface ErlangRequest {

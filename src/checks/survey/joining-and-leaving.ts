@@ -1,9 +1,9 @@
 import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
-import { countMessages } from '../../cluster/message-counts.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { hostOf } from '../../config/addresses.js';
 import { CheckFailed, CliError } from '../../errors.js';
+import { countMessages } from '../../queues/message-counts.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { parseToolJson } from '../../ssh/rabbitmqctl.js';
 import { script } from '../../ssh/script.js';

@@ -5,8 +5,8 @@ import { posix } from 'node:path';
 import { CheckFailed } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
+import type { Setting } from '../../versions/config-settings.js';
 import type { NamedNode } from '../node-queries.js';
-import type { Setting } from '../tables/config-settings.js';
 
 /** Where a broker looks for its settings, and what is there. */
 export interface SettingsOnNode {

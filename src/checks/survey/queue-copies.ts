@@ -1,6 +1,6 @@
 import { listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
-import { lacksReplicas, withLiveReplicas } from '../../cluster/queue-replicas.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
+import { lacksReplicas, withLiveReplicas } from '../../queues/queue-replicas.js';
 import { runsAtLeast } from '../node-queries.js';
 import { needsMajority, type Survey } from './survey.js';
 

@@ -1,10 +1,10 @@
 import type { ManagementApi } from '../../api/management-api.js';
 import type { Queue } from '../../api/queues.js';
-import { countMessages } from '../../cluster/message-counts.js';
-import { listQueuesWithPolicies } from '../../cluster/queue-policies.js';
-import { lacksReplicas, withLiveReplicas } from '../../cluster/queue-replicas.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CliError, NotPermitted } from '../../errors.js';
+import { countMessages } from '../../queues/message-counts.js';
+import { listQueuesWithPolicies } from '../../queues/queue-policies.js';
+import { lacksReplicas, withLiveReplicas } from '../../queues/queue-replicas.js';
 import { hiddenVhosts, hiddenVhostsReason } from '../missing-data.js';
 import { queueKey } from './queue-copies.js';
 

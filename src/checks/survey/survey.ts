@@ -3,7 +3,6 @@ import type { ClusterNode } from '../../api/nodes.js';
 import type { Overview } from '../../api/overview.js';
 import type { Queue } from '../../api/queues.js';
 import type { CurrentUser } from '../../api/users.js';
-import { compareVersions } from '../../cluster/capabilities.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -17,8 +16,9 @@ import {
   type PackageTarget,
   rabbitVersion,
 } from '../../ssh/packages/package-manager.js';
+import { compareVersions } from '../../versions/capabilities.js';
+import { partitionHandlingOf, type Setting, settingsOf } from '../../versions/config-settings.js';
 import type { ObjectFilter } from '../features.js';
-import { partitionHandlingOf, type Setting, settingsOf } from '../tables/config-settings.js';
 import { distinctVersions } from '../versions.js';
 import { joinFiles, nextBootFiles, type SettingsOnNode } from './next-boot.js';
 

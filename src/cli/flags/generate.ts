@@ -1,9 +1,9 @@
 import { isIP, isIPv4 } from 'node:net';
-import { compareVersions } from '../../cluster/capabilities.js';
 import { type BalancerProtocol, protocolNames } from '../../cluster/load-balancer.js';
 import { UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
 import { parseSize, plainVersion } from '../../quantities.js';
+import { compareVersions } from '../../versions/capabilities.js';
 import { accumulates, oneOf, option, parsedOption, parsePositiveInteger, rabbitctlOnly, withDefault } from './input.js';
 import { count } from './topology.js';
 

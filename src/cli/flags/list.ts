@@ -1,4 +1,3 @@
-import { parseNamePattern } from '../../cluster/name-pattern.js';
 import { UsageError } from '../../errors.js';
 import { Float, type Term } from '../../format/erlang/term.js';
 import type { Result, Row, Rows } from '../../format/result.js';
@@ -7,6 +6,7 @@ import { collectItems } from '../../items.js';
 import { nearest } from '../../nearest.js';
 import { parseSize } from '../../quantities.js';
 import { type Flag, option, parsedOption, rabbitctlOnly } from './input.js';
+import { parseNamePattern } from './name-pattern.js';
 
 export interface RowFilter {
   readonly column: string;

@@ -1,5 +1,5 @@
-import { droppableFeatures } from '../../cluster/definitions/quorum/settings.js';
 import { DataError, UsageError } from '../../errors.js';
+import { droppableFeatures } from '../../queues/quorum/settings.js';
 import { flag, option, parsedOption, rabbitctlOnly } from './input.js';
 
 /** `promotable` becomes a voter once it has caught up; `non_voter` never does. */

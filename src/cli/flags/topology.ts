@@ -1,4 +1,3 @@
-import { parseNamePattern } from '../../cluster/name-pattern.js';
 import { DataError, UsageError } from '../../errors.js';
 import {
   flag,
@@ -16,6 +15,7 @@ import {
   vhost,
   withDefault,
 } from './input.js';
+import { parseNamePattern } from './name-pattern.js';
 
 /** JSON given by an option, parsed when it is used. */
 export const jsonOption = (description: string): OptionFlag<JsonText | undefined> =>

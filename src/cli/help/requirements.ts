@@ -1,4 +1,4 @@
-import { describeVersionRange } from '../../cluster/command-versions.js';
+import { describeVersionRange } from '../../versions/command-versions.js';
 import type { CommandSpec } from '../command.js';
 
 /** Lists a command's requirements, one per line: access to the node, user tag, plugin and version. */

@@ -1,9 +1,9 @@
 import { createCipheriv, createDecipheriv, getCipherInfo, getHashes, pbkdf2Sync, randomBytes } from 'node:crypto';
 import { commandToType } from '../../advice.js';
-import { hasFeature } from '../../cluster/capabilities.js';
 import { CheckFailed, DataError } from '../../errors.js';
 import { decodeTerm } from '../../format/erlang/external-term.js';
 import type { Term } from '../../format/erlang/term.js';
+import { hasFeature } from '../../versions/capabilities.js';
 
 export interface Encryption {
   /** The Erlang name: `aes_256_cbc`. */

@@ -3,7 +3,7 @@ import { createWriteStream, existsSync } from 'node:fs';
 import { realpath, rename, rm, stat } from 'node:fs/promises';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { JsonSyntaxError } from '../../cluster/definitions/json-scanner.js';
+import { JsonSyntaxError } from '../../definitions/json-scanner.js';
 import {
   collectBytes,
   type DefinitionsFile,
@@ -12,7 +12,7 @@ import {
   loadDefinitions,
   streamSource,
   textSource,
-} from '../../cluster/definitions/read-definitions.js';
+} from '../../definitions/read-definitions.js';
 import { CheckFailed, CliError, DataError, FileError } from '../../errors.js';
 import { fileError } from '../../file-error.js';
 import type { PassThroughResult } from '../../format/result.js';

@@ -1,12 +1,12 @@
-import { hasFeature } from '../../cluster/capabilities.js';
-import type { HttpColumn, HttpColumns } from '../../cluster/columns/http-column.js';
 import type { Settings } from '../../config/settings.js';
 import { NotOverHttp, UsageError } from '../../errors.js';
 import { Atom, type Properties } from '../../format/erlang/term.js';
 import { type Result, type Rows, value } from '../../format/result.js';
 import { collectItems, type Items, mapBatches } from '../../items.js';
 import { nearest } from '../../nearest.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import type { Context } from '../context.js';
+import type { HttpColumn, HttpColumns } from './columns/http-column.js';
 
 type HttpListContext = Pick<Context<unknown, unknown>, 'settings' | 'note' | 'outputFormat' | 'flags' | 'version'>;
 

@@ -1,6 +1,6 @@
 import type { ManagementApi } from '../../api/management-api.js';
-import { entersSpan } from '../../checks/tables/upgrade-path.js';
-import { deniedSince } from '../../checks/tables/version-requirements.js';
+import { entersSpan } from '../../versions/upgrade-path.js';
+import { deniedSince } from '../../versions/version-requirements.js';
 import { clients, globalPrefetch, oldAddresses, onlyLogged } from './clients.js';
 import { flags, khepri, nodes, path, plugins, ramNodes } from './cluster.js';
 import { definitions } from './definitions.js';

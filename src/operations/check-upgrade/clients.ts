@@ -7,11 +7,11 @@ import {
   oldAddressClients,
   oldAddressesText,
 } from '../../checks/preflight/clients.js';
-import { permitKey } from '../../checks/tables/config-settings.js';
-import { entersSpan } from '../../checks/tables/upgrade-path.js';
-import { deniedSince } from '../../checks/tables/version-requirements.js';
-import { hasFeature } from '../../cluster/capabilities.js';
 import { counted } from '../../format/prose.js';
+import { hasFeature } from '../../versions/capabilities.js';
+import { permitKey } from '../../versions/config-settings.js';
+import { entersSpan } from '../../versions/upgrade-path.js';
+import { deniedSince } from '../../versions/version-requirements.js';
 import type { Facts } from './facts.js';
 import { type Outcome, orPassed, type Subject, unknown } from './report.js';
 

@@ -5,10 +5,10 @@ import { enableFlagsText } from '../../checks/features.js';
 import { joinNames } from '../../checks/finding.js';
 import { mayHaveOldQueues, uncheckedText } from '../../checks/old-queues.js';
 import { khepriObstacle } from '../../checks/preflight/khepri.js';
-import { pluginChangesBetween } from '../../checks/tables/config-rules.js';
-import { checkUpgradePath, entersSpan, pathWarnings, seriesOf } from '../../checks/tables/upgrade-path.js';
-import { flagsRequiredBefore } from '../../checks/tables/version-requirements.js';
-import { compareVersions } from '../../cluster/capabilities.js';
+import { compareVersions } from '../../versions/capabilities.js';
+import { pluginChangesBetween } from '../../versions/config-rules.js';
+import { checkUpgradePath, entersSpan, pathWarnings, seriesOf } from '../../versions/upgrade-path.js';
+import { flagsRequiredBefore } from '../../versions/version-requirements.js';
 import type { Facts, Hop } from './facts.js';
 import { type Finding, type Outcome, orPassed, type Subject, unknown } from './report.js';
 

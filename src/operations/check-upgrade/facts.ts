@@ -5,9 +5,9 @@ import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import { getOverview, hasStatisticsDisabled, type Overview } from '../../api/overview.js';
 import { asRecord } from '../../api/shapes.js';
 import { getCurrentUser } from '../../api/users.js';
-import { newestKnownPatch, seriesOf } from '../../checks/tables/upgrade-path.js';
 import { distinctVersions } from '../../checks/versions.js';
 import { CheckFailed } from '../../errors.js';
+import { newestKnownPatch, seriesOf } from '../../versions/upgrade-path.js';
 import { versionsBetween } from '../upgrade-via/route.js';
 
 export interface Hop {

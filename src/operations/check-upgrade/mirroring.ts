@@ -1,14 +1,14 @@
 import { commandToType } from '../../advice.js';
 import { listQueues } from '../../api/queues.js';
-import { entersSpan } from '../../checks/tables/upgrade-path.js';
 import {
   findMirroringPolicies,
   lackWarnings,
   leftoverPolicyAdvice,
   type MirroringPolicy,
   policyName,
-} from '../../cluster/definitions/mirroring-policies.js';
+} from '../../definitions/mirroring-policies.js';
 import { counted } from '../../format/prose.js';
+import { entersSpan } from '../../versions/upgrade-path.js';
 import { type Facts, isProviderPolicy } from './facts.js';
 import { type Finding, type Outcome, orPassed } from './report.js';
 

@@ -6,18 +6,13 @@ import { isFound } from '../../api/refusals.js';
 import { asRecord } from '../../api/shapes.js';
 import { existingPasswordFields, getUser, putUser, tagsOf } from '../../api/users.js';
 import type { Node } from '../../cluster/cluster.js';
-import { vhostKinds } from '../../cluster/definitions/document.js';
-import { belongsToLink } from '../../cluster/definitions/link-exchanges.js';
-import { placeDefinitions } from '../../cluster/definitions/placement.js';
-import {
-  collectBytes,
-  fileSource,
-  parseDefinitions,
-  requireDefinitions,
-} from '../../cluster/definitions/read-definitions.js';
-import { fitsLogin } from '../../cluster/password-hash.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { readSecretFile } from '../../config/secrets.js';
+import { vhostKinds } from '../../definitions/document.js';
+import { belongsToLink } from '../../definitions/link-exchanges.js';
+import { fitsLogin } from '../../definitions/password-hash.js';
+import { placeDefinitions } from '../../definitions/placement.js';
+import { collectBytes, fileSource, parseDefinitions, requireDefinitions } from '../../definitions/read-definitions.js';
 import { CheckFailed, NotFound, UsageError } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { withoutLock } from '../../runs/steps/before-nodes.js';

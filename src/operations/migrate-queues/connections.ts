@@ -8,8 +8,8 @@ import { listUserPermissions, type Permission } from '../../api/permissions.js';
 import { emptyIfNotFound, isFound } from '../../api/refusals.js';
 import { joinNames } from '../../checks/finding.js';
 import { connectionCloser } from '../../cluster/connection-closer.js';
-import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import { CliError, Interrupted } from '../../errors.js';
+import { isAtLeast } from '../../queues/quorum/settings.js';
 import { mapSideBySide, requestsAtOnce } from '../../side-by-side.js';
 import type { MigrationRun } from './migration-run.js';
 

@@ -3,12 +3,12 @@
 import { commandToType } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import { joinNames } from '../../checks/finding.js';
-import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
-import type { Settings } from '../../cluster/definitions/quorum/settings.js';
-import { policyDefinitionOf, readVhostPolicies } from '../../cluster/queues/policy.js';
-import { lengthLimitsOf, refusesExcess } from '../../cluster/queues/room.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
+import { typeOfQueue } from '../../queues/quorum/convert.js';
+import type { Settings } from '../../queues/quorum/settings.js';
+import { policyDefinitionOf, readVhostPolicies } from '../../queues/rules/policy.js';
+import { lengthLimitsOf, refusesExcess } from '../../queues/rules/room.js';
 import { type MigrationRun, messagesIn, quorumCountSeconds, sum } from './migration-run.js';
 import { acceptsLoss } from './options.js';
 import { type ExpectedCount, isTemporary } from './plan/record.js';

@@ -18,7 +18,7 @@ import {
   entranceOf,
   entrancePattern,
   openEntrance,
-} from '../../cluster/queues/entrance.js';
+} from '../../queues/rules/entrance.js';
 import { losesBindings } from '../../runs/steps/shovels.js';
 import { requestsAtOnce } from '../../side-by-side.js';
 import type { MigrationRun } from './migration-run.js';

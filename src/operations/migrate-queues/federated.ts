@@ -1,8 +1,8 @@
 // A federation link has no user, so only the connection limit keeps it out. Removing its policy or upstream would
 // delete its queue in the upstream, where its messages wait.
 
-import { deadLetterRoute } from '../../cluster/queues/policy.js';
-import { federatedExchanges, hasFederationKey, reachedQueues, readRoutes } from '../../cluster/queues/routes.js';
+import { deadLetterRoute } from '../../queues/rules/policy.js';
+import { federatedExchanges, hasFederationKey, reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { setConnectionLimit } from './access.js';
 import { connectionsIn, disconnect } from './connections.js';
 import type { MigrationRun } from './migration-run.js';

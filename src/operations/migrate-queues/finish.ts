@@ -5,10 +5,10 @@ import { listQueues, type Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { getVhost } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/finding.js';
-import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
-import { deadLetterRoute, limitOf } from '../../cluster/queues/policy.js';
-import { reachedQueues, readRoutes } from '../../cluster/queues/routes.js';
-import { isServing } from '../../cluster/shards.js';
+import { typeOfQueue } from '../../queues/quorum/convert.js';
+import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
+import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
+import { isServing } from '../../queues/shards.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { letInAfter } from './abort-in-place.js';
 import {

@@ -7,13 +7,13 @@ import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } f
 import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { declareQueue, exchangeItems, listBindings } from '../../api/topology.js';
-import { noLimit, type PolicyUser } from '../../cluster/definitions/quorum/policies.js';
-import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
-import { declareEntrance } from '../../cluster/queues/entrance.js';
-import { deadLetterRoute } from '../../cluster/queues/policy.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
+import { noLimit, type PolicyUser } from '../../queues/quorum/policies.js';
+import { isAtLeast, type Settings } from '../../queues/quorum/settings.js';
+import { declareEntrance } from '../../queues/rules/entrance.js';
+import { deadLetterRoute } from '../../queues/rules/policy.js';
 import { entrancesOf, openEntrances, openRelays, priorityAbove, removeEntrances } from './entrances.js';
 import { fedByLinks } from './federated.js';
 import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';

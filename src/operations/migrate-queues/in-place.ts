@@ -1,12 +1,12 @@
 import { commandToType } from '../../advice.js';
 import { sameArguments } from '../../api/topology.js';
-import { findMirroringPolicies, leftoverPolicyAdvice } from '../../cluster/definitions/mirroring-policies.js';
-import { deadLetterRoute, limitOf } from '../../cluster/queues/policy.js';
-import { type Routes, reachedQueues, readRoutes } from '../../cluster/queues/routes.js';
 import { changeVhost } from '../../cluster/vhosts.js';
+import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
+import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
+import { type Routes, reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { lockOut, restoreAccess, returnPermissions } from './access.js';
 import {

@@ -3,8 +3,8 @@
 import { isFound } from '../../api/refusals.js';
 import { type Binding, bind, bindingsBetween, listExchangeNames, unbind } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
-import { readRoutes } from '../../cluster/queues/routes.js';
 import { CheckFailed } from '../../errors.js';
+import { readRoutes } from '../../queues/rules/routes.js';
 import { isSilent, type MigrationRun } from './migration-run.js';
 import { type Ring, readRings } from './plan/hash-rings.js';
 

@@ -11,12 +11,12 @@ import {
   sameArguments,
 } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
-import { policyMismatches, typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
-import { reassignPolicies } from '../../cluster/definitions/quorum/policies.js';
-import { mergeDefinitions } from '../../cluster/definitions/quorum/settings.js';
-import { declareEntrance } from '../../cluster/queues/entrance.js';
-import { bindingText, readRoutes, voidAdvice, voidBindings, voidProblem } from '../../cluster/queues/routes.js';
 import { CheckFailed } from '../../errors.js';
+import { policyMismatches, typeOfQueue } from '../../queues/quorum/convert.js';
+import { reassignPolicies } from '../../queues/quorum/policies.js';
+import { mergeDefinitions } from '../../queues/quorum/settings.js';
+import { declareEntrance } from '../../queues/rules/entrance.js';
+import { bindingText, readRoutes, voidAdvice, voidBindings, voidProblem } from '../../queues/rules/routes.js';
 import { mapSideBySide } from '../../side-by-side.js';
 import { refuseAllConnections, setConnectionLimit } from './access.js';
 import { openRelays } from './entrances.js';

@@ -1,6 +1,6 @@
 import { getQueue, listQueues, type Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
-import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
+import { isAtLeast } from '../../queues/quorum/settings.js';
 import { mapSideBySide } from '../../side-by-side.js';
 import { type MigrationRun, messagesIn } from './migration-run.js';
 

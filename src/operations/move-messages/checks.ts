@@ -7,14 +7,14 @@ import { listQueues } from '../../api/queues.js';
 import { isFound, mapMissingRoute } from '../../api/refusals.js';
 import { getUser, whoAmI } from '../../api/users.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
-import { visiblePermissions } from '../../cluster/queues/entrance.js';
-import type { QueueFacts } from '../../cluster/queues/queue-facts.js';
-import { bytesIn, hasLimit } from '../../cluster/queues/room.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import { nearest } from '../../nearest.js';
+import { visiblePermissions } from '../../queues/rules/entrance.js';
+import type { QueueFacts } from '../../queues/rules/queue-facts.js';
+import { bytesIn, hasLimit } from '../../queues/rules/room.js';
 import type { MoveOptions, MoveRunOptions, PlannedMove } from './options.js';
 
 export interface Planned {

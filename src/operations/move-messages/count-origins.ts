@@ -6,7 +6,7 @@ import type { Delivery } from '../../amqp/session.js';
 import { fitsDefaultExchange } from '../../amqp/way-in.js';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { QueueFacts } from '../../cluster/queues/queue-facts.js';
+import type { QueueFacts } from '../../queues/rules/queue-facts.js';
 import { allowsLoss, blocker } from './checks.js';
 import { connect, HeldMessages } from './held-messages.js';
 import { moveOptionsOf } from './move-run.js';

@@ -4,8 +4,8 @@ import { QueueReader } from '../../amqp/read-queue.js';
 import type { AmqpSession, Delivery } from '../../amqp/session.js';
 import type { Queue } from '../../api/queues.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
-import type { QueueFacts } from '../../cluster/queues/queue-facts.js';
+import { isAtLeast } from '../../queues/quorum/settings.js';
+import type { QueueFacts } from '../../queues/rules/queue-facts.js';
 import { prefetchFor } from '../../runs/steps/shovels.js';
 
 interface Wanted {

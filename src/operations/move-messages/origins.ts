@@ -5,9 +5,9 @@ import type { Headers, Message } from '../../amqp/message.js';
 import { asRecord } from '../../api/shapes.js';
 import { type CurrentUser, getCurrentUser } from '../../api/users.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
-import type { QueuesByName } from '../../cluster/queues/queue-facts.js';
-import { type Routes, reachedQueues, readRoutes } from '../../cluster/queues/routes.js';
+import { isAtLeast } from '../../queues/quorum/settings.js';
+import type { QueuesByName } from '../../queues/rules/queue-facts.js';
+import { type Routes, reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { unfitness } from './checks.js';
 import type { MoveOptions } from './options.js';
 

@@ -1,7 +1,7 @@
-import { quorumCountLagMs } from '../../cluster/message-counts.js';
-import { hasLateRoom } from '../../cluster/queues/queue-facts.js';
-import { roomIn } from '../../cluster/queues/room.js';
 import { TimedOut } from '../../errors.js';
+import { quorumCountLagMs } from '../../queues/message-counts.js';
+import { hasLateRoom } from '../../queues/rules/queue-facts.js';
+import { roomIn } from '../../queues/rules/room.js';
 import { alarmText, allowsLoss } from './checks.js';
 import { type CountedQueue, checkHealth, countsPending, type MoveRun } from './move-run.js';
 

@@ -1,6 +1,6 @@
 import { commandToType } from '../../advice.js';
-import { hasLimit, roomIn } from '../../cluster/queues/room.js';
 import { counted } from '../../format/prose.js';
+import { hasLimit, roomIn } from '../../queues/rules/room.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { type CountedQueue, countsPending, type MoveRun } from './move-run.js';
 import type { MoveOptions } from './options.js';

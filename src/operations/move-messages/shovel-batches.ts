@@ -4,9 +4,9 @@
 import { commandToType } from '../../advice.js';
 import { deleteParameter, getParameter } from '../../api/parameters.js';
 import { isFound } from '../../api/refusals.js';
-import { openEntrance } from '../../cluster/queues/entrance.js';
-import { hasLateRoom } from '../../cluster/queues/queue-facts.js';
 import { CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
+import { openEntrance } from '../../queues/rules/entrance.js';
+import { hasLateRoom } from '../../queues/rules/queue-facts.js';
 import { prefetchFor, putShovel } from '../../runs/steps/shovels.js';
 import { alarmText } from './checks.js';
 import { type Batch, type CountedQueue, checkHealth, type MoveRun, movePrefix } from './move-run.js';

@@ -5,7 +5,6 @@ import { hiddenVhosts, hiddenVhostsReason } from '../../checks/missing-data.js';
 import { askNodeToolOrThrow } from '../../checks/node-queries.js';
 import { drainedNodes, viewFrom } from '../../checks/views.js';
 import { type Clock, systemClock } from '../../clock.js';
-import { compareVersions } from '../../cluster/capabilities.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { toolWords } from '../../cluster/tool-words.js';
 import { CheckFailed, TimedOut, UsageError } from '../../errors.js';
@@ -15,6 +14,7 @@ import { visibleJson, visibleLines } from '../../format/visible.js';
 import { waitUntil } from '../../runs/engine/wait-until.js';
 import { readClusterLock } from '../../runs/lock/read-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
+import { compareVersions } from '../../versions/capabilities.js';
 import {
   leadersByNode,
   listQueueLeaders,

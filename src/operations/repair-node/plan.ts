@@ -23,10 +23,10 @@ import {
 import type { Survey } from '../../checks/survey/survey.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { compareDefinitions, objectText } from '../../cluster/definitions/differences.js';
-import { fetchDefinitions } from '../../cluster/definitions/read-definitions.js';
 import { runParameters } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
+import { compareDefinitions, objectText } from '../../definitions/differences.js';
+import { fetchDefinitions } from '../../definitions/read-definitions.js';
 import { Defect } from '../../errors.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { withoutNodes } from '../../runs/membership/agreement.js';

@@ -11,8 +11,8 @@ import {
   queueKey,
   queueTitle,
 } from '../../checks/survey/queue-copies.js';
-import { askQueues } from '../../cluster/ask-queues.js';
 import { counted } from '../../format/prose.js';
+import { askQueues } from '../../queues/ask-queues.js';
 import { Paused } from '../../runs/engine/engine.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';
 import { changeReplicas } from '../../runs/membership/change-replicas.js';

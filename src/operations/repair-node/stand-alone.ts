@@ -1,7 +1,7 @@
 import { decodeQueue } from '../../checks/dead-replicas.js';
 import { queueTitle } from '../../checks/survey/queue-copies.js';
-import type { ToolNode } from '../../cluster/ask-queues.js';
 import { CheckFailed } from '../../errors.js';
+import type { ToolNode } from '../../queues/ask-queues.js';
 import { script } from '../../ssh/script.js';
 
 /** `look` changes nothing. The others follow each other in this order; `replicas` may also precede `forget`. */

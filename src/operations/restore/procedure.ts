@@ -1,6 +1,6 @@
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import { objectText } from '../../cluster/definitions/differences.js';
 import type { Member } from '../../cluster/runs/member.js';
+import { objectText } from '../../definitions/differences.js';
 import { CliError, DataError, FileError, UsageError } from '../../errors.js';
 import { type BackedUpNode, type Manifest, readManifest } from '../../runs/backup-files/backup-directory.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { importWithoutGrants } from '../../cluster/definitions/import.js';
 import type { Member } from '../../cluster/runs/member.js';
+import { importWithoutGrants } from '../../definitions/import.js';
 import { CheckFailed } from '../../errors.js';
 import { readingFile, writingFile } from '../../file-error.js';
 import { type BackedUpNode, readManifest } from '../../runs/backup-files/backup-directory.js';

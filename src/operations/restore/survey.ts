@@ -4,35 +4,30 @@ import { asRecord } from '../../api/shapes.js';
 import { hasVoidValue } from '../../api/topology.js';
 import { getCurrentUser } from '../../api/users.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import { seriesOf } from '../../checks/tables/upgrade-path.js';
-import { compareVersions } from '../../cluster/capabilities.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { DefinedObjects } from '../../cluster/definitions/defined-objects.js';
-import { fieldsText, isPassword, objectText } from '../../cluster/definitions/differences.js';
-import { findObstacles, obstacleText } from '../../cluster/definitions/import-obstacles.js';
-import {
-  fetchBroker,
-  fetchImportTarget,
-  type ImportPreview,
-  previewImport,
-} from '../../cluster/definitions/import-preview.js';
-import { firstLines } from '../../cluster/definitions/lazy-list.js';
-import { belongsToLink, hasLinkExchanges, withoutLinkExchanges } from '../../cluster/definitions/link-exchanges.js';
-import { type PlacedDefinitions, placeDefinitions } from '../../cluster/definitions/placement.js';
+import { runParameters } from '../../cluster/runs/lock-record.js';
+import type { Member, QueryableMember } from '../../cluster/runs/member.js';
+import { hasMigration, withoutMigration } from '../../cluster/runs/migration-objects.js';
+import type { DefinedObjects } from '../../definitions/defined-objects.js';
+import { fieldsText, isPassword, objectText } from '../../definitions/differences.js';
+import { findObstacles, obstacleText } from '../../definitions/import-obstacles.js';
+import { fetchBroker, fetchImportTarget, type ImportPreview, previewImport } from '../../definitions/import-preview.js';
+import { firstLines } from '../../definitions/lazy-list.js';
+import { belongsToLink, hasLinkExchanges, withoutLinkExchanges } from '../../definitions/link-exchanges.js';
+import { fitsLogin } from '../../definitions/password-hash.js';
+import { type PlacedDefinitions, placeDefinitions } from '../../definitions/placement.js';
 import {
   type DefinitionsSource,
   fileSource,
   loadDefinitions,
   requireDefinitions,
-} from '../../cluster/definitions/read-definitions.js';
-import { fitsLogin } from '../../cluster/password-hash.js';
-import { runParameters } from '../../cluster/runs/lock-record.js';
-import type { Member, QueryableMember } from '../../cluster/runs/member.js';
-import { hasMigration, withoutMigration } from '../../cluster/runs/migration-objects.js';
+} from '../../definitions/read-definitions.js';
 import { CliError } from '../../errors.js';
 import type { BackedUpNode, Manifest } from '../../runs/backup-files/backup-directory.js';
 import { listConfigurationFiles } from '../../runs/backup-files/configuration.js';
 import { verifyBackupParts } from '../../runs/backup-files/verify.js';
+import { compareVersions } from '../../versions/capabilities.js';
+import { seriesOf } from '../../versions/upgrade-path.js';
 import type { RestoreOptions } from './options.js';
 
 /** Checks that the backup is intact and matches the target nodes. */

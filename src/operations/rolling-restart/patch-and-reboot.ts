@@ -1,6 +1,5 @@
 import { commandOnMachine } from '../../advice.js';
 import { joinNames } from '../../checks/finding.js';
-import { isErlangSupported, unmetErlangMinimum } from '../../checks/tables/version-requirements.js';
 import { CheckFailed, Locked, TimedOut, Unavailable } from '../../errors.js';
 import { Paused } from '../../runs/engine/engine.js';
 import { jobName, runJob } from '../../runs/engine/job.js';
@@ -13,6 +12,7 @@ import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
 import { erlangIn } from '../../ssh/packages/erlang-packages.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { script } from '../../ssh/script.js';
+import { isErlangSupported, unmetErlangMinimum } from '../../versions/version-requirements.js';
 import type { RestartPlan } from './options.js';
 import { type RestartFacts, stoppedUnit } from './restart-facts.js';
 import { readRecord, recordArgv, runOnRecord } from './restart-record.js';

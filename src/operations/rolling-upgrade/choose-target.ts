@@ -1,6 +1,5 @@
 import { commandToType } from '../../advice.js';
 import { listFeatureFlags } from '../../api/feature-flags.js';
-import { checkUpgradePath } from '../../checks/tables/upgrade-path.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { CliError, UsageError } from '../../errors.js';
 import type { OperationInput } from '../../runs/runner/dispatch.js';
@@ -13,6 +12,7 @@ import {
   isRelease,
   rabbitVersion,
 } from '../../ssh/packages/package-manager.js';
+import { checkUpgradePath } from '../../versions/upgrade-path.js';
 import type { UpgradeFlags } from './options.js';
 
 /** The package versions of one node. */

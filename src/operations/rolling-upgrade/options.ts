@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
 import { commandToType } from '../../advice.js';
-import { compareVersions } from '../../cluster/capabilities.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
 import { checkErlang, definedFields, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 import type { CommandTemplates } from '../../ssh/packages/command.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { compareVersions } from '../../versions/capabilities.js';
 import { checkFileName } from '../rolling-restart/options.js';
 
 export interface UpgradeFlags extends OperationFlags {

@@ -16,12 +16,12 @@ import {
   listBindings,
   type QueueDefinition,
 } from '../../api/topology.js';
-import { quorumCountLagMs, totalMessages } from '../../cluster/message-counts.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
-import { isServing, parseShardName } from '../../cluster/shards.js';
 import { CheckFailed, Defect } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
+import { quorumCountLagMs, totalMessages } from '../../queues/message-counts.js';
+import { isServing, parseShardName } from '../../queues/shards.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import type { ClusterProcedure } from '../../runs/engine/procedure.js';
 import { waitUntil } from '../../runs/engine/wait-until.js';

@@ -2,7 +2,6 @@
 
 import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
 import { planPackages, takeSurvey } from '../../checks/survey/take-survey.js';
-import { isErlangSupported } from '../../checks/tables/version-requirements.js';
 import { distinctVersions } from '../../checks/versions.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
@@ -10,6 +9,7 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { erlangIn, isErlangPackage } from '../../ssh/packages/erlang-packages.js';
 import { type InstalledPackages, type Package, rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { isErlangSupported } from '../../versions/version-requirements.js';
 
 export interface HopForecast {
   readonly options: RunOptions;

@@ -7,14 +7,14 @@ import type { ObjectFilter } from '../../checks/features.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import type { RunNodes } from '../../cluster/runs/member.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import {
   findMirroringPolicies,
   lackWarnings,
   type MirroringPolicy,
   policyName,
-} from '../../cluster/definitions/mirroring-policies.js';
-import type { RunNodes } from '../../cluster/runs/member.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+} from '../../definitions/mirroring-policies.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import type { MigrationStep, PoliciesStep, WayStep } from '../../runs/records/way.js';

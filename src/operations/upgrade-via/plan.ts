@@ -13,8 +13,6 @@ import { answeringMembers, type Check, toVerdicts, type Verdict } from '../../ch
 import { packages, path } from '../../checks/preflight/versions.js';
 import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import { hasKhepri, runningVersions, type Survey, sourceVersion, targetVersion } from '../../checks/survey/survey.js';
-import { flagsRequiredBefore } from '../../checks/tables/version-requirements.js';
-import { compareVersions } from '../../cluster/capabilities.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -25,6 +23,8 @@ import { changesText } from '../../runs/progress/words.js';
 import { nothingToDo } from '../../runs/records/plan.js';
 import { type FlagsStep, type Hop, stepTitle, type WayStep } from '../../runs/records/way.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { compareVersions } from '../../versions/capabilities.js';
+import { flagsRequiredBefore } from '../../versions/version-requirements.js';
 import { affectsClients } from '../migrate-queues/plan/migration-plan.js';
 import { planWithFile } from '../rolling-upgrade/plan.js';
 import { erlangReach, forecastHops, type HopForecast, majorOf } from './forecast.js';

@@ -2,13 +2,13 @@ import { listFeatureFlags } from '../../api/feature-flags.js';
 import { listNodes } from '../../api/nodes.js';
 import { emptyIfNotFound } from '../../api/refusals.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
-import { compareVersions } from '../../cluster/capabilities.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { findMirroringPolicies, type MirroringPolicy } from '../../cluster/definitions/mirroring-policies.js';
+import { findMirroringPolicies, type MirroringPolicy } from '../../definitions/mirroring-policies.js';
 import type { RunProgress } from '../../runs/engine/procedure.js';
 import { readClusterLock } from '../../runs/lock/read-lock.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { type PoliciesStep, stepTitle, type WayStep } from '../../runs/records/way.js';
+import { compareVersions } from '../../versions/capabilities.js';
 import { readMigration } from '../migrate-queues/plan/record.js';
 import { readRunningVersions } from './route.js';
 

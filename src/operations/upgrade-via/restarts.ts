@@ -2,11 +2,11 @@
 import { basename } from 'node:path';
 import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import type { Survey } from '../../checks/survey/survey.js';
-import { pluginsOf } from '../../checks/tables/config-rules.js';
-import { settingsOfConf, settingsOfTerms } from '../../checks/tables/config-settings.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
+import { isAtLeast } from '../../queues/quorum/settings.js';
 import type { FlagsStep, Hop, RestartStep } from '../../runs/records/way.js';
+import { pluginsOf } from '../../versions/config-rules.js';
+import { settingsOfConf, settingsOfTerms } from '../../versions/config-settings.js';
 import { type PlannedSettings, plannedSettingsOf, readSettings } from '../migrate-queues/plan/survey.js';
 
 /** Returns the settings in the file of `--put` that matter to a migration. Throws the errors of `readSettingsFile`. */

@@ -1,10 +1,10 @@
 import { askEach, type NamedNode, runningVersion } from '../../checks/node-queries.js';
-import { checkUpgradePath, legalChain, newestKnownPatch, seriesOf } from '../../checks/tables/upgrade-path.js';
 import { distinctVersions } from '../../checks/versions.js';
-import { compareVersions } from '../../cluster/capabilities.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { availableVersions } from '../../ssh/packages/available-versions.js';
 import { isRelease, rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { compareVersions } from '../../versions/capabilities.js';
+import { checkUpgradePath, legalChain, newestKnownPatch, seriesOf } from '../../versions/upgrade-path.js';
 
 /** The versions that the members run, lowest first. */
 export interface RunningVersions {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { commandToType } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { JsonScanner } from '../../cluster/definitions/json-scanner.js';
+import { JsonScanner } from '../../definitions/json-scanner.js';
 import { DataError, FileError } from '../../errors.js';
 import { fileError, readingFile, writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';

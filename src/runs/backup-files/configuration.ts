@@ -5,7 +5,6 @@ import { commandToType } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
-import { figuresByTool } from '../../cluster/status/node-figures.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
@@ -13,6 +12,7 @@ import { withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { script } from '../../ssh/script.js';
 import { runPastSudo } from '../../ssh/sudo/run-past-sudo.js';
 import { asOwnerArgv, runAsOwner } from '../../ssh/sudo.js';
+import { figuresByTool } from '../../status/node-figures.js';
 import {
   type BackedUpNode,
   type ConfigurationFile,

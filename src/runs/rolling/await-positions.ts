@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
 import { queueName } from '../../checks/finding.js';
-import type { ToolNode } from '../../cluster/ask-queues.js';
 import { CheckFailed, NotPermitted } from '../../errors.js';
 import { counted } from '../../format/prose.js';
+import type { ToolNode } from '../../queues/ask-queues.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { isRetryableAfterStart, type Remaining } from '../engine/wait-until.js';
 import { type LaggingReplica, listLaggingReplicas } from './replica-lag.js';

@@ -1,5 +1,5 @@
-import type { ToolNode } from '../../cluster/ask-queues.js';
 import { CheckFailed } from '../../errors.js';
+import type { ToolNode } from '../../queues/ask-queues.js';
 import { script } from '../../ssh/script.js';
 
 /** A replica that is not known to have its leader's position. Positions count log entries. */

@@ -1,11 +1,11 @@
 import { posix } from 'node:path';
-import { seriesOf } from '../../checks/tables/upgrade-path.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { runAsRoot, wrapAsRabbitmq } from '../../ssh/sudo.js';
+import { seriesOf } from '../../versions/upgrade-path.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import type { NodePlan } from '../records/plan.js';
 

@@ -11,8 +11,8 @@ import {
   riskyFlag,
   uncheckedText,
 } from '../../checks/old-queues.js';
-import type { ToolNode } from '../../cluster/ask-queues.js';
 import { CliError, Interrupted } from '../../errors.js';
+import type { ToolNode } from '../../queues/ask-queues.js';
 import type { Engine } from '../engine/engine.js';
 
 /**

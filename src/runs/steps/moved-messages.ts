@@ -5,7 +5,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { listPolicies } from '../../api/policies.js';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { entranceOf, federatedEntrances, refusedRetries, visiblePermissions } from '../../cluster/queues/entrance.js';
+import { entranceOf, federatedEntrances, refusedRetries, visiblePermissions } from '../../queues/rules/entrance.js';
 
 /** Warns of users whose retries the broker would refuse, and of federated entrances. Throws API errors. */
 export async function checkRetries(

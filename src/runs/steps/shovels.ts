@@ -2,9 +2,9 @@
 
 import type { ManagementApi } from '../../api/management-api.js';
 import { putParameter } from '../../api/parameters.js';
-import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
+import { isAtLeast } from '../../queues/quorum/settings.js';
 
 export interface TemporaryShovel {
   readonly name: string;

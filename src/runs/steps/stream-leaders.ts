@@ -1,9 +1,9 @@
 import type { Queue } from '../../api/queues.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import { runsAtLeast } from '../../checks/node-queries.js';
-import { listPlacements } from '../../cluster/queue-replicas.js';
 import { CheckFailed, NotPermitted } from '../../errors.js';
 import { counted } from '../../format/prose.js';
+import { listPlacements } from '../../queues/queue-replicas.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
 import { atomOf, binaryOf, callInBatches } from './broker-calls.js';

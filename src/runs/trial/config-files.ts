@@ -1,5 +1,5 @@
-import { settingsOfConf, settingsOfTerms } from '../../checks/tables/config-settings.js';
 import { hideInBrokerOutput, isSecretSetting } from '../../hide-secrets.js';
+import { settingsOfConf, settingsOfTerms } from '../../versions/config-settings.js';
 
 /** A configuration file that the trial's broker read. It may hold secrets. */
 export interface ConfigFile {

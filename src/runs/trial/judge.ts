@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
+import { reasonInLog } from '../../checks/boot-failures.js';
 import { crashReasons } from '../../checks/crash-reasons.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
-import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import { hideSecrets, isSecretSetting } from '../../hide-secrets.js';

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { bootDefinitions } from '../../../src/checks/preflight/boot-definitions.js';
 import { bootSettingsOf } from '../../../src/checks/survey/boot-definitions.js';
-import { settingsOf } from '../../../src/checks/tables/config-settings.js';
-import { correctDefinitions } from '../../../src/cluster/definitions/boot/correct.js';
-import { readFilesScript } from '../../../src/cluster/definitions/boot/read-files.js';
+import { correctDefinitions } from '../../../src/definitions/boot/correct.js';
+import { readFilesScript } from '../../../src/definitions/boot/read-files.js';
+import { settingsOf } from '../../../src/versions/config-settings.js';
 import { member, restart, survey, upgradeTo, verdictLines } from './surveys.js';
 
 const filesOf = (conf: string, terms = '') => ({

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { deprecatedFeatures } from '../../../src/checks/preflight/features.js';
-import { deniedSince } from '../../../src/checks/tables/version-requirements.js';
+import { deniedSince } from '../../../src/versions/version-requirements.js';
 import { type Facts, member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
 const uses = (name: string) => ({ answers: { 'deprecated-features/used': [{ name }] } });

@@ -4,8 +4,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { nextBootFiles, readSettingsOnNode, withFile } from '../../../src/checks/survey/next-boot.js';
 import { type MemberSurvey, needsMajority, type Survey } from '../../../src/checks/survey/survey.js';
 import { machineFacts } from '../../../src/checks/survey/take-survey.js';
-import { permitOf, settingsOf } from '../../../src/checks/tables/config-settings.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
+import { permitOf, settingsOf } from '../../../src/versions/config-settings.js';
 import { BrokerHome } from '../../operations/broker-home.js';
 
 describe.skipIf(process.getuid?.() !== 0)('the files of the next boot', () => {

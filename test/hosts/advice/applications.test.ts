@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import type { Channel } from 'amqplib';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { relaxedCheckSetting } from '../../../src/cluster/definitions/quorum/redeclaration.js';
+import { relaxedCheckSetting } from '../../../src/queues/quorum/redeclaration.js';
 import type { LabHost } from '../../lab/lab-host.js';
 import { withLab } from '../../lab/with-lab.js';
 import { consuming, startApplication } from '../../traffic/application.js';

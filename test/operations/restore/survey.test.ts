@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Cluster } from '../../../src/cluster/cluster.js';
-import { previewImport } from '../../../src/cluster/definitions/import-preview.js';
-import { collectBytes, parseDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
-import { hashPassword } from '../../../src/cluster/password-hash.js';
+import { previewImport } from '../../../src/definitions/import-preview.js';
+import { hashPassword } from '../../../src/definitions/password-hash.js';
+import { collectBytes, parseDefinitions } from '../../../src/definitions/read-definitions.js';
 import { importPreviewLines, lockoutVerdicts, readBackupDefinitions } from '../../../src/operations/restore/survey.js';
 
 const boss = { name: 'boss', password_hash: 'one', tags: ['administrator'] };

@@ -1,5 +1,5 @@
 import { asRecord } from '../../../src/api/shapes.js';
-import { compareVersions } from '../../../src/cluster/capabilities.js';
+import { compareVersions } from '../../../src/versions/capabilities.js';
 import { healthCheck } from './health-checks.js';
 import { changeReplica } from './membership-tools.js';
 import { fillMirrors } from './queues.js';

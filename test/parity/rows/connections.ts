@@ -1,4 +1,4 @@
-import { channelColumns, connectionColumns } from '../../../src/cluster/columns/clients.js';
+import { channelColumns, connectionColumns } from '../../../src/cli/support/columns/clients.js';
 import { masks } from '../masks.js';
 import type { Row } from '../row.js';
 

@@ -1,4 +1,4 @@
-import { queueColumns } from '../../../src/cluster/columns/queues.js';
+import { queueColumns } from '../../../src/cli/support/columns/queues.js';
 import { awkward } from '../fixture-definitions.js';
 import { masks } from '../masks.js';
 import type { Row } from '../row.js';

@@ -1,9 +1,9 @@
 import { commandToType } from '../../../advice.js';
 import type { ClusterNode } from '../../../api/nodes.js';
 import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
-import { hasFeature } from '../../../cluster/capabilities.js';
-import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
 import { counted } from '../../../format/prose.js';
+import { isAtLeast } from '../../../queues/quorum/settings.js';
+import { hasFeature } from '../../../versions/capabilities.js';
 import { knownPart, measuringBytes, measuringPrefix } from './speed.js';
 import type { MigrationSurvey } from './survey.js';
 import {

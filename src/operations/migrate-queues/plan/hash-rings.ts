@@ -5,10 +5,10 @@ import type { Binding } from '../../../api/topology.js';
 import { joinNames } from '../../../checks/finding.js';
 import type { Verdict } from '../../../checks/preflight/verdict.js';
 import type { Cluster } from '../../../cluster/cluster.js';
-import type { Routes } from '../../../cluster/queues/routes.js';
 import type { Override } from '../../../cluster/runs/run-options.js';
-import { hashExchangeType } from '../../../cluster/shards.js';
 import { CliError } from '../../../errors.js';
+import type { Routes } from '../../../queues/rules/routes.js';
+import { hashExchangeType } from '../../../queues/shards.js';
 import { binaryOf, linesFromAnyNode } from '../../../runs/steps/broker-calls.js';
 
 /** The bindings of one exchange, in the order of their buckets. */

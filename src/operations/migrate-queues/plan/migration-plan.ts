@@ -1,8 +1,8 @@
 import { withSettingsFile } from '../../../checks/preflight/advised-settings.js';
 import { toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import type { Cluster } from '../../../cluster/cluster.js';
-import { federatedEntrances, refusedRetries } from '../../../cluster/queues/entrance.js';
 import type { Override } from '../../../cluster/runs/run-options.js';
+import { federatedEntrances, refusedRetries } from '../../../queues/rules/entrance.js';
 import { checkAmqp10Clients } from '../../../runs/steps/moved-messages.js';
 import { loggedPrefetchVerdicts, nextBootVerdicts } from './client-checks.js';
 import { canMeasure, clusterVerdicts } from './cluster-checks.js';

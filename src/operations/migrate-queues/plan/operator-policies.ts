@@ -9,9 +9,9 @@ import {
   noLimit,
   type PolicyUser,
   withDefaults,
-} from '../../../cluster/definitions/quorum/policies.js';
-import { deliveryLimitOf } from '../../../cluster/queues/delivery-limit.js';
-import { policyDefinitionOf } from '../../../cluster/queues/policy.js';
+} from '../../../queues/quorum/policies.js';
+import { deliveryLimitOf } from '../../../queues/rules/delivery-limit.js';
+import { policyDefinitionOf } from '../../../queues/rules/policy.js';
 import { about } from './findings.js';
 import { isTemporary, temporaryName } from './record.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';

@@ -5,11 +5,11 @@ import type { Permission } from '../../../api/permissions.js';
 import { asRecord } from '../../../api/shapes.js';
 import type { Binding } from '../../../api/topology.js';
 import type { Cluster } from '../../../cluster/cluster.js';
-import type { PolicyCopy } from '../../../cluster/definitions/quorum/policies.js';
 import { migrationParameterPrefix } from '../../../cluster/runs/lock-record.js';
 import { temporaryPrefix } from '../../../cluster/runs/migration-objects.js';
 import type { ClusterState } from '../../../cluster/runs/state-name.js';
 import { DataError } from '../../../errors.js';
+import type { PolicyCopy } from '../../../queues/quorum/policies.js';
 import type { Ring } from './hash-rings.js';
 import type { PlannedQueue } from './vhost-plan.js';
 

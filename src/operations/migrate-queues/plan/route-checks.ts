@@ -1,7 +1,7 @@
 import type { Queue } from '../../../api/queues.js';
 import type { RunFinding } from '../../../checks/preflight/verdict.js';
-import { typeOfQueue } from '../../../cluster/definitions/quorum/convert.js';
-import { deadLetterRoute, policyDefinitionOf } from '../../../cluster/queues/policy.js';
+import { typeOfQueue } from '../../../queues/quorum/convert.js';
+import { deadLetterRoute, policyDefinitionOf } from '../../../queues/rules/policy.js';
 import {
   bindingText,
   federatedExchanges,
@@ -9,7 +9,7 @@ import {
   voidAdvice,
   voidBindings,
   voidProblem,
-} from '../../../cluster/queues/routes.js';
+} from '../../../queues/rules/routes.js';
 import { about, finding } from './findings.js';
 import type { VhostSurvey } from './survey.js';
 import { convertedQueues, isCopied, type VhostPlan } from './vhost-plan.js';

@@ -22,14 +22,14 @@ import { environmentOf } from '../../../checks/listeners.js';
 import { askEach } from '../../../checks/node-queries.js';
 import { type BootSurvey, bootSettingsOf, surveyBootDefinitions } from '../../../checks/survey/boot-definitions.js';
 import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../../checks/survey/next-boot.js';
-import { permitOf, type Setting, settingsOf, settingsOfTerms } from '../../../checks/tables/config-settings.js';
 import type { Cluster } from '../../../cluster/cluster.js';
-import type { VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
-import { relaxedCheckSetting } from '../../../cluster/definitions/quorum/redeclaration.js';
-import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
-import { type Routes, readRoutes } from '../../../cluster/queues/routes.js';
-import { figuresByTool } from '../../../cluster/status/node-figures.js';
 import { collectItems } from '../../../items.js';
+import type { VhostObjects } from '../../../queues/quorum/convert.js';
+import { relaxedCheckSetting } from '../../../queues/quorum/redeclaration.js';
+import { isAtLeast } from '../../../queues/quorum/settings.js';
+import { type Routes, readRoutes } from '../../../queues/rules/routes.js';
+import { figuresByTool } from '../../../status/node-figures.js';
+import { permitOf, type Setting, settingsOf, settingsOfTerms } from '../../../versions/config-settings.js';
 import { dropsWhileKeptOut, entersAs } from './link-uris.js';
 
 /** The facts that a migration is planned from. */

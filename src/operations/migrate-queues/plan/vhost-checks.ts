@@ -3,18 +3,18 @@ import { printJson } from '../../../api/json.js';
 import type { Queue } from '../../../api/queues.js';
 import { hasStaleMirror } from '../../../checks/mirrors.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
-import { typeOfQueue } from '../../../cluster/definitions/quorum/convert.js';
-import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policies.js';
+import { duration } from '../../../format/time-text.js';
+import { typeOfQueue } from '../../../queues/quorum/convert.js';
+import { currentPolicy, withDefaults } from '../../../queues/quorum/policies.js';
 import {
   type Change,
   countsProperties,
   droppableFeatures,
   featureOf,
   isAtLeast,
-} from '../../../cluster/definitions/quorum/settings.js';
-import { limitOf } from '../../../cluster/queues/policy.js';
-import { overflowInMove } from '../../../cluster/queues/room.js';
-import { duration } from '../../../format/time-text.js';
+} from '../../../queues/quorum/settings.js';
+import { limitOf } from '../../../queues/rules/policy.js';
+import { overflowInMove } from '../../../queues/rules/room.js';
 import { clientFindings } from './client-checks.js';
 import { about, finding } from './findings.js';
 import { operatorPolicyFindings } from './operator-policies.js';

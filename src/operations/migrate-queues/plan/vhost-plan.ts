@@ -5,13 +5,9 @@ import {
   lackingFeature,
   type QueueConversion,
   type VhostConversion,
-} from '../../../cluster/definitions/quorum/convert.js';
-import {
-  adviseClients,
-  type ClientAdvice,
-  defaultQueueTypeToSet,
-} from '../../../cluster/definitions/quorum/redeclaration.js';
-import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
+} from '../../../queues/quorum/convert.js';
+import { adviseClients, type ClientAdvice, defaultQueueTypeToSet } from '../../../queues/quorum/redeclaration.js';
+import { isAtLeast } from '../../../queues/quorum/settings.js';
 import { type Backlog, knownPart, predictSeconds, type Speed, totalOf } from './speed.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
 

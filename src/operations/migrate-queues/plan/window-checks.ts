@@ -2,7 +2,7 @@ import { commandToType } from '../../../advice.js';
 import type { Queue } from '../../../api/queues.js';
 import { joinNames } from '../../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.js';
-import { deadLetterRoute, policyDefinitionOf } from '../../../cluster/queues/policy.js';
+import { deadLetterRoute, policyDefinitionOf } from '../../../queues/rules/policy.js';
 import { isTemporary } from './record.js';
 import type { VhostSurvey } from './survey.js';
 import { convertedQueues, type VhostPlan } from './vhost-plan.js';

@@ -1,0 +1,156 @@
+import { type Fields, type ObjectKind, objectKinds } from '../api/definitions.js';
+import { parseJson, printJson } from '../api/json.js';
+import { asRecord } from '../api/shapes.js';
+import { kindSpecs } from './document.js';
+import { LazyList } from './lazy-list.js';
+import { PackedMap } from './packed-map.js';
+
+/** An object in definitions. */
+export class DefinedObject {
+  constructor(
+    readonly kind: ObjectKind,
+    /** The object as the input has it. */
+    readonly record: Fields,
+    private readonly owner: DefinedObjects,
+  ) {}
+
+  /** Undefined if the object is global or names no virtual host. */
+  get vhost(): string | undefined {
+    return typeof this.record.vhost === 'string' ? this.record.vhost : undefined;
+  }
+
+  /** `orders`, `shop.orders → queue orders (key new)`. */
+  get name(): string {
+    return displayName(this.kind, this.record);
+  }
+
+  /** The fields to compare, with defaults for those that a version omits. */
+  get fields(): Fields {
+    const fields = kindSpecs[this.kind].fields(this.record);
+    return this.kind === 'queues' ? { ...fields, type: fields.type ?? this.owner.queueTypeIn(this.vhost) } : fields;
+  }
+
+  /** The names of all fields explicitly present in the input. A queue's type may be given in its arguments. */
+  get written(): ReadonlySet<string> {
+    const { record } = this;
+    const type = asRecord(record.arguments)['x-queue-type'] === undefined ? [] : ['type'];
+    return new Set([...Object.keys(record), ...Object.keys(asRecord(record.metadata)), ...type]);
+  }
+}
+
+/** The objects of a file or cluster, numbered in input order. They take less memory than their JSON text. */
+export class DefinedObjects {
+  /** The default queue type of each virtual host. The key undefined stands for all others. */
+  readonly queueTypes = new Map<string | undefined, string>();
+  /** The identifying fields of each object are its key; the JSON of the other fields is its value. */
+  readonly #packed = new PackedMap();
+  readonly #indexes: number[][] = objectKinds.map(() => []);
+
+  get size(): number {
+    return this.#packed.size;
+  }
+
+  add(kind: ObjectKind, record: Fields): void {
+    const { key, fields } = kindSpecs[kind];
+    const rest: Record<string, unknown> = { ...record };
+    // The key has a default for an absent field. null records the absence.
+    for (const field of key) rest[field] = record[field] === undefined || record[field] === null ? null : undefined;
+    const index = this.size;
+    this.#packed.set(keyOf(kind, record), printJson(rest));
+    if (this.size > index) this.#indexes[objectKinds.indexOf(kind)]?.push(index);
+    if (kind === 'vhosts') this.queueTypes.set(String(record.name), String(fields(record).default_queue_type));
+  }
+
+  at(index: number): DefinedObject {
+    const [rank, ...parts] = this.#packed.keyAt(index).split('\0');
+    const kind = objectKinds[Number(rank)] as ObjectKind;
+    const record = parseJson(this.#packed.valueAt(index)) as Record<string, unknown>;
+    for (const [position, field] of kindSpecs[kind].key.entries()) {
+      const part = parts[position] ?? '';
+      if (record[field] === null) record[field] = undefined;
+      else record[field] = part.startsWith(jsonMark) ? parseJson(part.slice(1), true) : part;
+    }
+    return new DefinedObject(kind, record, this);
+  }
+
+  /** Returns the number of the object with these identifying fields, or -1. */
+  indexOf(kind: ObjectKind, identity: Fields): number {
+    return this.#packed.indexOf(keyOf(kind, identity));
+  }
+
+  has(kind: ObjectKind, identity: Fields): boolean {
+    return this.indexOf(kind, identity) !== -1;
+  }
+
+  /** Returns the number that an object of this set has in `other`, or -1. */
+  indexIn(other: DefinedObjects, index: number): number {
+    return other.#packed.indexOf(this.#packed.keyAt(index));
+  }
+
+  /** Orders an object of this set and one of `other` by kind, virtual host and name. */
+  order(index: number, other: DefinedObjects, otherIndex: number): number {
+    return this.#packed.compareKeys(index, other.#packed, otherIndex);
+  }
+
+  /** Yields the numbers of the objects, kind by kind. */
+  *indexes(kinds: readonly ObjectKind[] = objectKinds): Generator<number, void> {
+    for (const kind of kinds) yield* this.#indexes[objectKinds.indexOf(kind)] ?? [];
+  }
+
+  list(indexes: readonly number[]): LazyList<DefinedObject> {
+    return new LazyList(indexes, (index) => this.at(index));
+  }
+
+  ofKind(kind: ObjectKind): LazyList<DefinedObject> {
+    return this.list(this.#indexes[objectKinds.indexOf(kind)] ?? []);
+  }
+
+  queueTypeIn(vhost: string | undefined): string {
+    return this.queueTypes.get(vhost) ?? this.queueTypes.get(undefined) ?? 'classic';
+  }
+
+  /** Returns a copy in which every object belongs to `vhost`. */
+  movedTo(vhost: string): DefinedObjects {
+    const moved = new DefinedObjects();
+    moved.queueTypes.set(undefined, this.queueTypeIn(undefined));
+    for (const index of this.indexes()) {
+      const { kind, record } = this.at(index);
+      moved.add(kind, { ...record, vhost });
+    }
+    return moved;
+  }
+}
+
+/** Begins a part of a key that is not a plain string. */
+const jsonMark = '\x01';
+
+function keyOf(kind: ObjectKind, record: Fields): string {
+  const parts = kindSpecs[kind].key.map((field) => {
+    const value = record[field] ?? (field === 'arguments' ? {} : '');
+    return typeof value === 'string' && !/[\p{Cc}\p{Cs}]/u.test(value) ? value : jsonMark + canonicalJson(value);
+  });
+  return [objectKinds.indexOf(kind), ...parts].join('\0');
+}
+
+function displayName(kind: ObjectKind, record: Fields): string {
+  const text = (field: string) => String(record[field] ?? '');
+  if (kind === 'permissions') return text('user');
+  if (kind === 'topic_permissions') return `${text('user')} on ${text('exchange')}`;
+  if (kind === 'parameters') return `${text('component')} ${text('name')}`;
+  if (kind !== 'bindings') return text('name');
+  const args = asRecord(record.arguments);
+  const suffix = Object.keys(args).length === 0 ? '' : `, ${canonicalJson(args)}`;
+  return `${text('source')} → ${text('destination_type')} ${text('destination')} (key ${text('routing_key')}${suffix})`;
+}
+
+/** Returns canonical JSON for comparison: keys are sorted, list order is kept. */
+export function canonicalJson(value: unknown): string {
+  return printJson(sortKeys(value));
+}
+
+function sortKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sortKeys);
+  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
+  const entries = Object.entries(value).toSorted(([one], [other]) => (one < other ? -1 : 1));
+  return Object.fromEntries(entries.map(([key, member]) => [key, sortKeys(member)]));
+}

@@ -1,0 +1,164 @@
+import { type ObjectKind, objectKinds } from '../api/definitions.js';
+import { parseJson, printJson } from '../api/json.js';
+import { visible } from '../format/visible.js';
+
+import { hideInJson } from '../hide-secrets.js';
+import { canonicalJson, type DefinedObject, type DefinedObjects } from './defined-objects.js';
+import { kindSpecs, vhostKinds } from './document.js';
+import { LazyList } from './lazy-list.js';
+import { haveSamePassword } from './password-hash.js';
+
+/** An object that differs between two sets of definitions. */
+export interface Difference {
+  readonly object: DefinedObject;
+  /** `removed`: only in the first; `added`: only in the second. */
+  readonly change: 'removed' | 'added' | 'changed';
+  /** A changed object's differing fields, with both values. */
+  readonly fields: readonly FieldDifference[];
+}
+
+export interface FieldDifference {
+  readonly field: string;
+  readonly from: unknown;
+  readonly to: unknown;
+}
+
+export interface CompareOptions {
+  /** Ignores password hashes, which change each time a password is set. */
+  readonly ignorePasswords?: boolean;
+  readonly ignore?: ReadonlySet<ObjectKind>;
+  /** Compares only the objects that the export of this virtual host has. */
+  readonly vhost?: string | undefined;
+}
+
+/** Returns all differences, sorted by kind, virtual host and name. Input order does not matter. */
+export function compareDefinitions(
+  first: DefinedObjects,
+  second: DefinedObjects,
+  { ignorePasswords = false, ignore = new Set(), vhost }: CompareOptions = {},
+): LazyList<Difference> {
+  // The objects of the second set are numbered after those of the first.
+  const sideOf = (number: number) => (number < first.size ? first : second);
+  const indexOf = (number: number) => (number < first.size ? number : number - first.size);
+  const differenceAt = (number: number): Difference => {
+    const object = sideOf(number).at(indexOf(number));
+    if (number >= first.size) return { object, change: 'added', fields: [] };
+    const match = first.indexIn(second, number);
+    if (match === -1) return { object, change: 'removed', fields: [] };
+    const other = second.at(match);
+    const fields = differingFields(object, other).filter(({ field }) => !(ignorePasswords && isPassword(field)));
+    return { object: other, change: 'changed', fields };
+  };
+  const numbers: number[] = [];
+  const consider = (number: number) => {
+    const { object, change, fields } = differenceAt(number);
+    if ((vhost === undefined || object.vhost === vhost) && (change !== 'changed' || fields.length > 0))
+      numbers.push(number);
+  };
+  const kinds = (vhost === undefined ? objectKinds : vhostKinds).filter((kind) => !ignore.has(kind));
+  for (const index of first.indexes(kinds)) consider(index);
+  for (const index of second.indexes(kinds)) if (second.indexIn(first, index) === -1) consider(first.size + index);
+  numbers.sort((one, other) => sideOf(one).order(indexOf(one), sideOf(other), indexOf(other)));
+  return new LazyList(numbers, differenceAt);
+}
+
+/** Returns the fields that differ between two objects with the same name. */
+export function differingFields(
+  { kind, fields: first }: DefinedObject,
+  { fields: second }: DefinedObject,
+): readonly FieldDifference[] {
+  const samePassword = kind === 'users' && haveSamePassword(first, second) === true;
+  return Object.keys({ ...first, ...second })
+    .filter((field) => !(samePassword && isPassword(field)))
+    .map((field) => ({ field, from: first[field], to: second[field] }))
+    .filter(({ from, to }) => from !== to && canonicalJson(from ?? null) !== canonicalJson(to ?? null));
+}
+
+/** True for fields that describe a password or its hash. */
+export const isPassword = (field: string): boolean =>
+  ['password', 'password_hash', 'hashing_algorithm'].includes(field);
+
+/** Formats differences like `diff`: - only in the first, + only in the second, ~ changed. Empty if there are none. */
+export function* differencesText(
+  names: readonly [string, string],
+  differences: LazyList<Difference>,
+): Iterable<string> {
+  if (differences.length > 0) yield `--- ${visible(names[0])}\n+++ ${visible(names[1])}\n`;
+  for (const difference of differences) yield `${marks[difference.change]} ${visible(differenceLine(difference))}\n`;
+}
+
+const marks: Readonly<Record<Difference['change'], string>> = { removed: '-', added: '+', changed: '~' };
+
+const differenceLine = ({ object, fields }: Difference): string =>
+  fields.length === 0 ? objectText(object) : `${objectText(object)}: ${fieldsText(fields)}`;
+
+/** Returns the report for JSON output. Its list is lazy. */
+export function differencesJson([first, second]: readonly [string, string], differences: LazyList<Difference>): object {
+  const equal = differences.length === 0;
+  return { version: 1, equal, first, second, differences: differences.map(differenceJson) };
+}
+
+/** `queue orders in shop`, `user bob`. */
+export function objectText({ kind, vhost, name }: DefinedObject): string {
+  const { noun } = kindSpecs[kind];
+  return `${noun} ${name}${vhost === undefined ? '' : ` in ${vhost}`}`;
+}
+
+/**
+ * Formats changes as `priority 0 → 1`. Shows only the differing keys of arguments and definitions, and hides passwords
+ * and hashes.
+ */
+export function fieldsText(fields: readonly FieldDifference[]): string {
+  const shown = fields.flatMap(splitByKey);
+  const secret = shown.some(({ field }) => isPassword(field));
+  return [
+    ...shown.filter(({ field }) => !isPassword(field)).map(fieldText),
+    ...(secret ? [passwordText(shown)] : []),
+  ].join(', ');
+}
+
+const fieldText = ({ field, from, to }: FieldDifference): string =>
+  `${field} ${shortText(from, field)} → ${shortText(to, field)}`;
+
+function passwordText(fields: readonly FieldDifference[]): string {
+  if (!fields.some(({ field }) => field === 'password')) return 'different password or salt';
+  const side = (name: 'from' | 'to') => Object.fromEntries(fields.map((one) => [one.field, one[name]]));
+  return haveSamePassword(side('from'), side('to')) === false
+    ? 'different password'
+    : 'a password that cannot be checked against its hash';
+}
+
+function splitByKey({ field, from, to }: FieldDifference): readonly FieldDifference[] {
+  if (!isPlainObject(from) || !isPlainObject(to)) return [{ field, from, to }];
+  const [before, after] = [new Map(Object.entries(from)), new Map(Object.entries(to))];
+  const names = [...new Set([...before.keys(), ...after.keys()])];
+  return names
+    .map((name) => ({ field: `${field}.${name}`, from: before.get(name), to: after.get(name) }))
+    .filter((difference) => canonicalJson(difference.from ?? null) !== canonicalJson(difference.to ?? null));
+}
+
+const isPlainObject = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
+
+function shortText(value: unknown, field: string): string {
+  if (value === undefined || value === null) return 'none';
+  const text = hideInJson(printJson(value), field);
+  return text.length <= 120 ? text : `${text.slice(0, 119)}…`;
+}
+
+/** Returns a difference as JSON: the object, the kind of change, and old and new values. Hides passwords and hashes. */
+export function differenceJson({ object, change, fields }: Difference): object {
+  const { kind, vhost, name } = object;
+  return {
+    ...{ kind, ...(vhost !== undefined && { vhost }), name, change },
+    ...(fields.length > 0 && { fields: Object.fromEntries(fields.map(fieldJson)) }),
+  };
+}
+
+function fieldJson({ field, from, to }: FieldDifference): readonly [string, object] {
+  if (isPassword(field)) return [field, { secret: true }];
+  return [field, { from: withoutSecrets(from, field), to: withoutSecrets(to, field) }];
+}
+
+const withoutSecrets = (value: unknown, field: string): unknown =>
+  value === undefined ? null : parseJson(hideInJson(printJson(value), field));

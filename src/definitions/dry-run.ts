@@ -1,0 +1,128 @@
+import type { ManagementApi } from '../api/management-api.js';
+import { getOverview, identityColumns } from '../api/overview.js';
+import { listPolicies, type PolicyDefinition } from '../api/policies.js';
+import { mapNotFound, noSuchVhost } from '../api/refusals.js';
+import type { Cluster } from '../cluster/cluster.js';
+import { allowsFallback } from '../cluster/fallback.js';
+import { DataError } from '../errors.js';
+import type { Term } from '../format/erlang/term.js';
+import { nothing, type Result } from '../format/result.js';
+import { visible } from '../format/visible.js';
+import { differenceJson, fieldsText, objectText } from './differences.js';
+import { findObstacles, type Obstacle, type Obstacles, obstacleText, refusalsText } from './import-obstacles.js';
+import { fetchBroker, fetchImportTarget, type ImportPreview, previewImport } from './import-preview.js';
+import { jsonPieces, LazyList, writePieces } from './lazy-list.js';
+import { missingTargetVhost, type PlacedDefinitions } from './placement.js';
+import { findRefusals } from './refusals.js';
+
+interface DryRunImportOptions {
+  readonly signal: AbortSignal;
+  readonly version: string;
+  readonly json: boolean;
+  /** Also exit with 69 if an object would be missing or differ from the file after the import. */
+  readonly verify: boolean;
+}
+
+/** A report with more lines is streamed instead of being built in memory for a formatter. */
+const maxFormattedLines = 50_000;
+
+/** Previews an import, changing nothing. Exits with 69 if it would fail. Throws DataError for a missing virtual host. */
+export async function dryRunImport(
+  api: ManagementApi,
+  { objects, vhost }: PlacedDefinitions,
+  { signal, version, json, verify }: DryRunImportOptions,
+): Promise<Result> {
+  const [current, broker] = await Promise.all([fetchImportTarget(api, objects, { signal }), fetchBroker(api, version)]);
+  if (vhost !== undefined && !current.has('vhosts', { name: vhost })) throw missingTargetVhost(vhost);
+  const obstacles = findObstacles(current, objects, broker);
+  const report = { ...previewImport(current, objects, obstacles.excludes), ...obstacles };
+  const fails = report.refused.length > 0 || (verify && report.kept.length + report.skipped.length > 0);
+  if (!fails && objects.size - report.same <= maxFormattedLines) {
+    if (!json) return { kind: 'value', value: [...dryRunLines(report)].join('').trimEnd() };
+    const members = Object.entries(dryRunJson(report)).map(([key, member]) => [
+      key,
+      member instanceof LazyList ? [...member] : member,
+    ]);
+    return { kind: 'value', value: Object.fromEntries(members) as Term };
+  }
+  const exitCode = fails ? 69 : 0;
+  return {
+    kind: 'passed',
+    verbatim: true,
+    start: async (sink) => {
+      await writePieces(sink, json ? jsonPieces(dryRunJson(report)) : dryRunLines(report));
+      return exitCode;
+    },
+    longReport: async () => ({ members: dryRunJson(report), exitCode }),
+  };
+}
+
+/** Yields one line per object, then the totals. The obstacles come last, where the reader sees them. */
+export function* dryRunLines(report: ImportPreview & Obstacles): Generator<string, void> {
+  const { added, changed, kept, same, left, refused, skipped, uncertain } = report;
+  const line = (text: string) => `${visible(text)}\n`;
+  for (const object of added) yield line(`+ ${objectText(object)}`);
+  for (const { object, fields } of changed) yield line(`~ ${objectText(object)}: ${fieldsText(fields)}`);
+  for (const { object, fields } of kept)
+    yield line(`! ${objectText(object)} would not be changed: ${fieldsText(fields)}`);
+  for (const obstacle of skipped) yield `! ${obstacleText(obstacle, 'would be skipped')}\n`;
+  for (const obstacle of uncertain) yield `? ${obstacleText(obstacle, 'may not be imported')}\n`;
+  for (const obstacle of refused) yield `x ${obstacleText(obstacle, 'would be refused')}\n`;
+  const totals = [
+    `${added.length} to add, ${changed.length} to change, ${same} unchanged`,
+    ...(kept.length > 0 ? [`${kept.length} would still differ from the file`] : []),
+    ...(skipped.length > 0 ? [`${skipped.length} would be skipped`] : []),
+    ...(refused.length > 0 ? [`${refused.length} would be refused`] : []),
+  ];
+  yield `${totals.join('; ')}. ${left} found only in the cluster would be kept.\n`;
+  if (refused.length > 0) yield 'The import would fail at the first refused object and keep the objects before it.\n';
+}
+
+/** Returns the report for JSON output. Its lists are lazy. */
+export function dryRunJson(report: ImportPreview & Obstacles): object {
+  const { added, changed, kept, same, left, refused, skipped, uncertain } = report;
+  return {
+    added: added.map((object) => differenceJson({ object, change: 'added', fields: [] })),
+    ...{ changed: changed.map(differenceJson), kept: kept.map(differenceJson), same, left },
+    ...{
+      refused: refused.map(obstacleJson),
+      skipped: skipped.map(obstacleJson),
+      uncertain: uncertain.map(obstacleJson),
+    },
+  };
+}
+
+const obstacleJson = ({ object: { kind, vhost, name }, refusals }: Obstacle): object => ({
+  ...{ kind, ...(vhost !== undefined && { vhost }), name },
+  reasons: refusals.map(({ rule, problem, remedy }) => ({ rule, problem, remedy })),
+});
+
+interface PolicyContext {
+  readonly cluster: Pick<Cluster, 'api'>;
+  readonly args: { readonly name: string };
+  readonly flags: { readonly vhost: string };
+  readonly note: (line: string) => void;
+}
+
+/** Checks a policy without setting it. Throws DataError with the exit code that setting it would have. */
+export async function dryRunPolicy(
+  { cluster: { api }, args: { name }, flags: { vhost }, note }: PolicyContext,
+  kind: 'policies' | 'operator_policies',
+  policy: PolicyDefinition,
+): Promise<Result> {
+  const subject = visible(`${kind === 'policies' ? 'policy' : 'operator policy'} ${name}`);
+  try {
+    const { rabbitmq_version: version = '' } = await getOverview(api, identityColumns);
+    await mapNotFound(listPolicies(api, vhost), noSuchVhost(vhost));
+    const refusals = findRefusals(kind, { ...policy, name, vhost }, await fetchBroker(api, version));
+    const reasons = visible(refusalsText(refusals));
+    if (refusals.some(({ effect }) => effect === 'refused'))
+      throw new DataError(`RabbitMQ ${version} would refuse ${subject}`, { hint: reasons, exitCode: 69 });
+    if (refusals.length > 0) note(`Warning: RabbitMQ ${version} may refuse ${subject}: ${reasons}`);
+  } catch (error) {
+    // The real run could still succeed through the node tool, whose dry run needs no broker.
+    if (!allowsFallback(error)) throw error;
+    note(`Warning: ${subject} was not checked: ${(error as Error).message}`);
+  }
+  return nothing;
+}

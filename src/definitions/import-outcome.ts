@@ -1,0 +1,117 @@
+// Reports what an import really did: the server stops at a refused object, and is silent about those that it skips.
+
+import { commandToType } from '../advice.js';
+import type { ManagementApi } from '../api/management-api.js';
+import { isServerError } from '../cluster/fallback.js';
+import { CheckFailed, CliError, DataError, Interrupted, TimedOut, Unavailable } from '../errors.js';
+import { visible } from '../format/visible.js';
+import { hideInBrokerOutput } from '../hide-secrets.js';
+import type { DefinedObjects } from './defined-objects.js';
+import { objectText } from './differences.js';
+import { findObstacles, obstacleText } from './import-obstacles.js';
+import { fetchBroker, fetchImportTarget, findImportMismatches, mismatchAt } from './import-preview.js';
+import { firstLines } from './lazy-list.js';
+
+export interface FinishedImport {
+  readonly api: ManagementApi;
+  readonly objects: DefinedObjects;
+  readonly version: string;
+  readonly signal: AbortSignal;
+  /** The file, -p, --format and --omit-links, as on the command line. */
+  readonly file: string;
+  readonly vhost: string | undefined;
+  readonly format: 'json' | 'erlang';
+  readonly omitsLinks?: boolean;
+}
+
+/** Compares the cluster with the file after a success. Differences are warnings, or CheckFailed if `required`. */
+export async function verifyImport(
+  run: FinishedImport,
+  required: boolean,
+  note: (line: string) => void,
+): Promise<void> {
+  const current = await fetchAfterImport(run);
+  if (current instanceof CliError) {
+    const message = `imported, but the result could not be verified: ${current.message}`;
+    const { hint, exitCode } = current;
+    if (required) throw new CheckFailed(message, { ...(hint !== undefined && { hint }), exitCode, cause: current });
+    return note(message);
+  }
+  const problems = findImportMismatches(current, run.objects);
+  if (problems.length === 0) return;
+  const { skipped } = findObstacles(current, run.objects, await fetchBroker(run.api, run.version));
+  const lines = [
+    ...problems.first(20).map(visible),
+    ...(problems.length > 20 ? [`and ${problems.length - 20} more. To list all: ${dryRunCommand(run)}`] : []),
+    ...skipped.first(10).map((obstacle) => obstacleText(obstacle, 'was skipped')),
+  ];
+  if (required) {
+    const count = `${problems.length} ${problems.length === 1 ? 'object differs' : 'objects differ'} from the file`;
+    throw new CheckFailed(`imported, but ${count}`, { hint: lines.join('\n'), details: { problems: [...problems] } });
+  }
+  for (const line of lines) note(`Warning: ${line}`);
+}
+
+/** Extends the error of an import with the imported objects, the missing ones and the next step. */
+export async function explainFailedImport(error: unknown, run: FinishedImport): Promise<unknown> {
+  const hasEnded = error instanceof DataError || isServerError(error);
+  if (!hasEnded && !(error instanceof TimedOut) && !(error instanceof Unavailable && error.reached)) return error;
+  const explained = (lines: readonly string[], details = {}) =>
+    new DataError(hideInBrokerOutput(error.message), {
+      exitCode: error.exitCode,
+      hint: [...(error.hint === undefined ? [] : [error.hint]), ...lines].join('\n'),
+      details: { ...error.details, ...details },
+      ...(error.node !== undefined && { node: error.node }),
+      sameInJson: true,
+    });
+  const listRest = `To list what is left to import: ${dryRunCommand(run)}`;
+  if (!hasEnded)
+    return explained(['The server may have imported a part of the file, and may still be importing.', listRest]);
+  const current = await fetchAfterImport(run);
+  if (current instanceof CliError)
+    return explained([`A part of the file may be imported. The check failed: ${current.message}`, listRest]);
+
+  const { objects, api, version } = run;
+  const [present, missing]: [number[], number[]] = [[], []];
+  for (const index of objects.indexes()) (mismatchAt(current, objects, index) ? missing : present).push(index);
+  const names = (indexes: readonly number[]) => objects.list(indexes).map(objectText);
+  const section = (title: string, indexes: readonly number[]) => [
+    `${title}: ${indexes.length} of ${objects.size}`,
+    ...firstLines(names(indexes), 10).map((line) => `  ${visible(line)}`),
+  ];
+  const { refused } = findObstacles(current, objects, await fetchBroker(api, version));
+  return explained(
+    [
+      ...firstLines(
+        refused.map((obstacle) => obstacleText(obstacle, 'is refused')),
+        10,
+      ),
+      ...section('In the cluster now', present),
+      ...section('Missing or different', missing),
+      'Nothing was undone. Correct the cause and import the file again.',
+      listRest,
+    ],
+    {
+      ...{ present: names(present).first(1000), present_count: present.length },
+      ...{ missing: names(missing).first(1000), missing_count: missing.length },
+    },
+  );
+}
+
+/** Returns the error if the export fails: the import may have changed the very login that it needs. */
+const fetchAfterImport = ({ api, objects, signal }: FinishedImport): Promise<DefinedObjects | CliError> =>
+  fetchImportTarget(api, objects, { signal }).catch((error: unknown) => {
+    if (error instanceof CliError && !(error instanceof Interrupted)) return error;
+    throw error;
+  });
+
+function dryRunCommand({ file, vhost, format, omitsLinks }: FinishedImport): string {
+  const command = commandToType('import_definitions', [file], {
+    vhost,
+    ...(format === 'erlang' && { format }),
+    'omit-links': omitsLinks,
+    'dry-run': true,
+  });
+  // Advice omits the usual default virtual host, but this command has no default.
+  return vhost === '/' ? command.replace(' --dry-run', ' -p / --dry-run') : command;
+}

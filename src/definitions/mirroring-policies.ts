@@ -1,0 +1,201 @@
+// RabbitMQ 4 refuses ha-* keys. These keys also keep a policy away from quorum queues and streams, so removing only
+// them can give those queues a length limit or a TTL, which deletes messages.
+
+import { commandToType } from '../advice.js';
+import { printJson } from '../api/json.js';
+import type { ManagementApi } from '../api/management-api.js';
+import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.js';
+import { listQueues, type Queue } from '../api/queues.js';
+import { patternMatches } from '../queues/policies.js';
+import { lackingFeature, reasonToStay } from '../queues/quorum/convert.js';
+import { candidatesFor, type FullPolicy, freeName, noLimit, withDefaults } from '../queues/quorum/policies.js';
+import { isAtLeast } from '../queues/quorum/settings.js';
+import { hasKeys, withoutKeys } from './document.js';
+
+/** A policy with ha-mode, and what depends on it. */
+export interface MirroringPolicy {
+  readonly kind: PolicyKind;
+  readonly vhost: string;
+  readonly policy: FullPolicy;
+  /** The queues that it mirrors and that migrate-queues can convert. */
+  readonly convertible: readonly string[];
+  /** Its other classic queues. */
+  readonly staying: readonly string[];
+  /** Those of `staying` that only the lack of a feature keeps from becoming quorum queues, such as priorities. */
+  readonly lacking: readonly { readonly name: string; readonly reason: string }[];
+  /** The quorum queues and streams that would get its other keys if only the ha-* keys were removed. */
+  readonly gaining: readonly string[];
+  /** The lower policies with keys for exchanges, which it may hide from them. */
+  readonly hidden: readonly string[];
+  /** The policies that keep its other keys in force for the same objects. */
+  readonly replacements: readonly Policy[];
+}
+
+/** Finds the mirroring policies of one virtual host, or of all. Throws API errors. */
+export async function findMirroringPolicies(
+  api: ManagementApi,
+  version: string,
+  only?: string,
+): Promise<readonly MirroringPolicy[]> {
+  const found: MirroringPolicy[] = [];
+  for (const kind of ['policies', 'operator-policies'] as const) {
+    const all = await listPolicies(api, only, kind);
+    for (const vhost of new Set(all.filter(mirrors).map((policy) => policy.vhost ?? '/'))) {
+      const queues = await listQueues(api, vhost, ['type', 'durable', 'auto_delete', 'exclusive', 'arguments']);
+      const policies = all.filter((policy) => policy.vhost === vhost).map(withDefaults);
+      found.push(...analyse(policies, queues, version).map((one) => ({ ...one, kind, vhost })));
+    }
+  }
+  return found;
+}
+
+const mirrors = ({ definition = {} }: Policy): boolean => 'ha-mode' in definition;
+
+const reachesExchanges = (policy: FullPolicy): boolean => ['all', 'exchanges'].includes(policy['apply-to']);
+
+const exchangePart = (policy: Policy): Policy => ({
+  ...policy,
+  'apply-to': 'exchanges',
+  definition: withoutKeys(policy.definition, /^(?!alternate-exchange$|federation-|shards-per-node$|routing-key$)/),
+});
+
+function analyse(policies: readonly FullPolicy[], queues: readonly Queue[], version: string) {
+  const stripped = policies
+    .map((policy) => ({ ...policy, definition: withoutKeys(policy.definition, /^ha-/) }))
+    .filter(hasKeys);
+  const judged = queues.map((queue) => {
+    const { name = '', type = 'classic' } = queue;
+    const candidates = candidatesFor(type === 'classic' ? policies : stripped, { name, type }, version);
+    // A tie, or a pattern that only the broker can evaluate, leaves several possible winners.
+    const certain = candidates.find(({ pattern }) => patternMatches(pattern, name) === true);
+    const winners = candidates.filter(({ priority }) => priority >= (certain?.priority ?? -Infinity));
+    const isDurableClassic = type === 'classic' && reasonToStay(queue) === undefined;
+    // An upgrade converts on the last version with mirrors.
+    const lack = isDurableClassic ? lackingFeature(queue, '3.13.0') : undefined;
+    const role = type !== 'classic' ? 'gaining' : isDurableClassic && lack === undefined ? 'convertible' : 'staying';
+    return {
+      name,
+      role,
+      lack,
+      winners: winners.map((policy) => policy.name),
+      hasRival: candidates.length > 1,
+    };
+  });
+  return policies.filter(mirrors).map((policy) => {
+    const users = judged.filter(({ winners }) => winners.includes(policy.name));
+    const named = (wanted: string) => users.filter(({ role }) => role === wanted).map(({ name }) => name);
+    const hidesOthers = users.some(({ role, hasRival }) => role === 'staying' && hasRival);
+    const hidesFromExchanges = reachesExchanges(policy) && !hasKeys(exchangePart(policy));
+    const lower = policies.filter(
+      (other) => other.priority <= policy.priority && reachesExchanges(other) && hasKeys(exchangePart(other)),
+    );
+    return {
+      hidden: hidesFromExchanges ? lower.map(({ name }) => name) : [],
+      ...{ policy, convertible: named('convertible'), staying: named('staying'), gaining: named('gaining') },
+      lacking: users.flatMap(({ name, lack }) => (lack === undefined ? [] : { name, reason: lack })),
+      replacements: withoutMirroring(policy, policies, hidesOthers),
+    };
+  });
+}
+
+/**
+ * Returns the policies that replace a mirroring policy and reach no further queues. `hidesOthers`: the policy must
+ * remain even without keys, or one of its classic queues would get a lower policy.
+ */
+export function withoutMirroring(
+  policy: Policy,
+  neighbours: readonly FullPolicy[],
+  hidesOthers: boolean,
+): readonly Policy[] {
+  const { name, 'apply-to': applyTo } = withDefaults(policy);
+  const stripped = { ...policy, definition: withoutKeys(policy.definition, /^(ha-|queue-master-locator$)/) };
+  if (!['all', 'queues', 'classic_queues'].includes(applyTo))
+    return applyTo === 'exchanges' || !mirrors(policy) ? [stripped].filter(hasKeys) : [];
+  const forQueues = {
+    ...stripped,
+    'apply-to': 'classic_queues',
+    ...(!hasKeys(stripped) && hidesOthers && { definition: noLimit }),
+  };
+  const forExchanges = { ...exchangePart(policy), name: freeName(`${name}-exchanges`, neighbours) };
+  return [forQueues, ...(applyTo === 'all' ? [forExchanges] : [])].filter(hasKeys);
+}
+
+/** Returns lines with the commands that end mirroring in each policy that has no queue left to convert. */
+export function leftoverPolicyAdvice(found: readonly MirroringPolicy[], version: string): readonly string[] {
+  return found
+    .filter(({ convertible }) => convertible.length === 0)
+    .flatMap((one) => {
+      const title = `The ${policyName(one)} still has ha-mode, which RabbitMQ 4 refuses.`;
+      const kept = one.replacements.some((policy) => policy['apply-to'] === 'classic_queues');
+      if (kept && !isAtLeast(version, '3.12.0')) {
+        return [
+          `${title} Keep it until 3.12, which can limit its other keys to classic queues. Then get the commands from: ${commandToType('migrate-queues plan')}`,
+        ];
+      }
+      const effects = [
+        ...(one.staying.length > 0
+          ? [`These queues stay classic and will have no mirror: ${someOf(one.staying)}.`]
+          : []),
+        ...lackWarnings(one).map((text) => `${text}.`),
+        ...(one.hidden.length > 0
+          ? [`Its exchanges may then get a lower policy that changes their routing: ${someOf(one.hidden)}.`]
+          : []),
+        one.replacements.length > 0 ? 'To end mirroring and keep its other effects:' : 'To remove it:',
+      ];
+      return [[title, ...effects].join(' '), ...commandsFor(one).map((line) => `  ${line}`), ...gainWarnings([one])];
+    });
+}
+
+/** Returns a sentence for each feature that keeps durable queues of a policy classic. Plans and `check-upgrade` share it. */
+export function lackWarnings({ vhost, lacking }: MirroringPolicy): readonly string[] {
+  return [...new Set(lacking.map(({ reason }) => reason))].map((reason) => {
+    const names = someOf(lacking.filter((one) => one.reason === reason).map(({ name }) => name));
+    const later = reason.includes('priorities') ? '. On 4.x, migrate-queues can convert them' : '';
+    return `${names} in ${vhost} will have no replica, because ${reason}${later}`;
+  });
+}
+
+/** Returns a sentence for each policy whose other keys would reach quorum queues or streams without its ha-* keys. */
+export const gainWarnings = (found: readonly MirroringPolicy[]): readonly string[] =>
+  found
+    .filter(({ gaining }) => gaining.length > 0)
+    .map(
+      (one) =>
+        `If only its ha-* keys are removed, the ${policyName(one)} can apply ${printJson(withoutKeys(one.policy.definition, /^ha-/))} to these quorum queues or streams, and a new limit deletes messages: ${someOf(one.gaining)}`,
+    );
+
+/** Does what the commands of `commandsFor` do. Throws API errors. */
+export async function endMirroring(
+  api: ManagementApi,
+  { kind, vhost, policy, replacements }: MirroringPolicy,
+): Promise<void> {
+  for (const replacement of replacements.toReversed()) {
+    const { name, pattern, definition, 'apply-to': applyTo } = withDefaults(replacement);
+    await putPolicy(api, vhost, name, { pattern, definition, priority: policy.priority, 'apply-to': applyTo }, kind);
+  }
+  if (!replacements.some(({ name }) => name === policy.name)) await deletePolicy(api, vhost, policy.name, kind);
+}
+
+/** The policy for exchanges comes first, so that they are never without their keys. */
+function commandsFor({ kind, vhost, policy, replacements }: MirroringPolicy): readonly string[] {
+  const writes = replacements.toReversed().map((replacement) => {
+    const { name, pattern, definition, 'apply-to': applyTo } = withDefaults(replacement);
+    const [keys, priority] = [printJson(definition), String(policy.priority)];
+    return kind === 'policies'
+      ? commandToType('set_policy', [name, pattern, keys], { vhost, priority, 'apply-to': applyTo })
+      : commandToType('set_operator_policy', [name, pattern, keys], { vhost, priority, 'apply-to': applyTo });
+  });
+  if (replacements.some(({ name }) => name === policy.name)) return writes;
+  const removal =
+    kind === 'policies'
+      ? commandToType('clear_policy', [policy.name], { vhost })
+      : commandToType('clear_operator_policy', [policy.name], { vhost });
+  return [...writes, removal];
+}
+
+/** `policy ha in shop`. */
+export const policyName = ({ kind, vhost, policy }: MirroringPolicy): string =>
+  `${kind === 'policies' ? 'policy' : 'operator policy'} ${policy.name} in ${vhost}`;
+
+const someOf = (names: readonly string[]): string =>
+  names.slice(0, 10).join(', ') + (names.length > 10 ? ` and ${names.length - 10} more` : '');

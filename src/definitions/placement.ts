@@ -1,0 +1,61 @@
+import { commandToType } from '../advice.js';
+import { DataError, UsageError } from '../errors.js';
+import { visible } from '../format/visible.js';
+import type { DefinedObjects } from './defined-objects.js';
+import type { DefinitionsFile } from './read-definitions.js';
+
+/** The objects of a file, in the virtual hosts that they will belong to. */
+export interface PlacedDefinitions {
+  readonly objects: DefinedObjects;
+  /** Set if all objects go into one virtual host, whatever they name. */
+  readonly vhost?: string | undefined;
+}
+
+/** Decides where an import puts the objects. `requested` is the value of -p. Throws UsageError, DataError. */
+export function placeDefinitions(file: DefinitionsFile, requested?: string): PlacedDefinitions {
+  const { content, objects } = file;
+  // As in rabbitmqctl, -p has no effect on the definitions of a cluster.
+  if (content !== 'vhost') return { objects };
+  const vhost = requested ?? file.vhost;
+  if (vhost === undefined) throw unnamedVhost(file);
+  // An empty name would address the whole cluster.
+  if (vhost === '') throw new UsageError('the name of the virtual host is empty', { hint: 'Name one with -p.' });
+  return { objects: objects.movedTo(vhost), vhost };
+}
+
+/** Places both sides of a comparison. If a virtual host is returned, only its objects are compared. Throws DataError. */
+export function placeForComparison(
+  first: DefinitionsFile,
+  second: DefinitionsFile,
+  requested: string | undefined,
+): readonly [DefinedObjects, DefinedObjects, string | undefined] {
+  const single = [second, first].filter(({ content }) => content === 'vhost');
+  const vhost = requested ?? single.find((file) => file.vhost !== undefined)?.vhost;
+  if (vhost === undefined && single[0] !== undefined && single.length === 1) throw unnamedVhost(single[0]);
+  // A mistyped name would make any two sides equal.
+  if (vhost !== undefined && single.length === 0 && !namesVhost(first, vhost) && !namesVhost(second, vhost)) {
+    throw new DataError(`neither ${first.name} nor ${second.name} has the virtual host '${visible(vhost)}'`, {
+      hint: 'Correct -p, or omit it to compare everything.',
+    });
+  }
+  const placed = ({ content, objects }: DefinitionsFile) =>
+    content === 'vhost' && vhost !== undefined ? objects.movedTo(vhost) : objects;
+  return [placed(first), placed(second), vhost];
+}
+
+function namesVhost({ objects }: DefinitionsFile, vhost: string): boolean {
+  if (objects.has('vhosts', { name: vhost })) return true;
+  for (const index of objects.indexes()) if (objects.at(index).vhost === vhost) return true;
+  return false;
+}
+
+const unnamedVhost = ({ name }: DefinitionsFile): DataError =>
+  new DataError(`${name} is the export of one virtual host, and does not name it`, {
+    hint: 'Name the virtual host: with -p for import_definitions and diff-definitions, or as "original_vhost_name" in the file.',
+  });
+
+/** The error of a dry run and an import for the export of a virtual host that the cluster lacks. */
+export const missingTargetVhost = (vhost: string): DataError =>
+  new DataError(`Virtual host '${visible(vhost)}' does not exist`, {
+    hint: `The file holds the objects of one virtual host. Select another one with -p, or create it: ${commandToType('add_vhost', [vhost])}`,
+  });

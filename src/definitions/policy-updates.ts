@@ -1,0 +1,232 @@
+import { commandToType } from '../advice.js';
+import type { Fields } from '../api/definitions.js';
+import { printJson } from '../api/json.js';
+import type { ManagementApi } from '../api/management-api.js';
+import { getPolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.js';
+import { listQueues } from '../api/queues.js';
+import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
+import { getCurrentUser } from '../api/users.js';
+import type { Cluster } from '../cluster/cluster.js';
+import { CheckFailed, DataError, NotFound, NotOverHttp } from '../errors.js';
+import { counted } from '../format/prose.js';
+import { visible } from '../format/visible.js';
+import { nearest } from '../nearest.js';
+import { policiesThatMatch } from '../queues/policies.js';
+import { refusalsText } from './import-obstacles.js';
+import { fetchBroker } from './import-preview.js';
+import { findLosses, type Loss } from './policy-losses.js';
+import { findRefusals } from './refusals.js';
+
+export interface PolicyEdit {
+  readonly kind: PolicyKind;
+  /** Undefined for all virtual hosts. */
+  readonly vhost: string | undefined;
+  /** Either this or `pattern` selects the policies. */
+  readonly name: string | undefined;
+  readonly pattern: RegExp | undefined;
+  readonly set: readonly (readonly [key: string, value: unknown])[];
+  readonly unset: readonly string[];
+  readonly priority: number | undefined;
+}
+
+export interface PolicyUpdate {
+  readonly vhost: string;
+  readonly name: string;
+  /** `"limit" in shop`. */
+  readonly shown: string;
+  /** Only the keys that change, and `priority` if it does. */
+  readonly before: Fields;
+  readonly after: Fields;
+  /** Throws CheckFailed if the policy is no longer the one that was read, and DataError if the server refuses it. */
+  apply(): Promise<void>;
+}
+
+interface PolicyPlan {
+  /** Omits the policies that already have the wanted values. */
+  readonly updates: readonly PolicyUpdate[];
+  /** True if some queues get another policy, because their type supports only the old or only the new keys. */
+  readonly changesReach: boolean;
+  readonly losses: readonly Loss[];
+}
+
+type Note = (line: string) => void;
+type StoredPolicy = Required<Policy>;
+
+/** Reads the policies and checks every update, changing nothing. Throws DataError if one would be refused. */
+export async function planPolicyUpdates(
+  cluster: Pick<Cluster, 'api' | 'version'>,
+  note: Note,
+  edit: PolicyEdit,
+): Promise<PolicyPlan> {
+  const { api } = cluster;
+  const all = await readPolicies(api, edit, note);
+  const selected = all.filter(({ name }) => name === edit.name || edit.pattern?.test(name));
+  if (selected.length === 0 && edit.name !== undefined) throw noSuchPolicy(edit.name, edit, all);
+  const changed = new Map(
+    selected.map((old) => [old, edited(old, edit)] as const).filter(([old, next]) => differ(old, next)),
+  );
+  for (const key of edit.unset) {
+    if (selected.length > 0 && !selected.some(({ definition }) => Object.hasOwn(definition, key)))
+      note(visible(`No selected ${nounOf(edit)} has the key ${key}.`));
+  }
+  if (changed.size === 0) {
+    if (selected.length > 0) note('Nothing needs to change.');
+    return { updates: [], changesReach: false, losses: [] };
+  }
+  const { rabbitmq } = await cluster.version();
+  await requireAccepted(api, [...changed.values()], edit, rabbitmq, note);
+  const changesReach = await warnOfReach(api, all, changed, rabbitmq, note);
+  const losses: Loss[][] = [];
+  for (const vhost of new Set([...changed.keys()].map((policy) => policy.vhost))) {
+    const before = all.filter((policy) => policy.vhost === vhost);
+    const after = before.map((policy) => changed.get(policy) ?? policy);
+    losses.push(await findLosses(api, { vhost, kind: edit.kind, before, after }, rabbitmq));
+  }
+  return {
+    updates: [...changed].map(([old, next]) => updateOf(api, edit.kind, old, next)),
+    changesReach,
+    losses: losses.flat(),
+  };
+}
+
+async function readPolicies(api: ManagementApi, { vhost, kind }: PolicyEdit, note: Note) {
+  if (vhost !== undefined) return (await mapNotFound(listPolicies(api, vhost, kind), noSuchVhost(vhost))).map(stored);
+  const [policies, user] = await Promise.all([listPolicies(api, undefined, kind), getCurrentUser(api)]);
+  if (!user.tags.includes('administrator'))
+    note(`user "${user.name}" sees only the virtual hosts in which it has permissions`);
+  return policies.map(stored);
+}
+
+const stored = ({ vhost = '', name = '', pattern = '', definition = {}, ...rest }: Policy): StoredPolicy => ({
+  ...{ vhost, name, pattern, definition },
+  ...{ priority: rest.priority ?? 0, 'apply-to': rest['apply-to'] ?? 'all' },
+});
+
+function edited(policy: StoredPolicy, { set, unset, priority = policy.priority }: PolicyEdit): StoredPolicy {
+  const kept = Object.entries(policy.definition).filter(([key]) => !unset.includes(key));
+  return { ...policy, priority, definition: Object.fromEntries([...kept, ...set]) };
+}
+
+const valuesOf = ({ definition, priority }: StoredPolicy): Fields => ({ ...definition, priority });
+
+/** The values of `policy` that `other` lacks or has differently. */
+const onlyIn = (policy: StoredPolicy, other: StoredPolicy): Fields =>
+  Object.fromEntries(
+    Object.entries(valuesOf(policy)).filter(([key, value]) => printJson(value) !== printJson(valuesOf(other)[key])),
+  );
+
+const differ = (one: StoredPolicy, other: StoredPolicy): boolean =>
+  Object.keys({ ...onlyIn(one, other), ...onlyIn(other, one) }).length > 0;
+
+function updateOf(api: ManagementApi, kind: PolicyKind, old: StoredPolicy, next: StoredPolicy): PolicyUpdate {
+  const { vhost, name, ...body } = next;
+  // The API has no conditional write. This check covers the time that the user takes to confirm.
+  const apply = async () => {
+    const current = await getPolicy(api, vhost, name, kind).then(stored, (error: unknown) => {
+      if (error instanceof NotFound) return undefined;
+      throw error;
+    });
+    if (!current || differ(current, old) || current.pattern !== old.pattern || current['apply-to'] !== old['apply-to'])
+      throw new CheckFailed('another client has changed or removed it', { hint: 'Run the command again.' });
+    await withRefusalExitCode(putPolicy(api, vhost, name, body, kind));
+  };
+  return { vhost, name, shown: shownOf(old), before: onlyIn(old, next), after: onlyIn(next, old), apply };
+}
+
+/** Checks all policies before the first write, so that a wrong value does not leave some of them changed. */
+async function requireAccepted(
+  api: ManagementApi,
+  policies: readonly StoredPolicy[],
+  edit: PolicyEdit,
+  version: string,
+  note: Note,
+): Promise<void> {
+  const isOperator = edit.kind === 'operator-policies';
+  const broker = await fetchBroker(api, version);
+  const reasons = policies.flatMap((policy) => {
+    const { vhost, name, definition } = policy;
+    if (Object.keys(definition).length === 0) {
+      const clear = isOperator
+        ? commandToType('clear_operator_policy', [name], { vhost })
+        : commandToType('clear_policy', [name], { vhost });
+      return [`${shownOf(policy)}: it would have no keys. To remove it: ${clear}`];
+    }
+    const refusals = findRefusals(isOperator ? 'operator_policies' : 'policies', policy, broker);
+    if (refusals.length === 0) return [];
+    const reason = `${shownOf(policy)}: ${refusalsText(refusals)}`;
+    if (refusals.some(({ effect }) => effect === 'refused')) return [reason];
+    note(visible(`Warning: RabbitMQ ${version} may refuse ${reason}`));
+    return [];
+  });
+  if (reasons.length === 0) return;
+  const subject = reasons.length === 1 ? `the ${nounOf(edit)}` : `${reasons.length} of the policies`;
+  throw new DataError(`RabbitMQ ${version} would refuse ${subject}, so nothing was changed`, {
+    hint: reasons.map(visible).join('\n'),
+    exitCode: 69,
+  });
+}
+
+/** One key that a queue's type does not support takes the whole policy away from that queue. True if that matters here. */
+async function warnOfReach(
+  api: ManagementApi,
+  all: readonly StoredPolicy[],
+  changed: ReadonlyMap<StoredPolicy, StoredPolicy>,
+  version: string,
+  note: Note,
+): Promise<boolean> {
+  const keys = ({ definition, priority }: StoredPolicy) => [priority, ...Object.keys(definition).toSorted()].join();
+  const vhosts = new Set([...changed].filter(([old, next]) => keys(old) !== keys(next)).map(([{ vhost }]) => vhost));
+  let found = false;
+  for (const vhost of vhosts) {
+    const before = all.filter((policy) => policy.vhost === vhost);
+    const after = before.map((policy) => changed.get(policy) ?? policy);
+    const isRanked = after.some(({ priority }, index) => priority !== before[index]?.priority);
+    const groups = new Map<string, string[]>();
+    for (const { name = '', type = '' } of await listQueues(api, vhost, ['type'])) {
+      const [old, next] = [before, after].map((policies) => policyOf(policies, name, type, version));
+      const isKnown = old !== undefined && next !== undefined;
+      if (isKnown && old === next) continue;
+      found ||= isKnown;
+      const effect = isKnown
+        ? `would have ${next} instead of ${old}, because ${isRanked ? 'the highest priority wins, and ' : ''}a policy applies only to queue types that support all its keys`
+        : 'could get another policy: only the broker can match these keys or patterns';
+      const names = groups.get(effect) ?? [];
+      names.push(name);
+      groups.set(effect, names);
+    }
+    for (const [effect, names] of groups) {
+      const examples = `${names.slice(0, 5).join(', ')}${names.length > 5 ? ', …' : ''}`;
+      note(visible(`Warning: ${counted(names.length, 'queue')} in ${vhost} (${examples}) ${effect}.`));
+    }
+  }
+  return found;
+}
+
+/** `policy "limit"` or `no policy`. Undefined if only the broker knows. */
+function policyOf(policies: readonly Policy[], name: string, queueType: string, version: string): string | undefined {
+  try {
+    const [first] = policiesThatMatch(policies, { name, queueType }, version);
+    return first === undefined ? 'no policy' : `policy ${JSON.stringify(first.name)}`;
+  } catch (error) {
+    if (error instanceof NotOverHttp) return undefined;
+    throw error;
+  }
+}
+
+function noSuchPolicy(name: string, edit: PolicyEdit, all: readonly StoredPolicy[]): DataError {
+  const { vhost, kind } = edit;
+  const similar = nearest(name, [...new Set(all.map((policy) => policy.name))]);
+  const options = { vhost, 'all-vhosts': vhost === undefined };
+  const list =
+    kind === 'policies'
+      ? commandToType('list_policies', [], options)
+      : commandToType('list_operator_policies', [], options);
+  const place = vhost === undefined ? 'any virtual host' : `virtual host "${vhost}"`;
+  return new DataError(`There is no ${nounOf(edit)} "${name}" in ${place}`, {
+    hint: `${similar === undefined ? '' : `Did you mean ${visible(similar)}? `}To list them: ${list}`,
+  });
+}
+
+const nounOf = ({ kind }: PolicyEdit): string => (kind === 'policies' ? 'policy' : 'operator policy');
+
+const shownOf = ({ vhost, name }: StoredPolicy): string => `${JSON.stringify(name)} in ${vhost}`;

@@ -1,0 +1,150 @@
+import type { Fields } from '../api/definitions.js';
+import type { Policy, PolicyKind } from '../api/policies.js';
+import type { Queue } from '../api/queues.js';
+import { asRecord } from '../api/shapes.js';
+import { DataError } from '../errors.js';
+import { type ConversionOptions, convertVhost, type QueueConversion } from '../queues/quorum/convert.js';
+import { withDefaults } from '../queues/quorum/policies.js';
+import { defaultQueueTypeToSet } from '../queues/quorum/redeclaration.js';
+import { type Change, droppableFeatures, foreignKeys, isAtLeast } from '../queues/quorum/settings.js';
+import { changePolicies, listOf, policiesOf } from './document.js';
+import { withoutMirroring } from './mirroring-policies.js';
+
+export interface ExportTarget extends ConversionOptions {
+  readonly warn: (line: string) => void;
+}
+
+/** Converts all classic queues of an export and their policies, as migrate-queues does. Throws DataError for a blocker. */
+export function convertExport(document: Fields, target: ExportTarget): Fields {
+  const conversions = convertVhosts(document, target);
+  const queues = conversions.flatMap((conversion) => conversion.queues);
+  const blockers = describeChanges(queues, 'blocks');
+  if (blockers.length > 0) {
+    const advice = `To give features up, name them in --drop: ${droppableFeatures.join(', ')}.`;
+    throw new DataError(`some queues cannot become quorum queues on RabbitMQ ${target.version}`, {
+      hint: [...blockers, advice].join('\n'),
+    });
+  }
+  const withCopies = changePolicies(replaceQueues(document, queues, target), (policies, kind) => {
+    const copies = conversions.flatMap(({ vhost, copies }) =>
+      copies.filter((copy) => copy.kind === kind).map((copy) => ({ vhost, ...withDefaults(copy) })),
+    );
+    const all = [...policies, ...copies];
+    return isAtLeast(target.version, '4.0.0')
+      ? all.flatMap((policy) => policiesForVersion4(policy, kind, all, queues))
+      : all;
+  });
+  const vhosts = listOf(document, 'vhosts').map((vhost) => {
+    const own = conversions.find((conversion) => conversion.vhost === vhost.name);
+    if (!own?.queues.some(({ outcome }) => outcome === 'converted')) return vhost;
+    const type = defaultQueueTypeToSet(target, { isNewVhost: true, leavesDurableClassic: own.leavesDurableClassic });
+    if (type === undefined) return vhost;
+    return { ...vhost, default_queue_type: type, metadata: { ...asRecord(vhost.metadata), default_queue_type: type } };
+  });
+  return { ...withCopies, vhosts };
+}
+
+/** Converts the queues that a policy mirrors, and applies `change` to the keys of every policy. Blocked queues stay. */
+export function convertMirroredQueues(
+  document: Fields,
+  target: ExportTarget,
+  change: (definition: Fields) => Fields,
+): Fields {
+  const mirrored = convertVhosts(document, target).flatMap(({ queues }) =>
+    queues.filter(({ before }) => 'ha-mode' in before.definition),
+  );
+  for (const line of describeChanges(mirrored, 'blocks')) target.warn(`still classic, because ${line}`);
+  const losses = mirrored.flatMap((queue) => {
+    const definition = change(queue.before.definition);
+    const foreign = foreignKeys(definition, target.version);
+    const lost = Object.keys(definition).filter((key) => !foreign.includes(key));
+    if (queue.outcome !== 'converted' || foreign.length === 0 || lost.length === 0) return [];
+    return [
+      [
+        `quorum queues lose the policy keys ${lost.join(', ')}, because the policy has ${foreign.join(', ')}`,
+        queue,
+      ] as const,
+    ];
+  });
+  for (const line of groupByReason(losses)) target.warn(line);
+  return changePolicies(replaceQueues(document, mirrored, target), (policies) =>
+    policies.map((policy) => ({ ...policy, definition: change(policy.definition ?? {}) })),
+  );
+}
+
+type PlacedQueue = QueueConversion & { readonly vhost: string };
+
+function convertVhosts(document: Fields, target: ConversionOptions) {
+  const byVhost = new Map<string, Queue[]>();
+  for (const queue of listOf(document, 'queues')) {
+    if (byVhost.get(String(queue.vhost))?.push(queue) === undefined) byVhost.set(String(queue.vhost), [queue]);
+  }
+  const [policies, operatorPolicies] = [policiesOf(document, 'policies'), policiesOf(document, 'operator-policies')];
+  return [...byVhost].map(([vhost, all]) => {
+    const isOwn = (policy: Policy) => policy.vhost === vhost;
+    const conversion = convertVhost(
+      { queues: all, policies: policies.filter(isOwn), operatorPolicies: operatorPolicies.filter(isOwn) },
+      target,
+    );
+    return { ...conversion, vhost, queues: conversion.queues.map((queue): PlacedQueue => ({ ...queue, vhost })) };
+  });
+}
+
+function replaceQueues(document: Fields, queues: readonly PlacedQueue[], { warn }: ExportTarget): Fields {
+  const converted = queues.filter(({ outcome }) => outcome === 'converted');
+  const staying = queues.flatMap((queue) =>
+    queue.staysBecause ? [[`a queue stays classic if ${queue.staysBecause}`, queue] as const] : [],
+  );
+  for (const line of [...describeChanges(converted, 'differs'), ...groupByReason(staying)]) warn(line);
+  const byName = new Map(converted.map((queue) => [`${queue.vhost}\0${queue.name}`, queue.arguments]));
+  return {
+    ...document,
+    queues: listOf(document, 'queues').map((queue) => {
+      const args = byName.get(`${queue.vhost}\0${queue.name}`);
+      return args === undefined ? queue : { ...queue, ...('type' in queue && { type: 'quorum' }), arguments: args };
+    }),
+  };
+}
+
+const describeChanges = (queues: readonly PlacedQueue[], effect: Change['effect']): readonly string[] =>
+  groupByReason(
+    queues.flatMap((queue) =>
+      queue.changes
+        .filter((change) => change.effect === effect)
+        .map(({ key, reason }) => [`${reason} (${key})`, queue] as const),
+    ),
+  );
+
+/** Returns one line for each reason, with its first objects. */
+export function groupByReason(
+  found: readonly (readonly [string, { readonly vhost?: unknown; readonly name?: unknown }])[],
+): readonly string[] {
+  const groups = new Map<string, string[]>();
+  for (const [reason, { vhost, name }] of found) {
+    if (groups.get(reason)?.push(`${name} in ${vhost}`) === undefined) groups.set(reason, [`${name} in ${vhost}`]);
+  }
+  return [...groups].map(
+    ([reason, names]) =>
+      `${reason}: ${names.slice(0, 5).join(', ')}${names.length > 5 ? ` and ${names.length - 5} more` : ''}`,
+  );
+}
+
+function policiesForVersion4(
+  policy: Policy,
+  kind: PolicyKind,
+  all: readonly Policy[],
+  queues: readonly PlacedQueue[],
+): readonly Policy[] {
+  if (!Object.keys(policy.definition ?? {}).some((key) => key.startsWith('ha-'))) return [policy];
+  const { name, priority } = withDefaults(policy);
+  const neighbours = all.filter(({ vhost }) => vhost === policy.vhost).map(withDefaults);
+  const keepsLowerPoliciesAway =
+    neighbours.some((other) => other.priority < priority) &&
+    queues.some(
+      ({ vhost, outcome, before }) =>
+        outcome === 'stays' &&
+        vhost === policy.vhost &&
+        (kind === 'policies' ? before.policy : before.operatorPolicy) === name,
+    );
+  return withoutMirroring(policy, neighbours, keepsLowerPoliciesAway);
+}

@@ -1,0 +1,111 @@
+import { text } from 'node:stream/consumers';
+import type { Fields } from '../api/definitions.js';
+import { parseJson, printJson } from '../api/json.js';
+import { asRecord } from '../api/shapes.js';
+import { visible } from '../format/visible.js';
+import { isAtLeast } from '../queues/quorum/settings.js';
+import { changePolicies, hasKeys, listOf, policiesOf, withoutKeys } from './document.js';
+import { convertExport, convertMirroredQueues, type ExportTarget, groupByReason } from './quorum-export.js';
+import { findRefusals } from './refusals.js';
+import { asVhostExport, selectVhost } from './vhost-export.js';
+
+export type Transformation = keyof typeof transformations;
+
+export interface TransformOptions {
+  readonly names: readonly Transformation[];
+  /** The version that will import the result. Default: that of the export, but at least 4.0.0. */
+  readonly targetVersion?: string | undefined;
+  readonly drop?: readonly string[] | undefined;
+  readonly note: (line: string) => void;
+}
+
+/**
+ * Applies transformations to an export, in order, and reduces it to `vhost` if that is given. Yields nothing before all
+ * have succeeded. Throws DataError.
+ */
+export async function* transformExport(
+  chunks: AsyncIterable<Uint8Array>,
+  { vhost, ...options }: TransformOptions & { readonly vhost?: string | undefined },
+): AsyncGenerator<Uint8Array, void> {
+  const whole = asRecord(parseJson(await text(chunks)));
+  const result = transformDefinitions(vhost === undefined ? whole : selectVhost(whole, vhost), options);
+  yield Buffer.from(printJson(vhost === undefined ? result : asVhostExport(result)));
+}
+
+/** Applies the named transformations in order. */
+export function transformDefinitions(document: Fields, { names, targetVersion, drop, note }: TransformOptions): Fields {
+  const sourceVersion = String(document.rabbitmq_version ?? document.rabbit_version);
+  const version = targetVersion ?? (isAtLeast(sourceVersion, '4.0.0') ? sourceVersion : '4.0.0');
+  const warn = (line: string) => note(visible(`Warning for RabbitMQ ${version}: ${line}`));
+  const target = { version, sourceVersion, drop, warn };
+  const result = names.reduce<Fields>((current, name) => transformations[name](current, target), document);
+  if (targetVersion !== undefined || names.some((name) => /quorum|cmq/.test(name)))
+    remainingRefusals(result, version).forEach(warn);
+  return result;
+}
+
+/** All but the first have the names of rabbitmqadmin v2. docs/quorum-conversion.md lists the differences. */
+const transformations = {
+  convert_to_quorum_queues: convertExport,
+  prepare_for_quorum_queue_migration: prepareForMigration,
+  strip_cmq_keys_from_policies: (document, target) =>
+    convertMirroredQueues(document, target, (definition) => withoutKeys(definition, /^ha-/)),
+  drop_empty_policies: (document) => changePolicies(document, (policies) => policies.filter(hasKeys)),
+  obfuscate_usernames: obfuscateUsernames,
+  exclude_users: (document) => ({ ...document, users: [] }),
+  exclude_permissions: (document) => ({ ...document, permissions: [], topic_permissions: [] }),
+  exclude_runtime_parameters: (document) => ({ ...document, parameters: [] }),
+  exclude_policies: (document) => ({ ...document, policies: [] }),
+  no_op: (document) => document,
+} satisfies Record<string, (document: Fields, target: ExportTarget) => Fields>;
+
+function prepareForMigration(document: Fields, target: ExportTarget): Fields {
+  const plainOverflow = (settings: Fields, key: string) =>
+    settings[key] === 'reject-publish-dlx' ? { ...settings, [key]: 'reject-publish' } : settings;
+  const converted = convertMirroredQueues(
+    document,
+    { ...target, drop: [...(target.drop ?? []), 'overflow'] },
+    (definition) => plainOverflow(withoutKeys(definition, /^(ha-|queue-(mode|master-locator)$)/), 'overflow'),
+  );
+  const queues = listOf(converted, 'queues').map((queue) => ({
+    ...queue,
+    arguments: plainOverflow(withoutKeys(queue.arguments, /^x-ha-/), 'x-overflow'),
+  }));
+  return { ...converted, queues };
+}
+
+/** Users get numbers and no password. Permissions follow, also if an earlier transformation removed the users. */
+function obfuscateUsernames(document: Fields): Fields {
+  const aliases = new Map<unknown, string>();
+  const aliasOf = (name: unknown) => {
+    if (!aliases.has(name)) aliases.set(name, `obfuscated-user-${aliases.size + 1}`);
+    return aliases.get(name);
+  };
+  const renamed = (permission: Fields) => ({ ...permission, user: aliasOf(permission.user) });
+  return {
+    ...document,
+    users: listOf(document, 'users').map((user) => ({ ...user, name: aliasOf(user.name), password_hash: '' })),
+    permissions: listOf(document, 'permissions').map(renamed),
+    topic_permissions: listOf(document, 'topic_permissions').map(renamed),
+  };
+}
+
+function remainingRefusals(document: Fields, version: string): readonly string[] {
+  const lists = [
+    ['queues', listOf(document, 'queues')],
+    ['policies', listOf(document, 'policies')],
+    ['operator_policies', policiesOf(document, 'operator-policies')],
+  ] as const;
+  return groupByReason(
+    lists.flatMap(([kind, objects]) =>
+      objects.flatMap((object) =>
+        findRefusals(kind, { ...object }, { version })
+          .filter(({ effect }) => effect !== 'uncertain')
+          .map(
+            ({ effect, problem }) =>
+              [`${kind.replace('_', ' ')} would be ${effect}, because ${problem}`, object] as const,
+          ),
+      ),
+    ),
+  );
+}

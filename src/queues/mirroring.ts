@@ -1,0 +1,85 @@
+import { commandToType } from '../advice.js';
+import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.js';
+import type { Cluster, NodeVersion } from '../cluster/cluster.js';
+import { warnIfFiltered } from '../cluster/visibility.js';
+import { CheckFailed, DataError } from '../errors.js';
+import { hasFeature } from '../versions/capabilities.js';
+
+export interface MirroringContext {
+  readonly cluster: Pick<Cluster, 'api'>;
+  readonly version: () => Promise<{ readonly rabbitmq: string }>;
+  readonly note: (line: string) => void;
+}
+
+/**
+ * Lists the classic mirroring policies of all virtual hosts, like rabbit_mirror_queue_misc. Returns undefined before
+ * 3.13, whose tools lack the command. Throws CheckFailed since 4.0, whose tools fail.
+ */
+export async function listMirroringPolicies(
+  { cluster: { api }, version, note }: MirroringContext,
+  kind: PolicyKind,
+): Promise<readonly Policy[] | undefined> {
+  const { rabbitmq } = await version();
+  if (hasFeature(rabbitmq, 'lists_of_mirroring_policies')) {
+    const policies = await warnIfFiltered(api, note, listPolicies(api, undefined, kind));
+    return policies.filter(({ definition }) => definition?.['ha-mode'] !== undefined);
+  }
+  if (hasFeature(rabbitmq, 'mirrored_queues')) return undefined;
+  throw new CheckFailed(`RabbitMQ ${rabbitmq} does not support classic queue mirroring policies`, {
+    hint: quorumQueueHint(),
+  });
+}
+
+/** Removes the mirroring keys from a policy, and deletes it if no keys remain. Propagates API errors. */
+export async function stopMirroring(
+  { cluster: { api } }: MirroringContext,
+  kind: PolicyKind,
+  policy: Policy,
+): Promise<void> {
+  const { vhost = '', name = '', pattern = '', priority = 0, 'apply-to': applyTo = 'all' } = policy;
+  const kept = Object.entries(policy.definition ?? {}).filter(([key]) => !mirroringKeys.includes(key));
+  if (kept.length === 0) return deletePolicy(api, vhost, name, kind);
+  const definition = Object.fromEntries(kept);
+  await putPolicy(api, vhost, name, { pattern, definition, priority, 'apply-to': applyTo }, kind);
+}
+
+const mirroringKeys = [
+  'mode',
+  'params',
+  'sync-mode',
+  'sync-batch-size',
+  'promote-on-shutdown',
+  'promote-on-failure',
+].map((key) => `ha-${key}`);
+
+/** A hint on the replacement for mirrored queues, for errors on RabbitMQ 4. */
+const quorumQueueHint = (): string =>
+  `RabbitMQ 4 has no mirrored queues. Use a quorum queue: ${declareQuorumCommand('NAME')}\n${migrationAdvice()}`;
+
+/** Names the command that replaces mirrored queues. */
+export const migrationAdvice = (): string =>
+  `To convert existing queues to quorum queues: ${commandToType('migrate-queues plan')}`;
+
+/** Returns a command line that declares a replicated queue. */
+export const declareQuorumCommand = (name: string): string =>
+  commandToType('declare_queue', [name], { 'queue-type': 'quorum' });
+
+/** Returns the `quorumQueueHint` hint, or undefined if the broker supports mirroring or its version is unknown. */
+export async function quorumQueueHintFor(version: () => Promise<NodeVersion>): Promise<string | undefined> {
+  const nodeVersion = await version().catch(() => undefined);
+  return nodeVersion === undefined || hasFeature(nodeVersion.rabbitmq, 'mirrored_queues')
+    ? undefined
+    : quorumQueueHint();
+}
+
+/** Adds the `quorumQueueHint` hint if the broker rejects a policy for keys such as ha-mode or ha-params. */
+export async function withQuorumQueueHint<T>(request: Promise<T>, version: () => Promise<NodeVersion>): Promise<T> {
+  try {
+    return await request;
+  } catch (error) {
+    const isAboutMirrors = error instanceof DataError && /"ha-.*not recognised policy settings/s.test(error.message);
+    const hint = isAboutMirrors ? await quorumQueueHintFor(version) : undefined;
+    if (!isAboutMirrors || hint === undefined) throw error;
+    throw new DataError(error.message, { exitCode: error.exitCode, hint, details: error.details, cause: error });
+  }
+}

@@ -1,0 +1,229 @@
+import { printJson } from '../api/json.js';
+import type { Policy } from '../api/policies.js';
+import { NotOverHttp } from '../errors.js';
+import { printErlang } from '../format/erlang/print.js';
+import { type Properties, type Term, Tuple } from '../format/erlang/term.js';
+import type { Rows } from '../format/result.js';
+import { type Feature, hasFeature } from '../versions/capabilities.js';
+
+/** Converts policies to rows for the list commands, by default with definitions as JSON text. */
+export const policyRows = (
+  policies: readonly Policy[],
+  definitionCell: (definition: object) => Term = printJson,
+): Rows => ({
+  kind: 'rows',
+  columns: ['vhost', 'name', 'pattern', 'apply-to', 'definition', 'priority'],
+  rows: policies.map((policy) => [
+    policy.vhost ?? '',
+    policy.name ?? '',
+    policy.pattern ?? '',
+    policy['apply-to'] ?? 'all',
+    definitionCell(policy.definition ?? {}),
+    policy.priority ?? 0,
+  ]),
+  streamed: false,
+});
+
+/** The lists of mirroring policies have each definition as a list of pairs. */
+export const mirroringPolicyRows = (policies: readonly Policy[]): Rows =>
+  policyRows(policies, (definition) => Object.entries(definition).map(([key, value]) => new Tuple(key, value)));
+
+/**
+ * Converts policies to rows for list_policies_that_match. Definitions are terms, which its table joins without
+ * separators. `json` is the RabbitMQ version whose JSON format to use. Throws NotOverHttp if a term cannot be rebuilt
+ * from HTTP data.
+ */
+export const policyTermRows = (
+  policies: readonly Policy[],
+  { table, json }: { readonly table?: { readonly otp: number } | undefined; readonly json?: string | undefined } = {},
+): Rows => ({
+  kind: 'rows',
+  columns,
+  rows: policies.map((policy) => {
+    const all = json === undefined ? policyCells(policy) : policyJson(policy, json);
+    const shown =
+      table === undefined ? all : { ...all, definition: concatTerms(all.definition as readonly Term[], table) };
+    return columns.map((column) => shown[column] ?? '');
+  }),
+  streamed: false,
+});
+
+function concatTerms(terms: readonly Term[], { otp }: { readonly otp: number }): string {
+  const text = terms.map((term) => printErlang(term, { otp })).join('');
+  if (text.includes('\n')) throw new NotOverHttp('HTTP cannot reproduce how the node tool wraps a long definition');
+  return text;
+}
+
+/** Returns a policy's JSON form. Before 4.2.6, the definition is a list of pairs. */
+export function policyJson(policy: Policy, rabbitmq: string): Properties {
+  const { definition = {} } = policy as { readonly definition?: Properties };
+  return {
+    ...policyCells(policy),
+    definition: hasFeature(rabbitmq, 'definitions_are_objects_in_json') ? definition : Object.entries(definition),
+  };
+}
+
+const columns = ['vhost', 'name', 'pattern', 'apply-to', 'definition', 'priority'];
+
+const policyCells = ({
+  vhost = '',
+  name = '',
+  pattern = '',
+  priority = 0,
+  definition = {},
+  ...policy
+}: Policy): Properties => ({
+  ...{ vhost, name, pattern, 'apply-to': policy['apply-to'] ?? 'all' },
+  definition: Object.entries(definition).map(([key, value]) => new Tuple(key, scalarTerm(value))),
+  priority,
+});
+
+function scalarTerm(value: unknown): Term {
+  if (value !== null && typeof value === 'object')
+    throw new NotOverHttp('HTTP does not provide the Erlang term of a nested definition');
+  return value as Term;
+}
+
+/** A queue of that type (`classic`), or an exchange. */
+export interface PolicyTarget {
+  readonly name: string;
+  readonly queueType?: string;
+}
+
+/**
+ * Returns the virtual host's policies that match the object, highest priority first (rabbit_policy:match_all). Throws
+ * NotOverHttp if only the broker can decide a match.
+ */
+export function policiesThatMatch(
+  policies: readonly Policy[],
+  target: PolicyTarget,
+  rabbitmq: string,
+): readonly Policy[] {
+  return policies
+    .filter((policy) => {
+      const verdicts = [
+        appliesTo(policy['apply-to'] ?? 'all', target),
+        patternMatches(policy.pattern ?? '', target.name),
+        target.queueType === undefined ||
+          supportsPolicyKeys(target.queueType, Object.keys(policy.definition ?? {}), rabbitmq),
+      ];
+      if (verdicts.includes(false)) return false;
+      if (verdicts.includes(undefined)) throw new NotOverHttp(`only the broker knows whether "${policy.name}" matches`);
+      return true;
+    })
+    .toSorted((one, other) => (other.priority ?? 0) - (one.priority ?? 0));
+}
+
+function appliesTo(applyTo: string, { queueType }: PolicyTarget): boolean | undefined {
+  if (applyTo === 'all') return true;
+  if (queueType === undefined) return applyTo === 'exchanges';
+  if (applyTo === 'queues') return true;
+  const kind = applyToByQueueType[queueType];
+  return kind === undefined ? undefined : applyTo === kind;
+}
+
+const applyToByQueueType: Readonly<Record<string, string>> = {
+  classic: 'classic_queues',
+  quorum: 'quorum_queues',
+  stream: 'streams',
+};
+
+/**
+ * Matches a name bytewise, like the broker's PCRE. Returns undefined if JavaScript might interpret the pattern
+ * differently or be slow.
+ */
+export function patternMatches(pattern: string, name: string): boolean | undefined {
+  if (!compiled.has(pattern)) compiled.set(pattern, compile(bytesOf(pattern)));
+  const both = pattern + name;
+  if (!/[^ -~]/.test(both)) return compiled.get(pattern)?.test(name);
+  // Whether a non-ASCII byte is a letter depends on character tables.
+  if (/[\0-\x1f\x7f]/.test(both) || /\\[wW]/.test(pattern)) return undefined;
+  return compiled.get(pattern)?.test(bytesOf(name));
+}
+
+/** A plan matches each policy against thousands of queues. */
+const compiled = new Map<string, RegExp | undefined>();
+const bytesOf = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
+
+function compile(bytes: string): RegExp | undefined {
+  const tokens = [...bytes.matchAll(tokenPattern)].map(([found]) => found);
+  if (tokens.join('') !== bytes) return undefined;
+  // Nested repetition can cause catastrophic backtracking.
+  const unbounded = tokens.filter((part) => /^[*+{]/.test(part)).length;
+  if (unbounded > 3 || (unbounded > 1 && /\)[*+{]/.test(bytes)) || /\(\?[=!].*\)[*+?{]/.test(bytes)) return undefined;
+  try {
+    return new RegExp(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Syntax common to PCRE and JavaScript: escaped punctuation, \d, \w, plain classes, groups, quantifiers and literals. */
+const tokenPattern =
+  /\\[^A-Za-z0-9]|\\[dDwW]|\[\^?(?!\])(?:\\[^A-Za-z0-9]|\\[dDwW]|[^\]\\[])+\]|\((?:\?[:=!]|(?![?*]))|[|)^$.]|(?:[*+?]|\{\d{1,3}(?:,\d{0,3})?\})\??|[^\\[\](){}*+?|^$.]/g;
+
+/**
+ * Whether a policy with these keys applies to the queue type (rabbit_queue_type:is_policy_applicable). One unsupported
+ * key rules it out. Returns undefined for an unknown key or type.
+ */
+export function supportsPolicyKeys(type: string, keys: readonly string[], rabbitmq: string): boolean | undefined {
+  const typeKeys = keysByQueueType[type];
+  if (typeKeys === undefined || keys.some((key) => !knownKeys.has(key))) return undefined;
+  return keys.every((key) => {
+    const requirement = typeKeys[key] ?? commonKeys[key];
+    return requirement === true || (requirement !== undefined && hasFeature(rabbitmq, requirement));
+  });
+}
+
+/** Supported keys: true for all versions, or the feature that the key requires. */
+type SupportedKeys = Readonly<Record<string, true | Feature>>;
+
+const supported = (...keys: readonly string[]): SupportedKeys => Object.fromEntries(keys.map((key) => [key, true]));
+
+/** Keys that appear in no queue type's `unsupported_policies`. */
+const commonKeys: SupportedKeys = {
+  ...supported('max-length-bytes', 'stream-filter-size-bytes', 'queue-version', 'alternate-exchange'),
+  ...supported('federation-upstream', 'federation-upstream-set', 'federation-upstream-pattern'),
+  ...supported('consumer-timeout', 'consumer-disconnected-timeout', 'shards-per-node', 'routing-key'),
+};
+const limitKeys = [
+  'expires',
+  'message-ttl',
+  'dead-letter-exchange',
+  'dead-letter-routing-key',
+  'max-length',
+  'overflow',
+];
+const mirroringKeys = ['ha-mode', 'ha-params', 'ha-sync-mode', 'ha-promote-on-shutdown', 'ha-promote-on-failure'];
+const inMemoryKeys = ['max-in-memory-length', 'max-in-memory-bytes'];
+
+/**
+ * Further keys per queue type. Source: unsupported_policies of rabbit_classic_queue, rabbit_quorum_queue and
+ * rabbit_stream_queue, 3.12.9 to 4.3.5.
+ */
+const keysByQueueType: Readonly<Record<string, SupportedKeys>> = {
+  classic: {
+    ...supported(
+      ...limitKeys,
+      ...mirroringKeys,
+      'max-priority',
+      'queue-mode',
+      'queue-master-locator',
+      'single-active-consumer',
+    ),
+    'queue-leader-locator': 'leader_locator_of_classic_queue',
+  },
+  quorum: {
+    ...supported(...limitKeys, ...inMemoryKeys, 'delivery-limit', 'dead-letter-strategy', 'target-group-size'),
+    ...supported('queue-leader-locator'),
+    'single-active-consumer': 'single_active_consumer_of_any_queue',
+  },
+  stream: {
+    ...supported('max-age', 'stream-max-segment-size-bytes', 'initial-cluster-size', 'queue-leader-locator'),
+    'single-active-consumer': 'single_active_consumer_of_any_queue',
+  },
+};
+
+const knownKeys: ReadonlySet<string> = new Set(
+  [commonKeys, ...Object.values(keysByQueueType)].flatMap((keys) => Object.keys(keys)),
+);

@@ -1,0 +1,149 @@
+// What the quorum queues of each version do with the arguments and policy keys of a classic queue. Source:
+// rabbit_quorum_queue at the release tags. test/hosts/quorum-conversion.test.ts tries the tables on real nodes.
+import { compareVersions } from '../../versions/capabilities.js';
+
+/** The arguments of a queue, or the definition of a policy. */
+export type Settings = Readonly<Record<string, unknown>>;
+
+/** One difference between a classic queue and the quorum queue that replaces it. */
+export interface Change {
+  /** `dropped` and `moved` (into a policy) are harmless. Clients can notice `differs`. `blocks` prevents the conversion. */
+  readonly effect: 'dropped' | 'moved' | 'differs' | 'blocks';
+  readonly source: 'argument' | 'policy' | 'operator policy' | 'queue type';
+  readonly key: string;
+  readonly value?: unknown;
+  /** A clause: `quorum queues have no message TTL before 3.10.0`. */
+  readonly reason: string;
+}
+
+/** The features that block a conversion unless the user gives them up. */
+export const droppableFeatures = ['max-priority', 'message-ttl', 'expires', 'overflow', 'federation'] as const;
+
+export interface ConversionTarget {
+  /** The RabbitMQ version that runs the quorum queues. */
+  readonly version: string;
+  /** The version that runs the classic queues, if it is another one. */
+  readonly sourceVersion?: string;
+  /** The `droppableFeatures` that the user gives up where this version lacks them. */
+  readonly drop?: readonly string[] | undefined;
+}
+
+export interface ConvertedSettings {
+  readonly kept: Settings;
+  /** Policy keys that replace settings. As arguments they would make clients' declarations fail. */
+  readonly moved: Settings;
+  readonly changes: readonly Change[];
+}
+
+/** Splits arguments or policy keys into those that a quorum queue keeps, those with a replacement, and the changes. */
+export function convertSettings(
+  settings: Settings,
+  source: Change['source'],
+  target: ConversionTarget,
+): ConvertedSettings {
+  const kept: [string, unknown][] = [];
+  const moved = {};
+  const changes: Change[] = [];
+  for (const [key, value] of Object.entries(settings)) {
+    const fate = (source === 'argument' ? fateOfArgument : fateOfPolicyKey)(key, value, target.version);
+    if (fate === undefined) kept.push([key, value]);
+    else if (fate.effect === 'moved' && source === 'operator policy')
+      changes.push({ ...classicOnly, source, key, value });
+    else {
+      const givenUp = fate.effect === 'blocks' && target.drop?.includes(featureOf(key)) === true;
+      changes.push({ effect: givenUp ? 'differs' : fate.effect, source, key, value, reason: fate.reason });
+      if (fate.nearestValue !== undefined) kept.push([key, fate.nearestValue]);
+      Object.assign(moved, fate.policy);
+    }
+  }
+  return { kept: Object.fromEntries(kept), moved, changes };
+}
+
+/** `message-ttl` for both the argument `x-message-ttl` and the policy key. */
+export const featureOf = (key: string): string => key.replace(/^x-/, '').replace(/^federation-.*/, 'federation');
+
+export const isAtLeast = (version: string, first: string): boolean => compareVersions(version, first) >= 0;
+
+/** True if a quorum queue counts properties and headers towards max-length-bytes. A classic queue counts only bodies. */
+export const countsProperties = (version: string): boolean => isAtLeast(version, '4.3.0');
+
+/** Returns the keys that each switch a whole policy off for quorum queues. */
+export const foreignKeys = (definition: Settings, version: string): readonly string[] =>
+  Object.keys(definition).filter((key) => {
+    const since = lateFeatures.get(featureOf(key))?.since;
+    if (since !== undefined) return !isAtLeast(version, since);
+    // The first versions list the keys that they support, later versions the keys that they do not.
+    return isAtLeast(version, '3.8.13') ? foreignKey.test(key) : !earliestKey.test(key);
+  });
+
+const earliestKey =
+  /^(max-length(-bytes)?|max-in-memory-(length|bytes)|delivery-limit|dead-letter-(exchange|routing-key))$/;
+const foreignKey =
+  /^(ha-(mode|params|sync-mode|promote-on-.*)|queue-(mode|master-locator)|max-(priority|age)|stream-max-segment-size-bytes|initial-cluster-size)$/;
+
+const lateFeatures = new Map([
+  ['message-ttl', { since: '3.10.0', name: 'message TTL' }],
+  ['expires', { since: '3.8.10', name: 'queue TTL' }],
+  ['overflow', { since: '3.8.10', name: 'overflow setting' }],
+  ['federation', { since: '3.8.13', name: 'federation' }],
+]);
+
+interface Fate extends Pick<Change, 'effect' | 'reason'> {
+  readonly policy?: Settings;
+  readonly nearestValue?: string;
+}
+
+const classicOnly: Fate = { effect: 'dropped', reason: 'it has no meaning for quorum queues' };
+
+const fateOfArgument = (key: string, value: unknown, version: string): Fate | undefined =>
+  key.startsWith('x-') ? fateOf(featureOf(key), value, version) : undefined;
+
+const fateOfPolicyKey = (key: string, value: unknown, version: string): Fate | undefined =>
+  fateOf(featureOf(key), value, version) ??
+  (foreignKeys({ [key]: value }, version).length > 0 ? classicOnly : undefined);
+
+/** Undefined if a quorum queue has the feature too. */
+function fateOf(feature: string, value: unknown, version: string): Fate | undefined {
+  const late = lateFeatures.get(feature);
+  if (late !== undefined && !isAtLeast(version, late.since)) {
+    return feature === 'overflow' && value === 'drop-head'
+      ? { effect: 'dropped', reason: 'drop-head is the default' }
+      : { effect: 'blocks', reason: `quorum queues have no ${late.name} before ${late.since}` };
+  }
+  if (feature.startsWith('ha-')) return { effect: 'dropped', reason: 'quorum queues are always replicated' };
+  if (feature === 'overflow' && value === 'reject-publish-dlx') {
+    const reason = 'quorum queues have only reject-publish, which does not dead-letter the rejected messages';
+    return { effect: 'blocks', reason, nearestValue: 'reject-publish' };
+  }
+  if (feature === 'max-priority') return Number(value) === 0 ? classicOnly : fateOfPriorities(version);
+  // Before 3.10 a quorum queue keeps all its messages in memory unless it has a limit.
+  if (feature === 'queue-mode' && value === 'lazy' && !isAtLeast(version, '3.10.0'))
+    return movedTo('max-in-memory-length', 0);
+  if (feature === 'queue-master-locator' && value !== 'client-local' && isAtLeast(version, '3.10.0'))
+    return movedTo('queue-leader-locator', 'balanced');
+  return feature === 'queue-version' || foreignKey.test(feature) ? classicOnly : undefined;
+}
+
+const movedTo = (key: string, value: string | number): Fate => ({
+  effect: 'moved',
+  reason: `the policy key ${key}=${value} replaces it`,
+  policy: { [key]: value },
+});
+
+function fateOfPriorities(version: string): Fate {
+  if (isAtLeast(version, '4.3.0'))
+    return { effect: 'differs', reason: 'quorum queues always have the priorities 0 to 31' };
+  return isAtLeast(version, '4.0.0')
+    ? { effect: 'differs', reason: 'quorum queues have two priorities, 0 to 4 and above 4, and deliver them 1:2' }
+    : { effect: 'blocks', reason: 'quorum queues have no priorities before 4.0.0' };
+}
+
+/** Merges a policy and an operator policy like the broker: the smaller limit counts, otherwise the operator's value. */
+export function mergeDefinitions(policy: Settings = {}, operator: Settings = {}): Settings {
+  const limit = (value: unknown) => (Number(value) < 0 ? Number.POSITIVE_INFINITY : Number(value));
+  const stays = (key: string) =>
+    key === 'target-group-size'
+      ? Number(policy[key]) > Number(operator[key])
+      : limit(policy[key]) < limit(operator[key]);
+  return { ...policy, ...Object.fromEntries(Object.entries(operator).filter(([key]) => !stays(key))) };
+}

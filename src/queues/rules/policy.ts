@@ -1,0 +1,43 @@
+// The settings that are in force for a queue. They are derived from the policies, because the statistics lag or are off.
+
+import type { ManagementApi } from '../../api/management-api.js';
+import { listPolicies, type Policy } from '../../api/policies.js';
+import type { Queue } from '../../api/queues.js';
+import { typeOfQueue } from '../quorum/convert.js';
+import { currentPolicy, withDefaults } from '../quorum/policies.js';
+import { mergeDefinitions, type Settings } from '../quorum/settings.js';
+
+export interface VhostPolicies {
+  readonly policies: readonly Policy[];
+  readonly operatorPolicies: readonly Policy[];
+}
+
+/** Returns the merged keys of a queue's policy and operator policy. */
+export function policyDefinitionOf(queue: Queue, vhost: VhostPolicies, version: string): Settings {
+  const user = { name: queue.name ?? '', type: typeOfQueue(queue) };
+  const definition = (policies: readonly Policy[], reported: Queue['policy']) =>
+    currentPolicy(policies.map(withDefaults), { ...user, reported }, version).policy?.definition;
+  return mergeDefinitions(
+    definition(vhost.policies, queue.policy),
+    definition(vhost.operatorPolicies, queue.operator_policy),
+  );
+}
+
+/** Throws API errors. */
+export async function readVhostPolicies(api: ManagementApi, vhost: string): Promise<VhostPolicies> {
+  const [policies, operatorPolicies] = await Promise.all([
+    listPolicies(api, vhost),
+    listPolicies(api, vhost, 'operator-policies'),
+  ]);
+  return { policies, operatorPolicies };
+}
+
+/** Returns a numeric limit of a queue: the smaller of argument and policy, or infinity. */
+export const limitOf = (key: string, args: Settings = {}, policy: Settings = {}): number =>
+  Math.min(...[args[`x-${key}`], policy[key]].map((value) => Number(value ?? Number.POSITIVE_INFINITY)));
+
+/** Returns where a queue sends its dead letters. An argument overrides the policy. */
+export function deadLetterRoute(args: Settings = {}, policy: Settings = {}) {
+  const read = (key: string) => (args[`x-dead-letter-${key}`] ?? policy[`dead-letter-${key}`]) as string | undefined;
+  return { exchange: read('exchange'), routingKey: read('routing-key') };
+}

@@ -1,0 +1,96 @@
+import type { ManagementApi } from '../../api/management-api.js';
+import { listPolicies } from '../../api/policies.js';
+import { type Binding, exchangeItems, hasVoidValue, listBindings } from '../../api/topology.js';
+import { temporaryPrefix } from '../../cluster/runs/migration-objects.js';
+import { collectItems } from '../../items.js';
+import type { deadLetterRoute } from './policy.js';
+
+/** The exchanges of a virtual host by name, without the default exchange and the temporary ones. */
+export type Routes = ReadonlyMap<string, RoutingExchange>;
+
+export interface RoutingExchange {
+  readonly type: string;
+  readonly bindings: readonly Binding[];
+  readonly alternate?: string | undefined;
+  readonly isFederated?: boolean;
+}
+
+/** Throws API errors. */
+export async function readRoutes(api: ManagementApi, vhost: string): Promise<Routes> {
+  const [exchanges, bindings, policies] = await Promise.all([
+    collectItems(exchangeItems(api, vhost, ['name', 'type', 'arguments', 'policy'])),
+    listBindings(api, vhost, ['source', 'destination', 'destination_type', 'routing_key', 'arguments']),
+    listPolicies(api, vhost),
+  ]);
+  const routes = new Map<string, RoutingExchange & { bindings: Binding[] }>();
+  for (const { name = '', type = '', arguments: args, policy } of exchanges) {
+    if (name === '' || name.startsWith(temporaryPrefix)) continue;
+    const keys = policies.find((one) => one.name === policy)?.definition ?? {};
+    const alternate = (args?.['alternate-exchange'] ?? keys['alternate-exchange']) as string | undefined;
+    routes.set(name, { type, alternate, isFederated: hasFederationKey(keys), bindings: [] });
+  }
+  for (const binding of bindings) routes.get(binding.source ?? '')?.bindings.push(binding);
+  return routes;
+}
+
+export const federatedExchanges = (routes: Routes): readonly string[] =>
+  [...routes].filter(([, { isFederated }]) => isFederated).map(([name]) => name);
+
+export const hasFederationKey = (definition: object = {}): boolean =>
+  Object.keys(definition).some((key) => key.startsWith('federation-upstream'));
+
+/** Returns the queues that a message can reach from an exchange. Without a routing key, it may have any. */
+export function reachedQueues(
+  routes: Routes,
+  { exchange, routingKey }: Partial<ReturnType<typeof deadLetterRoute>>,
+): readonly string[] {
+  const queues = new Set<string>();
+  const exchanges = new Set(exchange === undefined ? [] : [exchange]);
+  // The loop also visits the exchanges that it adds.
+  for (const name of exchanges) {
+    if (name === '' && routingKey !== undefined) queues.add(routingKey);
+    const found = routes.get(name);
+    if (found === undefined) continue;
+    const matching = found.bindings.filter((binding) => canMatch(found.type, binding, routingKey));
+    for (const { destination = '', destination_type } of matching)
+      (destination_type === 'queue' ? queues : exchanges).add(destination);
+    if (found.alternate !== undefined && (routingKey === undefined || matching.length === 0))
+      exchanges.add(found.alternate);
+  }
+  return [...queues];
+}
+
+function canMatch(type: string, { routing_key: pattern = '' }: Binding, key: string | undefined): boolean {
+  if (key === undefined) return true;
+  if (type === 'direct') return pattern === key;
+  return type !== 'topic' || matchesTopic(pattern, key);
+}
+
+function matchesTopic(pattern: string, key: string): boolean {
+  const wordsOf = (text: string) => (text === '' ? [] : text.split('.'));
+  const words = wordsOf(key);
+  // For each number of leading words, whether the pattern so far matches exactly these.
+  let matched = [true, ...words.map(() => false)];
+  for (const part of wordsOf(pattern)) {
+    matched = matched.map((_, count, before) =>
+      part === '#'
+        ? before.slice(0, count + 1).includes(true)
+        : before[count - 1] === true && (part === '*' || part === words[count - 1]),
+    );
+  }
+  return matched.at(-1) === true;
+}
+
+/** Lists the bindings that match on a header without a value. HTTP cannot declare them. */
+export const voidBindings = (routes: Routes): readonly Binding[] =>
+  [...routes.values()]
+    .filter(({ type }) => !['direct', 'fanout', 'topic'].includes(type))
+    .flatMap(({ bindings }) => bindings.filter((binding) => hasVoidValue(binding.arguments)));
+
+export const bindingText = ({ source, destination }: Binding): string => `${source} → ${destination}`;
+
+export const voidProblem =
+  'bindings match a header with a void value or the text "undefined", and HTTP can declare only the text';
+
+export const voidAdvice =
+  'With an AMQP client, move each to a new fanout exchange that is bound to the queue, or remove it until the run has ended.';

@@ -1,0 +1,219 @@
+import { compareVersions } from './capabilities.js';
+
+export type PathVerdict =
+  /** A rolling upgrade is supported. Includes upgrades within a series and to a higher package revision of the same version. */
+  | { readonly kind: 'legal' }
+  | { readonly kind: 'downgrade' }
+  /** The target is newer than the tables, and they know no hop that must come first. */
+  | { readonly kind: 'unknown' }
+  /** `chain`: the series to go through, such as 3.8, 3.9, 3.10; empty if no path is supported. */
+  | { readonly kind: 'illegal'; readonly chain: readonly string[]; readonly reason: string };
+
+export interface PathFacts {
+  /** khepri_db is on. */
+  readonly khepri: boolean;
+  /** All nodes stop before any is upgraded. */
+  readonly fullStop?: boolean;
+}
+
+/**
+ * The direct rolling upgrade targets of each series. Sources: RabbitMQ's upgrade guide (docs/upgrade.md, and
+ * version-3.13's), release notes 3.8.0, 3.9.0, 3.10.0, 3.11.0, 3.12.0, 3.13.0, 4.0.1, 4.1.0, 4.2.0, 4.3.0.
+ */
+const hops: Readonly<Record<string, readonly string[]>> = {
+  '3.7': ['3.8'],
+  '3.8': ['3.9'],
+  '3.9': ['3.10'],
+  '3.10': ['3.11'],
+  '3.11': ['3.12'],
+  '3.12': ['3.13'],
+  '3.13': ['4.0', '4.1', '4.2'],
+  '4.0': ['4.1', '4.2'],
+  '4.1': ['4.2'],
+  '4.2': ['4.3'],
+  '4.3': [],
+};
+
+const newestSeries = Object.keys(hops).toSorted(compareVersions).at(-1) ?? '';
+
+/** Whether a version belongs to a series that is newer than all that the tables know. */
+export const isBeyondTables = (version: string): boolean => compareVersions(seriesOf(version), newestSeries) > 0;
+
+/**
+ * Newest known patch of each series; later ones are accepted too. Source: the server's tags at v4.3.5, which-erlang for
+ * 4.2, Debian's package for 4.3.
+ */
+const newestPatch: Readonly<Record<string, string>> = {
+  ...{ '3.8': '3.8.35', '3.9': '3.9.29', '3.10': '3.10.25', '3.11': '3.11.28', '3.12': '3.12.14', '3.13': '3.13.7' },
+  ...{ '4.0': '4.0.9', '4.1': '4.1.8', '4.2': '4.2.10', '4.3': '4.3.6' },
+};
+
+/**
+ * Minimum patch for a rolling upgrade to the next series. Sources: release notes 3.8.0 (from 3.7.18), 3.12.0 (from
+ * 3.11.18).
+ */
+const minimumPatch: Readonly<Record<string, string>> = { '3.7': '3.7.18', '3.11': '3.11.18' };
+
+/** Whether RabbitMQ supports a rolling upgrade from one version to another. */
+export function checkUpgradePath(from: string, to: string, { khepri, fullStop }: PathFacts): PathVerdict {
+  const [source, target] = [seriesOf(from), seriesOf(to)];
+  if (isBefore(to, from)) return { kind: 'downgrade' };
+  if (source === target) return { kind: 'legal' };
+  if (fullStop && needsFullStop(from, target)) return { kind: 'legal' };
+  const chain = legalChain(from, to);
+  if (isBeyondTables(target) && !isOlderThan(source, newestSeries)) return { kind: 'unknown' };
+  if (hops[source] === undefined || chain.length === 0) {
+    const unknown = hops[source] === undefined ? source : target;
+    return { kind: 'illegal', chain: [], reason: `this version of rabbitctl does not know RabbitMQ ${unknown}` };
+  }
+  // Release notes 4.0.1: only blue-green.
+  if (source === '3.13' && khepri) {
+    return {
+      kind: 'illegal',
+      chain: [],
+      reason: 'khepri_db is enabled, and moving from 3.13 with Khepri to 4.x requires a new cluster',
+    };
+  }
+  const least = minimumPatch[source];
+  if (least !== undefined && isOlderThan(from, least)) {
+    return {
+      kind: 'illegal',
+      chain: [`${least} or a later ${source}`, ...chain.slice(1)],
+      reason: `${chain[1]} requires upgrading from ${least} or later`,
+    };
+  }
+  if (hops[source]?.includes(target)) return { kind: 'legal' };
+  return { kind: 'illegal', chain, reason: 'it skips a required release series' };
+}
+
+/** The steps that only a stopped cluster can take. Source: the upgrade guide of 3.13. */
+const needsFullStop = (from: string, target: string): boolean =>
+  (seriesOf(from) === '3.6' && ['3.7', '3.8'].includes(target)) ||
+  (seriesOf(from) === '3.7' && !isOlderThan(from, '3.7.27') && target === '3.9');
+
+/**
+ * Returns the shortest upgrade path between two series, including both; empty if there is none. The path to a series
+ * beyond the tables leads through the newest known one, and its last hop is unknown.
+ */
+export function legalChain(from: string, to: string): readonly string[] {
+  const target = seriesOf(to);
+  if (isBeyondTables(target) && !isBeyondTables(from)) {
+    const known = legalChain(from, newestSeries);
+    return known.length === 0 ? [] : [...known, target];
+  }
+  let paths: readonly (readonly string[])[] = [[seriesOf(from)]];
+  while (paths.length > 0) {
+    const found = paths.find((path) => path.at(-1) === target);
+    if (found !== undefined) return found;
+    paths = paths.flatMap((path) => (hops[path.at(-1) ?? ''] ?? []).map((next) => [...path, next]));
+  }
+  return [];
+}
+
+interface UpgradeCaveat {
+  readonly from: string;
+  readonly to: string;
+  readonly applies: (from: string, to: string) => boolean;
+  readonly message: string;
+  /** Concerns only a cluster that runs both versions. */
+  readonly whileMixed?: true;
+}
+
+const isOlderThan = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
+
+/** Supported upgrades with a known caveat. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.0, 4.3.5; server#11380, #15271, #17331. */
+const caveats: readonly UpgradeCaveat[] = [
+  {
+    ...{ from: '3.12', to: '3.13', applies: (from, to) => !isOlderThan(from, '3.12.14') && isOlderThan(to, '3.13.4') },
+    message: 'from 3.12.14, upgrade to 3.13.4 or later (server#11380)',
+  },
+  {
+    ...{ from: '4.1', to: '4.2', applies: (from, to) => isOlderThan(from, '4.1.8') && isOlderThan(to, '4.2.3') },
+    whileMixed: true,
+    message: 'federation between 4.1 and 4.2 needs 4.1.8 or 4.2.3 (server#15271)',
+  },
+  {
+    ...{ from: '4.2', to: '4.3', applies: (_, to) => isOlderThan(to, '4.3.5') },
+    whileMixed: true,
+    message: 'use 4.3.5 or later: it fixes queries of quorum queues between 4.2 and 4.3',
+  },
+  {
+    ...{ from: '3.13', to: '4', applies: () => true },
+    message:
+      'quorum queues get a delivery limit of 20, beyond which messages are dead-lettered or dropped: make sure that they have a dead-letter exchange, or a policy with another delivery-limit (release notes 4.0.1)',
+  },
+  {
+    ...{ from: '4.2', to: '4.3', applies: () => true },
+    message: 'classic queues and streams no longer time out a stuck consumer',
+  },
+  {
+    ...{ from: '4', to: '4.3', applies: (from, to) => entersSpan({ since: '4.3.6' }, from, to) },
+    message: 'a transaction may publish at most 10,000 messages (channel_tx_message_max)',
+  },
+];
+
+/** Returns the caveats of a supported upgrade. */
+export function pathWarnings(from: string, to: string, fullStop = false): readonly string[] {
+  const starts = (version: string, series: string) => seriesOf(version) === series || version.startsWith(`${series}.`);
+  const messages = caveats
+    .filter(({ whileMixed }) => !(fullStop && whileMixed))
+    .filter((caveat) => starts(from, caveat.from) && starts(to, caveat.to) && caveat.applies(from, to))
+    .map(({ message }) => message);
+  return seriesOf(from) === seriesOf(to) ? messages : [...messages, ...olderPatchWarnings(from, to)];
+}
+
+/** Source: docs/upgrade.md, release notes 4.3.0: the newest patch of the old series first, then that of the new one. */
+export function olderPatchWarnings(from: string, to: string): readonly string[] {
+  const older = [from, to].flatMap((version) => {
+    const newest = newestPatch[seriesOf(version)];
+    return newest !== undefined && isOlderThan(version, newest) ? [`${version} (${newest} has been released)`] : [];
+  });
+  return older.length === 0
+    ? []
+    : [`RabbitMQ recommends the newest patch of both series, rather than ${older.join(' and ')}`];
+}
+
+/** A release candidate comes before its release. */
+function isBefore(one: string, other: string): boolean {
+  const difference = compareVersions(one, other);
+  if (difference !== 0) return difference < 0;
+  return compareVersions(prereleaseKey(one), prereleaseKey(other)) < 0;
+}
+
+/**
+ * Returns a sort key for the pre-release stage: 1.x for an alpha, 2.x for a beta, 3.1 for `4.3.0-rc.1`. A release sorts
+ * last.
+ */
+function prereleaseKey(version: string): string {
+  const [, stage = '', number = '0'] = /[-~](alpha|beta|rc)\.?(\d*)/.exec(version) ?? [];
+  return `${{ alpha: 1, beta: 2, rc: 3 }[stage] ?? 4}.${number || '0'}`;
+}
+
+/** Returns `3.10` for 3.10.8. */
+export const seriesOf = (version: string): string => version.split('.').slice(0, 2).join('.');
+
+/** Returns `3.13.7` for 3.13; undefined for an unknown series. */
+export const newestKnownPatch = (series: string): string | undefined => newestPatch[series];
+
+/** Returns the newest patch that the tables know, if `version` is a later patch of that series. */
+export function lastKnownPatchBefore(version: string): string | undefined {
+  const newest = newestPatch[seriesOf(version)];
+  return newest !== undefined && isOlderThan(newest, version) ? newest : undefined;
+}
+
+/** The versions that have a behaviour. */
+export interface VersionSpan {
+  readonly since: string;
+  /** The first later version without it. */
+  readonly until?: string;
+  /** For a change that two series got in different patches: its first patch in the newer series. */
+  readonly againSince?: string;
+}
+
+/** Whether the target has a behaviour that the current version lacks. */
+export function entersSpan({ since, until, againSince }: VersionSpan, from: string, to: string): boolean {
+  const reaches = (version: string, limit: string | undefined) => limit !== undefined && !isOlderThan(version, limit);
+  const has = (version: string) =>
+    (reaches(version, since) && !reaches(version, until)) || reaches(version, againSince);
+  return !has(from) && has(to);
+}

@@ -1,0 +1,72 @@
+import { expect, it } from 'vitest';
+import { findObstacles } from '../../src/definitions/import-obstacles.js';
+import { parseDefinitions } from '../../src/definitions/read-definitions.js';
+import { type Broker, findNewRefusals, findRefusals, refusalRules } from '../../src/definitions/refusals.js';
+import { type Case, objectOf, ruleCases } from '../hosts/definition-cases.js';
+
+const refusalsOf = (row: Case, broker: Broker) => findRefusals(row[0], objectOf(row, '/', 'x'), broker);
+const effectsOf = (row: Case, broker: Broker) => refusalsOf(row, broker).map(({ effect }) => effect);
+
+it('every rule that predicts an outcome has a case for real brokers', () => {
+  const met = ['3.8.9', '4.3.6'].flatMap((version) =>
+    ruleCases.flatMap((row) => refusalsOf(row, { version, exchangeTypes: ['direct'] }).map(({ rule }) => rule)),
+  );
+  expect(Object.keys(refusalRules).filter((rule) => !met.includes(rule))).toEqual([
+    'queue-type-flag',
+    'default-exchange',
+    'reply-to-binding',
+    'hash-weight',
+  ]);
+});
+
+it.each([
+  ['4.0.5', ['rabbitmq_management'], 'refused'],
+  ['4.0.5', ['rabbitmq_message_deduplication'], 'uncertain'],
+  ['4.0.5', undefined, 'uncertain'],
+  ['5.0.0', ['rabbitmq_management'], 'uncertain'],
+])('an unknown policy key on %s with %j is %s', (version, plugins, effect) => {
+  expect(effectsOf(['policies', { definition: { novel: 1 } }], { version, plugins })).toEqual([effect]);
+});
+
+it('the state of a deprecated feature overrides the default of the version', () => {
+  const effects = (version: string, state: boolean) =>
+    effectsOf(['queues', { durable: false }], { version, permitted: new Map([['transient_nonexcl_queues', state]]) });
+  expect([effects('4.3.6', true), effects('4.2.0', false)]).toEqual([[], ['skipped']]);
+});
+
+it.each(['(?i)^a', 'a++', '\\Q(\\E', '[]()]', '^(?P<n>a)'])('accepts the PCRE pattern %s', (pattern) => {
+  expect(effectsOf(['policies', { pattern }], { version: '4.0.5' })).toEqual([]);
+});
+
+it('an upgrade brings only the refusals that the old version lacks', () => {
+  const policy = { definition: { 'ha-mode': 'all', novel: 1 } };
+  expect(findNewRefusals('policies', policy, { version: '3.13.7' }, { version: '4.0.5' })).toMatchObject([
+    { rule: 'mirroring' },
+  ]);
+});
+
+it('a binding to a queue that the server skips is refused', () => {
+  const read = (definitions: object) => parseDefinitions(JSON.stringify(definitions), 'file').objects;
+  const file = read({
+    bindings: [objectOf(['bindings', { destination: 'amq.q', destination_type: 'queue' }], '/', 'k')],
+    queues: [objectOf(['queues', {}], '/', 'amq.q')],
+  });
+  const { refused } = findObstacles(read({ vhosts: [{ name: '/' }] }), file, { version: '4.0.5' });
+  expect([...refused]).toMatchObject([{ refusals: [{ problem: 'queue "amq.q" does not exist' }] }]);
+});
+
+it.each([
+  ['3.8.9', 'quorum', ['refused']],
+  ['3.10.8', 'stream', ['skipped']],
+  ['3.10.8', 'classic', []],
+])('without feature flags, %s treats a %s queue as %j', (version, type, effects) => {
+  const broker = { version, disabledFlags: ['quorum_queue', 'stream_queue'] };
+  expect(effectsOf(['queues', { arguments: { 'x-queue-type': type } }], broker)).toEqual(effects);
+});
+
+it('never quotes a URI', () => {
+  const row: Case = ['parameters', { component: 'federation-upstream', value: { uri: 'http://ann:secret@mq' } }];
+  const refusals = refusalsOf(row, { version: '4.0.5', plugins: ['rabbitmq_federation'] });
+  expect(refusals).toMatchObject([{ rule: 'link-values' }]);
+  expect(JSON.stringify(refusals)).not.toContain('secret');
+});

@@ -1,0 +1,123 @@
+import { text } from 'node:stream/consumers';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { rewriteList } from '../../src/api/definitions.js';
+import { type Transformation, transformDefinitions } from '../../src/definitions/transform.js';
+import { between, inChunks, seeded } from '../properties.js';
+
+const queue = (name: string, args = {}, durable = true) => ({
+  vhost: '/',
+  name,
+  durable,
+  auto_delete: false,
+  arguments: args,
+});
+const policy = (name: string, definition: object) => ({
+  vhost: '/',
+  name,
+  pattern: `^${name}`,
+  'apply-to': 'all',
+  priority: 0,
+  definition,
+});
+const quorum = { 'x-queue-type': 'quorum' };
+const kept = { 'max-length': 5, 'alternate-exchange': 'rest' };
+const exported = {
+  rabbit_version: '3.13.7',
+  users: [{ name: 'ann', password_hash: 'c2VjcmV0' }],
+  vhosts: [{ name: '/' }],
+  permissions: [{ user: 'ann', vhost: '/' }],
+  topic_permissions: [{ user: 'ann', vhost: '/' }],
+  parameters: [
+    {
+      vhost: '/',
+      component: 'operator_policy',
+      name: 'op',
+      value: { pattern: '^bare', definition: [['ha-mode', 'all']] },
+    },
+  ],
+  policies: [
+    policy('orders', { 'ha-mode': 'all', 'queue-mode': 'lazy', ...kept }),
+    policy('bare', { 'ha-mode': 'all' }),
+  ],
+  queues: [queue('orders', { 'x-queue-mode': 'lazy' }), queue('bare', {}, false), queue('plain')],
+};
+
+function transform(names: Transformation[], changes = {}) {
+  const notes: string[] = [];
+  const result = transformDefinitions({ ...exported, ...changes }, { names, note: (line) => notes.push(line) });
+  return { result, notes: notes.join('\n') };
+}
+
+it.each<[Transformation, object]>([
+  ['no_op', {}],
+  ['exclude_users', { users: [] }],
+  ['exclude_permissions', { permissions: [], topic_permissions: [] }],
+  ['exclude_runtime_parameters', { parameters: [] }],
+  ['exclude_policies', { policies: [] }],
+])('%s changes only %j', (name, changes) => {
+  expect(transform([name])).toEqual({ result: { ...exported, ...changes }, notes: '' });
+});
+
+it('obfuscate_usernames leaves no name or hash', () => {
+  const { result } = transform(['obfuscate_usernames']);
+  expect(JSON.stringify(result)).not.toMatch(/ann|c2VjcmV0/);
+  expect(result).toMatchObject({
+    users: [{ name: 'obfuscated-user-1' }],
+    permissions: [{ user: 'obfuscated-user-1' }],
+  });
+});
+
+it.each<[Transformation, object]>([
+  ['strip_cmq_keys_from_policies', { ...kept, 'queue-mode': 'lazy' }],
+  ['prepare_for_quorum_queue_migration', kept],
+])('%s converts only mirrored queues, and warns of empty policies', (name, definition) => {
+  expect(transform([name]).notes).toContain('the definition has no keys: bare in /');
+  expect(transform([name, 'drop_empty_policies']).result).toEqual({
+    ...exported,
+    parameters: [],
+    policies: [policy('orders', definition)],
+    queues: [queue('orders', quorum), ...exported.queues.slice(1)],
+  });
+});
+
+it('warns if a stripped policy still does not apply to its converted queues', () => {
+  expect(transform(['strip_cmq_keys_from_policies']).notes).toContain('lose the policy keys max-length');
+  expect(transform(['prepare_for_quorum_queue_migration']).notes).not.toContain('lose the policy keys');
+});
+
+it('convert_to_quorum_queues gives a file that RabbitMQ 4 accepts', () => {
+  const { result, notes } = transform(['convert_to_quorum_queues']);
+  expect(notes).not.toContain('would be');
+  expect(result.queues).toEqual([queue('orders', quorum), queue('bare', {}, false), queue('plain', quorum)]);
+  expect(result.vhosts).toMatchObject([{ metadata: { default_queue_type: 'quorum' } }]);
+  expect(result.policies).toMatchObject([
+    { name: 'orders', 'apply-to': 'classic_queues' },
+    { name: 'orders-exchanges', definition: { 'alternate-exchange': 'rest' } },
+    { name: 'orders-quorum', 'apply-to': 'quorum_queues', definition: kept },
+  ]);
+});
+
+it('convert_to_quorum_queues fails for a blocker', () => {
+  const queues = [queue('full', { 'x-overflow': 'reject-publish-dlx' })];
+  expect(() => transform(['convert_to_quorum_queues'], { queues })).toThrow('cannot become quorum queues');
+});
+
+it('rewriteList changes only the top-level list, wherever the chunks end', async () => {
+  const item = fc.constantFrom('"exchanges":[', '\\', ']}', 'Köln').map((name) => ({ name, exchanges: [{}] }));
+  const documents = fc
+    .tuple(item, item, fc.array(item, { maxLength: 2 }), item)
+    .map(([similar, nested, exchanges, last]) => ({
+      first: 'exchanges',
+      exchanges2: [similar],
+      nested,
+      exchanges,
+      last: [last],
+    }));
+  const property = fc.asyncProperty(documents, between(0, 2), between(1, 90), async (document, indent, size) => {
+    const chunks = [...inChunks(Buffer.from(JSON.stringify(document, null, indent)), [size])];
+    const rewritten = await text(rewriteList(chunks, 'exchanges', (items) => [...items, { name: 'new' }]));
+    expect(JSON.parse(rewritten)).toEqual({ ...document, exchanges: [...document.exchanges, { name: 'new' }] });
+  });
+  await fc.assert(property, seeded(300));
+});
