@@ -4,6 +4,7 @@ import type { NodeSettings, NodeSshSettings } from '../config/node-settings.js';
 import type { Passwords, Tokens } from '../config/secrets.js';
 import type { ProcessContext } from '../config/settings.js';
 import { Interrupted } from '../errors.js';
+import { containerOf, containerText } from '../ssh/container.js';
 import type { Host, SshSettings } from '../ssh/host.js';
 
 // Both clients load on first use, so an HTTP command never loads SSH and vice versa.
@@ -11,16 +12,25 @@ import type { Host, SshSettings } from '../ssh/host.js';
 /** A node's machine: this one, one over SSH, or a container in either. Connects on first use. */
 export function createNodeHost(settings: NodeSettings, options: ProcessContext): Host {
   const { host, exec, exactOutput } = settings.ssh;
-  const lazy = lazyHost(hostName(settings.ssh), options.signal, async () => {
+  const needsExactOutput = exactOutput.value === true;
+  const machine = lazyHost(machineName(settings.ssh), options.signal, async () => {
     if (options.openHost) return options.openHost(settings);
-    const machine =
-      host.value === undefined
-        ? (await import('../ssh/local.js')).localHost(options.debug)
-        : (await import('../ssh/ssh-host.js')).openHost(sshSettings(host.value, settings.ssh, options));
-    if (exec.value === undefined) return machine;
-    return (await import('../ssh/prefixed-host.js')).prefixedHost(machine, exec.value, options.debug);
+    if (host.value === undefined) return (await import('../ssh/local.js')).localHost(options.debug);
+    return (await import('../ssh/ssh-host.js')).openHost(sshSettings(host.value, settings.ssh, options));
   });
-  return { ...lazy, needsExactOutput: exactOutput.value === true };
+  const prefix = exec.value;
+  if (prefix === undefined) return { ...machine, needsExactOutput };
+  const container = containerOf(prefix, machine);
+  const name = container ? containerText(container) : prefix.join(' ');
+  const isEvident = container !== undefined && host.value === undefined;
+  const inside = lazyHost(isEvident ? name : `${name} on ${machine.name}`, options.signal, async () =>
+    options.openHost ? machine : (await import('../ssh/prefixed-host.js')).prefixedHost(machine, prefix, options.debug),
+  );
+  const close = async () => {
+    await inside.close();
+    await machine.close();
+  };
+  return { ...inside, close, needsExactOutput, container };
 }
 
 /** Credentials shared by all nodes of an invocation. */
@@ -92,12 +102,9 @@ function sshSettings(host: string, ssh: NodeSshSettings, { askSecret, debug, war
   };
 }
 
-function hostName({ host, user, port, exec }: NodeSshSettings): string {
-  const machine =
-    host.value === undefined
-      ? 'this machine'
-      : `${user.value ? `${user.value}@` : ''}${host.value}${port.value ? `:${port.value}` : ''}`;
-  return exec.value === undefined ? machine : `${exec.value.join(' ')} on ${machine}`;
+function machineName({ host, user, port }: NodeSshSettings): string {
+  if (host.value === undefined) return 'this machine';
+  return `${user.value ? `${user.value}@` : ''}${host.value}${port.value ? `:${port.value}` : ''}`;
 }
 
 /** Converts a timeout from seconds; 0 means no limit. */

@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import type { Container } from './container.js';
 
 export interface ExecOptions {
   /** Written to the program's stdin, which is then closed. Default: empty. Pass secrets here, never in argv. */
@@ -38,6 +39,8 @@ export interface Host {
   readonly name: string;
   /** Refuse a command through sudo if only a sample could separate its output from sudo's text (`exact_output`). */
   readonly needsExactOutput?: boolean;
+  /** Set if the programs run in a container of a known engine. */
+  readonly container?: Container | undefined;
   /** argv, never a shell line: quoting happens once, in quote.ts. */
   run(argv: readonly string[], options?: ExecOptions): Promise<Output>;
   /** Opens a tunnel: a TCP connection from that machine. Throws like `run`, and Interrupted if `close` aborts the login. */

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import type { Duplex, Writable } from 'node:stream';
 import { CommandOutputFilter } from './command-output.js';
+import { containerOf } from './container.js';
 import { follow } from './follow.js';
 import type { ExecOptions, Host, Output } from './host.js';
 import { type KillSignal, killArgv } from './kill.js';
@@ -19,7 +20,7 @@ class PrefixedHost implements Host {
   readonly #debug: ((line: string) => void) | undefined;
 
   constructor(host: Host, prefix: readonly string[], debug: ((line: string) => void) | undefined) {
-    this.name = `${containerName(prefix)} on ${host.name}`;
+    this.name = `${containerOf(prefix, host)?.name ?? containerName(prefix)} on ${host.name}`;
     this.#host = host;
     this.#prefix = prefix;
     this.#debug = debug;
@@ -92,12 +93,9 @@ class PrefixedHost implements Host {
   /** `docker exec -i` gives a terminal only with -t; options may stand before the verb: `kubectl -n prod exec`. */
   #withTerminal(): readonly string[] {
     const verb = this.#prefix.indexOf('exec');
-    const isKnownEngine = this.#prefix.slice(0, Math.max(0, verb)).some((word) => engines.test(word));
-    return isKnownEngine ? this.#prefix.toSpliced(verb + 1, 0, '-t') : this.#prefix;
+    return containerOf(this.#prefix, this.#host) ? this.#prefix.toSpliced(verb + 1, 0, '-t') : this.#prefix;
   }
 }
-
-const engines = /(^|\/)(docker|podman|nerdctl|kubectl|oc)$/;
 
 /** Applies the directory and variables inside the container, not to the prefix. */
 function withEnvironment(argv: readonly string[], cwd: string | undefined, env: ExecOptions['env']): readonly string[] {
