@@ -3,7 +3,7 @@ import type { ManagementApi, Method, Path, RequestOptions } from '../api/managem
 import type { NodeSettings, NodeSshSettings } from '../config/node-settings.js';
 import type { Passwords, Tokens } from '../config/secrets.js';
 import type { ProcessContext } from '../config/settings.js';
-import { Interrupted } from '../errors.js';
+import { ConfigError, Interrupted } from '../errors.js';
 import { containerOf, containerText } from '../ssh/container.js';
 import type { Host, SshSettings } from '../ssh/host.js';
 
@@ -19,18 +19,35 @@ export function createNodeHost(settings: NodeSettings, options: ProcessContext):
     return (await import('../ssh/ssh-host.js')).openHost(sshSettings(host.value, settings.ssh, options));
   });
   const prefix = exec.value;
+  const container = prefix && containerOf(prefix, machine);
+  const { portForward } = settings.api;
+  if (portForward && container?.kind !== 'pod') {
+    throw new ConfigError(`port_forward (${portForward.origin}) needs an exec prefix with kubectl or oc`, {
+      hint: 'Add one, or remove port_forward: ssh = { exec = ["kubectl", "-n", "NAMESPACE", "exec", "-i", "{short_host}", "--"] }',
+    });
+  }
   if (prefix === undefined) return { ...machine, needsExactOutput };
-  const container = containerOf(prefix, machine);
   const name = container ? containerText(container) : prefix.join(' ');
   const isEvident = container !== undefined && host.value === undefined;
   const inside = lazyHost(isEvident ? name : `${name} on ${machine.name}`, options.signal, async () =>
     options.openHost ? machine : (await import('../ssh/prefixed-host.js')).prefixedHost(machine, prefix, options.debug),
   );
-  const close = async () => {
-    await inside.close();
-    await machine.close();
+  const ports =
+    portForward &&
+    container &&
+    lazyResource(
+      `the port-forward to ${name}`,
+      async () => new (await import('../ssh/port-forward.js')).PodPorts(container),
+    );
+  return {
+    ...{ ...inside, needsExactOutput, container },
+    ...(ports && { connect: async (_: string, port: number) => (await ports.get()).connect(port) }),
+    async close() {
+      await ports?.close();
+      await inside.close();
+      await machine.close();
+    },
   };
-  return { ...inside, close, needsExactOutput, container };
 }
 
 /** Credentials shared by all nodes of an invocation. */

@@ -88,7 +88,7 @@ function nodeRows(settings: NodeSettings): SettingRow[] {
     row('server_name', api.serverName),
     row('tls_min_version', api.tlsMinVersion),
     row('proxy', { value: api.proxy.value && hideLogin(api.proxy.value), origin: api.proxy.origin }),
-    row('tunnel', api.tunnel),
+    row(api.portForward ? 'port_forward' : 'tunnel', api.tunnel),
     row('ssh host', { value: ssh.host.value ?? 'this machine', origin: ssh.host.origin }),
     row('ssh port', ssh.port),
     row('ssh user', ssh.user),

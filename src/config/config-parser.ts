@@ -127,7 +127,7 @@ function readApiValues(section: ConfigSection | undefined, owner: string): Parti
   if (section === undefined) return {};
   section.allow(
     ...['url', 'port', ...usernameKeys, ...passwordKeys, ...tokenKeys],
-    ...['ca', 'cert', 'key', 'server_name', 'tls_min_version', 'proxy', 'tunnel'],
+    ...['ca', 'cert', 'key', 'server_name', 'tls_min_version', 'proxy', 'tunnel', 'port_forward'],
   );
   const text = section.text('url');
   const url = text === undefined ? undefined : splitUrl(text, (why) => section.error('url', `url ${why}`));
@@ -143,6 +143,7 @@ function readApiValues(section: ConfigSection | undefined, owner: string): Parti
     token: tokenKey ?? '',
     serverName: 'server_name',
     tlsMinVersion: 'tls_min_version',
+    portForward: 'port_forward',
   };
   return withOrigins((key) => section.origin(origins[key] ?? key, owner), {
     url: url?.url,
@@ -157,6 +158,7 @@ function readApiValues(section: ConfigSection | undefined, owner: string): Parti
     tlsMinVersion: section.oneOf('tls_min_version', tlsVersions),
     proxy: readProxy(section),
     tunnel: section.flag('tunnel'),
+    portForward: section.flag('port_forward'),
   });
 }
 

@@ -67,6 +67,8 @@ export interface ApiValues {
   /** `none` bypasses the environment's proxy. */
   readonly proxy: string;
   readonly tunnel: boolean;
+  /** Reach the API of a pod through `kubectl port-forward`. */
+  readonly portForward: boolean;
 }
 
 /** Settings for reaching a node's machine. */

@@ -43,7 +43,10 @@ export interface NodeApiSettings {
   readonly tlsMinVersion: OptionalSetting<TlsVersion>;
   /** Proxy URL, including any credentials. */
   readonly proxy: OptionalSetting<string>;
+  /** True if the node's Host opens the connections: through SSH, or through a port-forward. */
   readonly tunnel: Setting<boolean>;
+  /** Set only if it is true. */
+  readonly portForward?: Setting<boolean>;
 }
 
 export interface NodeSshSettings {
@@ -91,15 +94,16 @@ export function nodeSettings(
 
   const url =
     firstSetting(api, 'url') ?? builtIn(sshHost === undefined && isThisMachine(host, machine) ? localUrl : nodeUrl);
-  // `port` overrides only a URL from a layer of equal or lower precedence, never --url.
-  const port = firstSetting(api.slice(0, api.findIndex((values) => values.url) + 1 || api.length), 'port');
+  // `port` and `port_forward` change only a URL from a layer of equal or lower precedence, never --url.
+  const downToUrl = api.slice(0, api.findIndex((values) => values.url) + 1 || api.length);
+  const [port, portForward] = [firstSetting(downToUrl, 'port'), firstSetting(downToUrl, 'portForward')];
   const address = url.value.replaceAll('{host}', host.includes(':') ? `[${host}]` : host);
   if (!URL.canParse(address))
     throw new DataError(`'${host}' is not a host name or an IP address`, {
       hint: 'Name a node without a port, such as rabbit@mq1. Give the address of its API with --url.',
     });
   const resolvedUrl = port === undefined ? address : withPort(address, port.value);
-  const tunnel = firstSetting(api, 'tunnel') ?? builtIn(false);
+  const tunnel = portForward?.value ? portForward : (firstSetting(api, 'tunnel') ?? builtIn(false));
   const exec = firstSetting(ssh, 'exec');
   const machineOfTools = mapSetting(sshHost, fillHost) ?? defaultSshHost(name, address, exec !== undefined, machine);
   // Behind another SSH host or a jump host, the name may mean a different node than it does here.
@@ -122,6 +126,7 @@ export function nodeSettings(
         ? unset
         : (proxySetting(firstSetting(api, 'proxy')) ?? environmentProxy(resolvedUrl, env) ?? unset),
       tunnel,
+      ...(portForward?.value && { portForward }),
     },
     ssh: {
       ...resolveSsh(ssh),
