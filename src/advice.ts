@@ -85,3 +85,6 @@ export function settingCommands(key: string, value: string): string {
 }
 
 export const settingFileName = (key: string): string => `90-${key.split('.').at(-1)}.conf`;
+
+export const migrationAdvice = (): string =>
+  `To convert existing queues to quorum queues: ${commandToType('migrate-queues plan')}`;

@@ -5,7 +5,7 @@ import { getCurrentUser } from '../api/users.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { orUnknown } from '../definitions/import-preview.js';
 import { counted } from '../format/prose.js';
-import { compareVersions } from '../versions/capabilities.js';
+import { hasFeature } from '../versions/capabilities.js';
 import type { Message } from './message.js';
 
 /** What the conversion loses, as the object of a sentence. */
@@ -13,7 +13,7 @@ export const amqp10Losses =
   'subject, to, group-sequence, reply-to-group-id, absolute-expiry-time, the types of message-id and correlation-id, and the milliseconds of times';
 
 /** True if a reader of AMQP 0-9-1 loses properties of AMQP 1.0 messages in this version of RabbitMQ. */
-export const convertsAmqp10 = (version: string): boolean => compareVersions(version, '4.0.0') >= 0;
+export const convertsAmqp10 = (version: string): boolean => hasFeature(version, 'native_amqp10');
 
 /**
  * True if the message shows traces of the conversion; ask only if `convertsAmqp10`. A message with a binary body and no

@@ -1,7 +1,7 @@
 import { type CurrentUser, getCurrentUser } from '../api/users.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { DataError } from '../errors.js';
-import { compareVersions } from '../versions/capabilities.js';
+import { hasFeature } from '../versions/capabilities.js';
 import { amqp10Losses, convertsAmqp10, isFromAmqp10 } from './amqp10.js';
 import { maxBodyBytes } from './message-line.js';
 import { filterForOversizedHeaders } from './oversized-headers.js';
@@ -36,7 +36,7 @@ export class ReloadCheck {
     this.#note = note;
     this.#user = user;
     this.#convertsAmqp10 = convertsAmqp10(version);
-    this.#usualMaxBytes = compareVersions(version, '4.0.0') >= 0 ? 16 * 2 ** 20 : maxBodyBytes;
+    this.#usualMaxBytes = hasFeature(version, 'message_limit_of_16_mib') ? 16 * 2 ** 20 : maxBodyBytes;
   }
 
   /** Returns the message as its line must show it. Throws DataError if it may not be dumped or removed. */

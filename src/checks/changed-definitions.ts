@@ -1,18 +1,19 @@
 import type { Fields } from '../api/definitions.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
-import { entersSpan, type VersionSpan } from '../versions/upgrade-path.js';
+import { type Feature, gainsFeature } from '../versions/capabilities.js';
 import { judgeDefinitions, type LiveKind, queuesAndPolicies } from './live-definitions.js';
 
 /** Finds the objects that `to` still accepts, but treats differently than `from`. Throws API errors. */
 export function changedDefinitions(api: ManagementApi, from: string, to: string) {
-  const entered = changes.filter((change) => entersSpan(change, from, to));
+  const entered = changes.filter(({ comesWith }) => gainsFeature(from, to, comesWith));
   return judgeDefinitions(api, [...new Set(entered.flatMap(({ kinds }) => kinds))], (kind, object) =>
     entered.filter(({ kinds, affects }) => kinds.includes(kind) && affects(object)),
   );
 }
 
-interface Change extends VersionSpan {
+interface Change {
+  readonly comesWith: Feature;
   readonly kinds: readonly LiveKind[];
   readonly affects: (object: Fields) => boolean;
   readonly problem: string;
@@ -21,19 +22,18 @@ interface Change extends VersionSpan {
 /** Source: release notes 4.0.1 and 4.3.0. */
 const changes: readonly Change[] = [
   {
-    // The notes of 4.0 list this change, but it comes with Erlang 26, which 3.13 already needs.
-    ...{ since: '3.13.0', kinds: ['parameters'], affects: leavesVerificationOpen },
+    ...{ comesWith: 'links_verify_tls_peers', kinds: ['parameters'], affects: leavesVerificationOpen },
     problem:
       'with Erlang 26, shovels and federation verify TLS peers: amqps URIs need cacertfile or verify=verify_none',
   },
   {
-    ...{ since: '4.0.0', kinds: queuesAndPolicies },
+    ...{ comesWith: 'ignores_published_x_death', kinds: queuesAndPolicies },
     affects: (object) =>
       'x-dead-letter-exchange' in asRecord(object.arguments) || 'dead-letter-exchange' in asRecord(object.definition),
     problem: 'republishing a message resets its x-death count, so a retry loop may never end',
   },
   {
-    ...{ since: '4.3.0', kinds: ['policies'] },
+    ...{ comesWith: 'consumer_timeout_only_of_quorum', kinds: ['policies'] },
     affects: (policy) => 'consumer-timeout' in asRecord(policy.definition) && policy['apply-to'] !== 'quorum_queues',
     problem: 'consumer-timeout no longer applies to classic queues and streams',
   },

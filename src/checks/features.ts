@@ -1,10 +1,9 @@
-import { commandToType } from '../advice.js';
+import { commandToType, migrationAdvice } from '../advice.js';
 import type { Fields } from '../api/definitions.js';
 import { type FeatureFlag, listFeatureFlags, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
-import { type CheckedKind, findRefusals } from '../definitions/refusals.js';
 import { CheckFailed } from '../errors.js';
-import { migrationAdvice } from '../queues/mirroring.js';
 import { runAsRoot } from '../ssh/sudo.js';
+import { type CheckedKind, findRefusals } from '../versions/refusals/refusals.js';
 import { unreportedFeatures } from '../versions/version-requirements.js';
 import { type HealthFinding, joinNames, notChecked, type Outcome } from './finding.js';
 import { judgeDefinitions, queuesAndPolicies } from './live-definitions.js';

@@ -4,9 +4,9 @@ import { listParameters } from '../api/parameters.js';
 import { listPolicies, type PolicyKind } from '../api/policies.js';
 import { queueItems } from '../api/queues.js';
 import { bindingItems, exchangeItems } from '../api/topology.js';
-import { refusalRules } from '../definitions/refusals.js';
 import { NotPermitted } from '../errors.js';
 import { collectItems } from '../items.js';
+import { refusalRules } from '../versions/refusals/refusals.js';
 import { entersSpan } from '../versions/upgrade-path.js';
 import { joinNames, queueName } from './finding.js';
 

@@ -1,10 +1,9 @@
-import { commandToType } from '../advice.js';
+import { commandToType, migrationAdvice } from '../advice.js';
 import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
-import { migrationAdvice } from '../queues/mirroring.js';
 import { listQueuesWithPolicies } from '../queues/queue-policies.js';
 import { type HealthFinding, joinNames, queueName } from './finding.js';
-import { type NamedNode, runsAtLeast } from './node-queries.js';
+import { type NamedNode, runsWith } from './node-queries.js';
 import { type CriticalQueue, criticalQueues } from './quorum.js';
 import { maxAdvisedCommands } from './replica-commands.js';
 
@@ -34,7 +33,7 @@ export const syncCommands = (queues: readonly MirroredQueue[]): readonly string[
 
 /** Classic queues whose mirrors are not synchronised; none from 4.0 on, which has no mirrors. */
 export async function mirrorCritical(member: NamedNode): Promise<readonly CriticalQueue[]> {
-  if (await runsAtLeast(member, '4.0.0')) return [];
+  if (!(await runsWith(member, 'mirrored_queues'))) return [];
   return criticalQueues(member, 'node-is-mirror-sync-critical', 'check_if_node_is_mirror_sync_critical');
 }
 

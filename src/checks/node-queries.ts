@@ -7,7 +7,7 @@ import type { Node } from '../cluster/cluster.js';
 import { withToolOptions } from '../cluster/tool-words.js';
 import { CheckFailed, CliError, Interrupted, NotFound, TimedOut } from '../errors.js';
 import { parseToolJson } from '../ssh/rabbitmqctl.js';
-import { compareVersions } from '../versions/capabilities.js';
+import { type Feature, hasFeature } from '../versions/capabilities.js';
 import { type CheckName, type HealthFinding, type Outcome, outcome } from './finding.js';
 import { type AnsweringNode, answering, type Snapshot } from './snapshot.js';
 
@@ -59,9 +59,9 @@ export async function runningVersion({ node }: NamedNode): Promise<string> {
   return (await getOverview(node.api, identityColumns)).rabbitmq_version ?? '';
 }
 
-/** Whether the member runs this version or a newer one. */
-export async function runsAtLeast(member: NamedNode, version: string): Promise<boolean> {
-  return compareVersions(await runningVersion(member), version) >= 0;
+/** Whether the version that the member runs now has the feature. */
+export async function runsWith(member: NamedNode, feature: Feature): Promise<boolean> {
+  return hasFeature(await runningVersion(member), feature);
 }
 
 /** Returns the response of a failed check; undefined if it passes, `unknown` if this version lacks it. */

@@ -6,7 +6,7 @@ import type { FeatureFlag } from '../api/feature-flags.js';
 import { CheckFailed, CliError, Interrupted } from '../errors.js';
 import type { ToolNode } from '../queues/ask-queues.js';
 import { script } from '../ssh/script.js';
-import { compareVersions } from '../versions/capabilities.js';
+import { hasFeature } from '../versions/capabilities.js';
 import { decodeQueue } from './dead-replicas.js';
 import { joinNames, queueNames } from './finding.js';
 
@@ -26,7 +26,7 @@ export const enablesRiskyFlag = (name = ''): boolean => /^rabbitmq_4\.\d+\.0$/.t
 /** Whether the queues must be asked before these flags are enabled or advised. `version` is that of any node. */
 export const mayHaveOldQueues = (flags: readonly FeatureFlag[], version: string | undefined): boolean =>
   flags.some(({ name, state }) => name === riskyFlag && state === 'disabled') &&
-  (version === undefined || compareVersions(version, '4.1.0') >= 0);
+  (version === undefined || hasFeature(version, 'flag_can_ruin_old_queues'));
 
 /** Asks about the whole cluster in one call of the node tool. Throws CheckFailed and the errors of `Node.tool`. */
 export async function listOldQueues(node: ToolNode): Promise<readonly OldQueue[]> {

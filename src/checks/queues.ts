@@ -3,6 +3,7 @@ import { ApiRefused } from '../api/errors.js';
 import { type ManagementApi, path } from '../api/management-api.js';
 import { listQueues, type Queue, queueItems } from '../api/queues.js';
 import { type CliError, NotFound, NotPermitted } from '../errors.js';
+import { hasFeature } from '../versions/capabilities.js';
 import {
   formatNumber,
   type HealthFinding,
@@ -37,7 +38,9 @@ export async function checkQueues(snapshot: Snapshot): Promise<Outcome> {
 }
 
 async function checkListedQueues(snapshot: Snapshot): Promise<Outcome> {
-  const mayHaveMirrors = answering(snapshot.nodes).some(({ overview }) => overview.rabbitmq_version?.startsWith('3.'));
+  const mayHaveMirrors = answering(snapshot.nodes).some(({ overview }) =>
+    hasFeature(overview.rabbitmq_version ?? '', 'mirrored_queues'),
+  );
   const checks: readonly QueueCheck[] = [
     'leaders',
     ...(mayHaveMirrors ? ['mirrors' as const] : []),

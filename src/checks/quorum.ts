@@ -12,7 +12,7 @@ import {
   eachNode,
   failedServerCheck,
   type NamedNode,
-  runsAtLeast,
+  runsWith,
 } from './node-queries.js';
 import { replicaAdvice, withMembers } from './replica-commands.js';
 import { askedDirectly, membersOf, type Snapshot } from './snapshot.js';
@@ -155,7 +155,7 @@ function underReplicated(
  * Throws the node tool's errors.
  */
 export async function initialSyncPending(member: NamedNode): Promise<boolean> {
-  if (!(await runsAtLeast(member, '3.13.0'))) return false;
+  if (!(await runsWith(member, 'initial_sync_check'))) return false;
   const check = 'check_if_new_quorum_queue_replicas_have_finished_initial_sync';
   return (await askNodeTool(member, 'rabbitmq-queues', check)).code !== 0;
 }

@@ -8,12 +8,12 @@ import { DataError } from '../errors.js';
 import type { Term } from '../format/erlang/term.js';
 import { nothing, type Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
+import { findRefusals } from '../versions/refusals/refusals.js';
 import { differenceJson, fieldsText, objectText } from './differences.js';
 import { findObstacles, type Obstacle, type Obstacles, obstacleText, refusalsText } from './import-obstacles.js';
 import { fetchBroker, fetchImportTarget, type ImportPreview, previewImport } from './import-preview.js';
 import { jsonPieces, LazyList, writePieces } from './lazy-list.js';
 import { missingTargetVhost, type PlacedDefinitions } from './placement.js';
-import { findRefusals } from './refusals.js';
 
 interface DryRunImportOptions {
   readonly signal: AbortSignal;

@@ -1,11 +1,11 @@
 import type { Fields, ObjectKind } from '../api/definitions.js';
 import { asRecord } from '../api/shapes.js';
 import { visible } from '../format/visible.js';
+import { type Broker, findRefusals, missingReferenceEffect, type Refusal } from '../versions/refusals/refusals.js';
 import type { DefinedObject, DefinedObjects } from './defined-objects.js';
 import { objectText } from './differences.js';
 import { kindSpecs } from './document.js';
 import { LazyList } from './lazy-list.js';
-import { type Broker, findRefusals, missingReferenceEffect, type Refusal } from './refusals.js';
 
 /** An object of a file, and the reasons why the server would not import it. */
 export interface Obstacle {

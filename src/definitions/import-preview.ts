@@ -5,6 +5,7 @@ import { getOverview } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
 import { exchangeItems } from '../api/topology.js';
 import { CliError, Interrupted } from '../errors.js';
+import type { Broker } from '../versions/refusals/refusals.js';
 import type { DefinedObject, DefinedObjects } from './defined-objects.js';
 import {
   type Difference,
@@ -19,7 +20,6 @@ import { isBuiltInExchange, referencesOf } from './import-obstacles.js';
 import { LazyList } from './lazy-list.js';
 import { belongsToLink } from './link-exchanges.js';
 import { fetchDefinitions, type ReadDefinitionsOptions } from './read-definitions.js';
-import type { Broker } from './refusals.js';
 
 /** The predicted effect of an import. */
 export interface ImportPreview {

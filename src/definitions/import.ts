@@ -18,7 +18,6 @@ import type { DefinedObjects } from './defined-objects.js';
 import { isOperatorPolicy, operatorPolicyOf } from './document.js';
 import { orUnknown } from './import-preview.js';
 import type { DefinitionsSource } from './read-definitions.js';
-import { isInRange } from './refusal-checks.js';
 
 export interface ImportOptions extends Pick<RequestOptions, 'signal' | 'deadline'> {
   readonly source: DefinitionsSource;
@@ -133,8 +132,7 @@ export async function checkBodyLimit(
 ): Promise<void> {
   let bytes = 0;
   for await (const chunk of utf8Chunks(source.chunks(), source)) bytes += chunk.length;
-  // Before 4.0.4 the server checks only between its reads, and counts bits instead of bytes.
-  const countsBits = isInRange(version, { until: '4.0.4' });
+  const countsBits = hasFeature(version, 'import_limit_in_bits');
   if (countsBits && bytes <= bytesPerRead) return;
   const isLarge = bytes > bytesPerRead;
   // The version does not tell: Debian has added the limit to 3.8.9 and 3.10.8, which show no settings over HTTP.

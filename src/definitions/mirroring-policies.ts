@@ -9,7 +9,7 @@ import { listQueues, type Queue } from '../api/queues.js';
 import { patternMatches } from '../queues/policies.js';
 import { lackingFeature, reasonToStay } from '../queues/quorum/convert.js';
 import { candidatesFor, type FullPolicy, freeName, noLimit, withDefaults } from '../queues/quorum/policies.js';
-import { isAtLeast } from '../queues/quorum/settings.js';
+import { hasFeature, lastWithMirrors } from '../versions/capabilities.js';
 import { hasKeys, withoutKeys } from './document.js';
 
 /** A policy with ha-mode, and what depends on it. */
@@ -70,8 +70,7 @@ function analyse(policies: readonly FullPolicy[], queues: readonly Queue[], vers
     const certain = candidates.find(({ pattern }) => patternMatches(pattern, name) === true);
     const winners = candidates.filter(({ priority }) => priority >= (certain?.priority ?? -Infinity));
     const isDurableClassic = type === 'classic' && reasonToStay(queue) === undefined;
-    // An upgrade converts on the last version with mirrors.
-    const lack = isDurableClassic ? lackingFeature(queue, '3.13.0') : undefined;
+    const lack = isDurableClassic ? lackingFeature(queue, lastWithMirrors) : undefined;
     const role = type !== 'classic' ? 'gaining' : isDurableClassic && lack === undefined ? 'convertible' : 'staying';
     return {
       name,
@@ -127,7 +126,7 @@ export function leftoverPolicyAdvice(found: readonly MirroringPolicy[], version:
     .flatMap((one) => {
       const title = `The ${policyName(one)} still has ha-mode, which RabbitMQ 4 refuses.`;
       const kept = one.replacements.some((policy) => policy['apply-to'] === 'classic_queues');
-      if (kept && !isAtLeast(version, '3.12.0')) {
+      if (kept && !hasFeature(version, 'policies_by_queue_type')) {
         return [
           `${title} Keep it until 3.12, which can limit its other keys to classic queues. Then get the commands from: ${commandToType('migrate-queues plan')}`,
         ];

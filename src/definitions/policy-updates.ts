@@ -12,10 +12,10 @@ import { counted } from '../format/prose.js';
 import { visible } from '../format/visible.js';
 import { nearest } from '../nearest.js';
 import { policiesThatMatch } from '../queues/policies.js';
+import { findRefusals } from '../versions/refusals/refusals.js';
 import { refusalsText } from './import-obstacles.js';
 import { fetchBroker } from './import-preview.js';
 import { findLosses, type Loss } from './policy-losses.js';
-import { findRefusals } from './refusals.js';
 
 export interface PolicyEdit {
   readonly kind: PolicyKind;

@@ -6,7 +6,8 @@ import { DataError } from '../errors.js';
 import { type ConversionOptions, convertVhost, type QueueConversion } from '../queues/quorum/convert.js';
 import { withDefaults } from '../queues/quorum/policies.js';
 import { defaultQueueTypeToSet } from '../queues/quorum/redeclaration.js';
-import { type Change, droppableFeatures, foreignKeys, isAtLeast } from '../queues/quorum/settings.js';
+import { type Change, droppableFeatures, foreignKeys } from '../queues/quorum/settings.js';
+import { hasFeature } from '../versions/capabilities.js';
 import { changePolicies, listOf, policiesOf } from './document.js';
 import { withoutMirroring } from './mirroring-policies.js';
 
@@ -30,9 +31,9 @@ export function convertExport(document: Fields, target: ExportTarget): Fields {
       copies.filter((copy) => copy.kind === kind).map((copy) => ({ vhost, ...withDefaults(copy) })),
     );
     const all = [...policies, ...copies];
-    return isAtLeast(target.version, '4.0.0')
-      ? all.flatMap((policy) => policiesForVersion4(policy, kind, all, queues))
-      : all;
+    return hasFeature(target.version, 'mirrored_queues')
+      ? all
+      : all.flatMap((policy) => policiesForVersion4(policy, kind, all, queues));
   });
   const vhosts = listOf(document, 'vhosts').map((vhost) => {
     const own = conversions.find((conversion) => conversion.vhost === vhost.name);

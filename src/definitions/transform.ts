@@ -3,10 +3,10 @@ import type { Fields } from '../api/definitions.js';
 import { parseJson, printJson } from '../api/json.js';
 import { asRecord } from '../api/shapes.js';
 import { visible } from '../format/visible.js';
-import { isAtLeast } from '../queues/quorum/settings.js';
+import { features, hasFeature } from '../versions/capabilities.js';
+import { findRefusals } from '../versions/refusals/refusals.js';
 import { changePolicies, hasKeys, listOf, policiesOf, withoutKeys } from './document.js';
 import { convertExport, convertMirroredQueues, type ExportTarget, groupByReason } from './quorum-export.js';
-import { findRefusals } from './refusals.js';
 import { asVhostExport, selectVhost } from './vhost-export.js';
 
 export type Transformation = keyof typeof transformations;
@@ -35,7 +35,8 @@ export async function* transformExport(
 /** Applies the named transformations in order. */
 export function transformDefinitions(document: Fields, { names, targetVersion, drop, note }: TransformOptions): Fields {
   const sourceVersion = String(document.rabbitmq_version ?? document.rabbit_version);
-  const version = targetVersion ?? (isAtLeast(sourceVersion, '4.0.0') ? sourceVersion : '4.0.0');
+  const version =
+    targetVersion ?? (hasFeature(sourceVersion, 'mirrored_queues') ? features.mirrored_queues.until : sourceVersion);
   const warn = (line: string) => note(visible(`Warning for RabbitMQ ${version}: ${line}`));
   const target = { version, sourceVersion, drop, warn };
   const result = names.reduce<Fields>((current, name) => transformations[name](current, target), document);

@@ -13,8 +13,8 @@ import { fileResult, formatEndpoint } from './file-text.js';
 import {
   bootDefinitions,
   definitionsText,
+  imageHas,
   imageOf,
-  isBefore,
   type NewCluster,
   pluginsOf,
   warnOfEvenSize,
@@ -140,7 +140,7 @@ function brokerSettings(options: ComposeOptions): string {
     ...nodes.map((node, index) => `cluster_formation.classic_config.nodes.${index + 1} = ${node}`),
     '# Queues are imported when all nodes have joined, so that they get their replicas.',
     `cluster_formation.target_cluster_size_hint = ${nodes.length}`,
-    ...(nodes.length > 2 && isBefore(options, '4.3.0') ? ['cluster_partition_handling = pause_minority'] : []),
+    ...(nodes.length > 2 && !imageHas(options, 'khepri_only') ? ['cluster_partition_handling = pause_minority'] : []),
     'load_definitions = /etc/rabbitmq/definitions.json',
   ];
   return `${header}${lines.join('\n')}\n`;

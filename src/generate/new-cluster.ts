@@ -9,7 +9,7 @@ import { findObstacles, obstacleText } from '../definitions/import-obstacles.js'
 import { placeDefinitions } from '../definitions/placement.js';
 import { fileSource, loadDefinitions, requireDefinitions } from '../definitions/read-definitions.js';
 import { DataError } from '../errors.js';
-import { compareVersions } from '../versions/capabilities.js';
+import { type Feature, hasFeature } from '../versions/capabilities.js';
 
 /** The options that `generate compose` and `generate kubernetes` share. */
 export interface NewCluster {
@@ -92,8 +92,8 @@ function exchangeTypesOf(cluster: NewCluster): readonly string[] | undefined {
   if (cluster.image !== undefined) return undefined;
   return [
     ...['direct', 'fanout', 'headers', 'topic'],
-    ...(isBefore(cluster, '4.0.0') ? [] : ['x-local-random']),
-    ...(isBefore(cluster, '4.3.0') ? [] : ['x-modulus-hash']),
+    ...(imageHas(cluster, 'local_random_exchange') ? ['x-local-random'] : []),
+    ...(imageHas(cluster, 'modulus_hash_exchange') ? ['x-modulus-hash'] : []),
     ...(cluster.plugins.some((plugin) => plugin.includes('federation')) ? ['x-federation-upstream'] : []),
     ...cluster.plugins.flatMap((plugin) => exchangePlugins[plugin] ?? []),
   ];
@@ -113,8 +113,7 @@ export const pluginsOf = ({ plugins }: NewCluster): readonly string[] => [
 /** The image of a series has its latest release. */
 const releaseOf = ({ version }: NewCluster): string => (version.split('.').length === 2 ? `${version}.99` : version);
 
-export const isBefore = (cluster: NewCluster, version: string): boolean =>
-  compareVersions(releaseOf(cluster), version) < 0;
+export const imageHas = (cluster: NewCluster, feature: Feature): boolean => hasFeature(releaseOf(cluster), feature);
 
 /** Compose 1 and kubectl read YAML 1.1, in which an unquoted `no` is a boolean. */
 export const yamlText = (document: object): string =>

@@ -1,3 +1,4 @@
+import { migrationAdvice } from '../advice.js';
 import {
   type Grouped,
   groupByMessage,
@@ -10,7 +11,6 @@ import {
 import { type Paint, painter } from '../format/colours.js';
 import { counted, paragraph, shorten } from '../format/prose.js';
 import { visible, visibleLines } from '../format/visible.js';
-import { migrationAdvice } from '../queues/mirroring.js';
 import { runLines } from './current-run.js';
 import { type HealthReport, notCheckedNames, undetectableFeatures } from './report.js';
 

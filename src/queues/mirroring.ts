@@ -1,4 +1,4 @@
-import { commandToType } from '../advice.js';
+import { commandToType, migrationAdvice } from '../advice.js';
 import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.js';
 import type { Cluster, NodeVersion } from '../cluster/cluster.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
@@ -57,9 +57,6 @@ const quorumQueueHint = (): string =>
   `RabbitMQ 4 has no mirrored queues. Use a quorum queue: ${declareQuorumCommand('NAME')}\n${migrationAdvice()}`;
 
 /** Names the command that replaces mirrored queues. */
-export const migrationAdvice = (): string =>
-  `To convert existing queues to quorum queues: ${commandToType('migrate-queues plan')}`;
-
 /** Returns a command line that declares a replicated queue. */
 export const declareQuorumCommand = (name: string): string =>
   commandToType('declare_queue', [name], { 'queue-type': 'quorum' });

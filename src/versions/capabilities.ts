@@ -12,8 +12,8 @@ interface FeatureRange {
 }
 
 /**
- * The differences between RabbitMQ versions that commands depend on. Each entry names the source file whose history
- * across the tags of rabbitmq-server gives the boundary. The tag v3.8.10 also contains code of 3.9, so an entry says
+ * The differences between RabbitMQ versions, by name. A comment names the source file whose history across the tags
+ * of rabbitmq-server gives the boundary. The tag v3.8.10 also contains code of 3.9, so an entry says
  * 3.8.10 only if v3.8.11 agrees.
  */
 export const features = {
@@ -147,6 +147,105 @@ export const features = {
   // rabbit_stream_queue dropped single-active-consumer in 4.2.
   leader_locator_of_classic_queue: { since: '4.0.0' },
   single_active_consumer_of_any_queue: { since: '4.2.0' },
+
+  // Operations and checks.
+  // Drain and revive. Later the feature flag maintenance_mode_status is required.
+  maintenance_mode: { since: '3.8.8' },
+  maintenance_mode_without_flag: { since: '3.11.0' },
+  // Release notes 4.0.1: a cluster of 3.13 with Khepri can never be upgraded to 4.x.
+  khepri: { since: '3.13.0' },
+  upgradable_khepri: { since: '4.0.0' },
+  khepri_only: { since: '4.3.0' },
+  // See src/cluster/prepare-join.ts.
+  join_can_delete_metadata_files: { until: '4.3.0' },
+  metadata_store_checks: { since: '4.0.6' },
+  initial_sync_check: { since: '3.13.0' },
+  repair_of_lost_majority: { since: '3.13.0' },
+  restart_stream: { since: '3.12.0' },
+  // Before, HTTP has the replicas only in the statistics, which can be minutes old.
+  live_stream_replicas_over_http: { since: '3.13.0' },
+  // rabbit_amqqueue:filter_per_type/2.
+  rebalance_of_streams: { since: '4.0.0' },
+  // The settings that permit them, and log entries about their use.
+  deprecated_features: { since: '3.13.0' },
+  // See src/checks/old-queues.ts. Its script has the same boundary.
+  flag_can_ruin_old_queues: { since: '4.1.0' },
+  flag_rabbitmq_4_0_0: { since: '4.0.0' },
+  // After the plugin rabbitmq_amqp1_0, a node must have restarted with the flag rabbitmq_4.0.0.
+  needs_restart_after_amqp10_plugin: { since: '4.3.0' },
+  bulk_close_of_user_connections: { since: '3.10.8' },
+  // The list of all connections lags, but those of single users do not.
+  user_connections_listed_sooner: { since: '4.1.0' },
+  // Before, only the list of all queues has them.
+  counts_of_one_queue: { since: '3.13.7' },
+  current_counts_of_one_queue: { since: '4.0.0' },
+
+  // Clients and messages. Source: the release notes.
+  // AMQP 1.0 is part of the broker: it has new addresses, and a reader of AMQP 0-9-1 loses some of its properties.
+  native_amqp10: { since: '4.0.0' },
+  amqp10_transient_by_default: { since: '4.2.0' },
+  minimum_frame_of_8192: { since: '4.1.0' },
+  message_limit_of_16_mib: { since: '4.0.0' },
+  // Before, the broker keeps the count in that header, and drops a published message that runs in a cycle.
+  ignores_published_x_death: { since: '4.0.0' },
+  // The notes of 4.0 list this change, but it comes with Erlang 26, which 3.13 already needs.
+  links_verify_tls_peers: { since: '3.13.0' },
+  consumer_timeout_only_of_quorum: { since: '4.3.0' },
+
+  // Queues and policies. Source: rabbit_quorum_queue and rabbit_policy.
+  streams: { since: '3.9.0' },
+  lazy_mode: { until: '3.12.0' },
+  // While its node is down, an unmirrored queue can lose its bindings.
+  bindings_lost_with_node: { until: '3.12.0' },
+  // apply-to has classic_queues, quorum_queues and streams.
+  policies_by_queue_type: { since: '3.12.0' },
+  // The broker considers the type of a queue that it declares when it chooses the policy.
+  policy_keys_by_queue_type: { since: '3.8.10' },
+  // Before, quorum queues list the policy keys that they support.
+  quorum_lists_foreign_keys: { since: '3.8.13' },
+  // Before, only quorum queues refuse arguments.
+  arguments_by_queue_type: { since: '3.10.0' },
+  classic_queue_refuses_leader_locator: { since: '3.10.0', until: '4.0.0' },
+  // relaxed_checks_on_redeclaration.
+  relaxed_redeclaration: { since: '3.11.16' },
+  // A declaration without a type means `classic` if the virtual host has no default.
+  implicit_classic_type: { since: '4.0.0' },
+  quorum_queue_ttl: { since: '3.8.10' },
+  quorum_overflow: { since: '3.8.10' },
+  quorum_message_ttl: { since: '3.10.0' },
+  quorum_leader_locator: { since: '3.10.0' },
+  quorum_federation: { since: '3.8.13' },
+  // Release notes 3.8.18: a quorum queue can pull from a classic queue.
+  quorum_federation_from_classic: { since: '3.8.18' },
+  // Unless the queue has a limit.
+  quorum_messages_in_memory: { until: '3.10.0' },
+  quorum_priorities: { since: '4.0.0' },
+  quorum_32_priorities: { since: '4.3.0' },
+  // Properties and headers count towards max-length-bytes. A classic queue counts only bodies.
+  quorum_counts_properties: { since: '4.3.0' },
+  // The default is 20, and a negative value means no limit.
+  default_delivery_limit: { since: '4.0.0' },
+  requeue_counts_as_delivery: { until: '4.3.0' },
+
+  // Definitions and new clusters.
+  // The older parser accepts some invalid JSON.
+  strict_json_at_boot: { since: '4.0.0' },
+  // vhost:new_metadata: an import without a default queue type keeps that of the virtual host; later it stores the node's.
+  import_keeps_queue_type: { since: '4.0.5', until: '4.1.1' },
+  import_stores_queue_type: { since: '4.1.1' },
+  // Some versions export the word "undefined" or the name of a module as the type, and read it again.
+  import_reads_exported_types: { since: '3.13.4' },
+  import_skips_dangling_bindings: { until: '3.13.6' },
+  // The server checks the size of an import only between its reads, and counts bits instead of bytes.
+  import_limit_in_bits: { until: '4.0.4' },
+  // Before, a new cluster imports queues before the other nodes have joined, which leaves each with one replica.
+  import_awaits_cluster_size: { since: '3.10.0' },
+  local_shovels: { since: '4.2.0' },
+  local_random_exchange: { since: '4.0.0' },
+  modulus_hash_exchange: { since: '4.3.0' },
+  // Current releases of the Cluster Operator, and the HTTP health check of their startup probe.
+  cluster_operator: { since: '3.13.7' },
+  startup_probe_over_http: { since: '4.3.0' },
 } as const satisfies Readonly<Record<string, FeatureRange>>;
 
 export type Feature = keyof typeof features;
@@ -156,7 +255,17 @@ export function hasFeature(version: string, feature: Feature): boolean {
   return isInRange(version, features[feature]);
 }
 
-function isInRange(version: string, { since, until, except }: FeatureRange): boolean {
+/** Whether the step from one version to another brings the feature. */
+export const gainsFeature = (from: string, to: string, feature: Feature): boolean =>
+  !hasFeature(from, feature) && hasFeature(to, feature);
+
+export const losesFeature = (from: string, to: string, feature: Feature): boolean => gainsFeature(to, from, feature);
+
+/** For messages. A backported change gives its oldest release. */
+export const firstVersionWith = (feature: Feature): string =>
+  [(features[feature] as FeatureRange).since ?? []].flat()[0] ?? oldestSupported;
+
+export function isInRange(version: string, { since, until, except }: FeatureRange): boolean {
   if (except !== undefined && isInRange(version, except)) return false;
   return (since === undefined || hasReached(version, since)) && (until === undefined || !hasReached(version, until));
 }
@@ -164,12 +273,17 @@ function isInRange(version: string, { since, until, except }: FeatureRange): boo
 function hasReached(version: string, boundary: Boundary): boolean {
   const releases = [boundary].flat();
   const first = releases.find((release) => seriesOf(release) === seriesOf(version)) ?? releases.at(-1);
-  return first !== undefined && compareVersions(version, first) >= 0;
+  return first !== undefined && isAtLeast(version, first);
 }
+
+export const isAtLeast = (version: string, first: string): boolean => compareVersions(version, first) >= 0;
+
+/** The last series with mirrored queues. An upgrade converts them there. */
+export const lastWithMirrors = '3.13.0';
 
 export const oldestSupported = '3.8';
 
-export const isSupported = (version: string): boolean => compareVersions(version, oldestSupported) >= 0;
+export const isSupported = (version: string): boolean => isAtLeast(version, oldestSupported);
 
 export const unsupportedText = (version: string): string =>
   `The node runs RabbitMQ ${version}. rabbitctl supports ${oldestSupported} and later.`;
@@ -184,7 +298,8 @@ export function compareVersions(a: string, b: string): number {
   return 0;
 }
 
-const seriesOf = (version: string): string => versionParts(version).slice(0, 2).join('.');
+/** Returns `3.10` for 3.10.8. */
+export const seriesOf = (version: string): string => version.split('.').slice(0, 2).join('.');
 
 function versionParts(version: string): number[] {
   const match = /^(\d+)\.(\d+)(?:\.(\d+))?/.exec(version);

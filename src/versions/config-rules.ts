@@ -1,6 +1,7 @@
+import { seriesOf } from './capabilities.js';
 import { schemaRules } from './config-keys.js';
 import { type ConfigRule, type Setting, settingsOf } from './config-settings.js';
-import { entersSpan, seriesOf, type VersionSpan } from './upgrade-path.js';
+import { entersSpan, type VersionSpan } from './upgrade-path.js';
 
 export interface ConfigFinding {
   readonly level: 'blocker' | 'warning';

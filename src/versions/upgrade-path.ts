@@ -1,4 +1,4 @@
-import { compareVersions } from './capabilities.js';
+import { compareVersions, isAtLeast, seriesOf } from './capabilities.js';
 
 export type PathVerdict =
   /** A rolling upgrade is supported. Includes upgrades within a series and to a higher package revision of the same version. */
@@ -34,7 +34,7 @@ const hops: Readonly<Record<string, readonly string[]>> = {
   '4.3': [],
 };
 
-const newestSeries = Object.keys(hops).toSorted(compareVersions).at(-1) ?? '';
+export const newestSeries = Object.keys(hops).toSorted(compareVersions).at(-1) ?? '';
 
 /** Whether a version belongs to a series that is newer than all that the tables know. */
 export const isBeyondTables = (version: string): boolean => compareVersions(seriesOf(version), newestSeries) > 0;
@@ -61,7 +61,7 @@ export function checkUpgradePath(from: string, to: string, { khepri, fullStop }:
   if (source === target) return { kind: 'legal' };
   if (fullStop && needsFullStop(from, target)) return { kind: 'legal' };
   const chain = legalChain(from, to);
-  if (isBeyondTables(target) && !isOlderThan(source, newestSeries)) return { kind: 'unknown' };
+  if (isBeyondTables(target) && isAtLeast(source, newestSeries)) return { kind: 'unknown' };
   if (hops[source] === undefined || chain.length === 0) {
     const unknown = hops[source] === undefined ? source : target;
     return { kind: 'illegal', chain: [], reason: `this version of rabbitctl does not know RabbitMQ ${unknown}` };
@@ -75,7 +75,7 @@ export function checkUpgradePath(from: string, to: string, { khepri, fullStop }:
     };
   }
   const least = minimumPatch[source];
-  if (least !== undefined && isOlderThan(from, least)) {
+  if (least !== undefined && !isAtLeast(from, least)) {
     return {
       kind: 'illegal',
       chain: [`${least} or a later ${source}`, ...chain.slice(1)],
@@ -89,7 +89,7 @@ export function checkUpgradePath(from: string, to: string, { khepri, fullStop }:
 /** The steps that only a stopped cluster can take. Source: the upgrade guide of 3.13. */
 const needsFullStop = (from: string, target: string): boolean =>
   (seriesOf(from) === '3.6' && ['3.7', '3.8'].includes(target)) ||
-  (seriesOf(from) === '3.7' && !isOlderThan(from, '3.7.27') && target === '3.9');
+  (seriesOf(from) === '3.7' && isAtLeast(from, '3.7.27') && target === '3.9');
 
 /**
  * Returns the shortest upgrade path between two series, including both; empty if there is none. The path to a series
@@ -119,21 +119,19 @@ interface UpgradeCaveat {
   readonly whileMixed?: true;
 }
 
-const isOlderThan = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
-
 /** Supported upgrades with a known caveat. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.0, 4.3.5; server#11380, #15271, #17331. */
 const caveats: readonly UpgradeCaveat[] = [
   {
-    ...{ from: '3.12', to: '3.13', applies: (from, to) => !isOlderThan(from, '3.12.14') && isOlderThan(to, '3.13.4') },
+    ...{ from: '3.12', to: '3.13', applies: (from, to) => isAtLeast(from, '3.12.14') && !isAtLeast(to, '3.13.4') },
     message: 'from 3.12.14, upgrade to 3.13.4 or later (server#11380)',
   },
   {
-    ...{ from: '4.1', to: '4.2', applies: (from, to) => isOlderThan(from, '4.1.8') && isOlderThan(to, '4.2.3') },
+    ...{ from: '4.1', to: '4.2', applies: (from, to) => !isAtLeast(from, '4.1.8') && !isAtLeast(to, '4.2.3') },
     whileMixed: true,
     message: 'federation between 4.1 and 4.2 needs 4.1.8 or 4.2.3 (server#15271)',
   },
   {
-    ...{ from: '4.2', to: '4.3', applies: (_, to) => isOlderThan(to, '4.3.5') },
+    ...{ from: '4.2', to: '4.3', applies: (_, to) => !isAtLeast(to, '4.3.5') },
     whileMixed: true,
     message: 'use 4.3.5 or later: it fixes queries of quorum queues between 4.2 and 4.3',
   },
@@ -166,7 +164,7 @@ export function pathWarnings(from: string, to: string, fullStop = false): readon
 export function olderPatchWarnings(from: string, to: string): readonly string[] {
   const older = [from, to].flatMap((version) => {
     const newest = newestPatch[seriesOf(version)];
-    return newest !== undefined && isOlderThan(version, newest) ? [`${version} (${newest} has been released)`] : [];
+    return newest !== undefined && !isAtLeast(version, newest) ? [`${version} (${newest} has been released)`] : [];
   });
   return older.length === 0
     ? []
@@ -189,16 +187,13 @@ function prereleaseKey(version: string): string {
   return `${{ alpha: 1, beta: 2, rc: 3 }[stage] ?? 4}.${number || '0'}`;
 }
 
-/** Returns `3.10` for 3.10.8. */
-export const seriesOf = (version: string): string => version.split('.').slice(0, 2).join('.');
-
 /** Returns `3.13.7` for 3.13; undefined for an unknown series. */
 export const newestKnownPatch = (series: string): string | undefined => newestPatch[series];
 
 /** Returns the newest patch that the tables know, if `version` is a later patch of that series. */
 export function lastKnownPatchBefore(version: string): string | undefined {
   const newest = newestPatch[seriesOf(version)];
-  return newest !== undefined && isOlderThan(newest, version) ? newest : undefined;
+  return newest !== undefined && !isAtLeast(newest, version) ? newest : undefined;
 }
 
 /** The versions that have a behaviour. */
@@ -212,7 +207,7 @@ export interface VersionSpan {
 
 /** Whether the target has a behaviour that the current version lacks. */
 export function entersSpan({ since, until, againSince }: VersionSpan, from: string, to: string): boolean {
-  const reaches = (version: string, limit: string | undefined) => limit !== undefined && !isOlderThan(version, limit);
+  const reaches = (version: string, limit: string | undefined) => limit !== undefined && isAtLeast(version, limit);
   const has = (version: string) =>
     (reaches(version, since) && !reaches(version, until)) || reaches(version, againSince);
   return !has(from) && has(to);

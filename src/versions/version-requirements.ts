@@ -1,5 +1,4 @@
-import { compareVersions } from './capabilities.js';
-import { seriesOf } from './upgrade-path.js';
+import { compareVersions, hasFeature, isAtLeast, seriesOf } from './capabilities.js';
 
 /**
  * Flags that each series newly requires. Source: the `required` stability in each series' tags (rabbit_core_ff.erl and
@@ -58,14 +57,18 @@ export const deniedSince: Readonly<Record<string, Denial>> = {
   ram_node_type: { since: '4.3.0', gone: true, source: 'release notes 4.3.0' },
 };
 
+/** Whether a version denies a deprecated feature by default, or has removed it. */
+export const isDenied = (name: string, version: string): boolean =>
+  deniedSince[name] !== undefined && isAtLeast(version, deniedSince[name].since);
+
 /**
  * Returns the features of `deniedSince` that a version has but never lists as used, because they lack the callback
  * `is_feature_used`. Source: the attributes rabbit_deprecated_feature in v3.13.7 to v4.3.5.
  */
 export function unreportedFeatures(version: string): readonly string[] {
-  if (compareVersions(version, '3.13.0') < 0) return ['classic_queue_mirroring', ...unreportedFeatures('3.13.0')];
+  if (!hasFeature(version, 'deprecated_features')) return ['classic_queue_mirroring', ...unreportedFeatures('3.13.0')];
   if (compareVersions(version, '4.0.0') < 0) return ['transient_nonexcl_queues', 'global_qos', 'ram_node_type'];
-  const ram = compareVersions(version, '4.3.0') < 0 ? ['ram_node_type'] : [];
+  const ram = hasFeature(version, 'ram_nodes') ? ['ram_node_type'] : [];
   return ['global_qos', 'queue_master_locator', 'amqp_address_v1', 'amqp_filter_set_bug', ...ram];
 }
 
@@ -129,16 +132,14 @@ const minimums: readonly (readonly [string, string])[] = [
 
 /** Returns the Erlang that a RabbitMQ version needs in order to start, if `erlang` is older. */
 export function unmetErlangMinimum(rabbitmq: string, erlang: string): string | undefined {
-  const minimum = minimums.findLast(([since]) => compareVersions(rabbitmq, since) >= 0)?.[1];
+  const minimum = minimums.findLast(([since]) => isAtLeast(rabbitmq, since))?.[1];
   // A node may report only the major version.
   return minimum !== undefined && compareNumbers(erlang, prefix(minimum, erlang)) < 0 ? minimum : undefined;
 }
 
 /** The Erlang versions that a RabbitMQ version supports; undefined when the table does not know it. */
 export function erlangRange(rabbitmq: string): ErlangRange | undefined {
-  const row = rows.find(
-    ([first, last]) => compareVersions(rabbitmq, first) >= 0 && compareVersions(rabbitmq, last) <= 0,
-  );
+  const row = rows.find(([first, last]) => isAtLeast(rabbitmq, first) && compareVersions(rabbitmq, last) <= 0);
   return row && { from: row[2], to: row[3] };
 }
 

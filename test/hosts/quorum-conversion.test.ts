@@ -1,13 +1,13 @@
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { listQueues } from '../../src/api/queues.js';
-import { findRefusals } from '../../src/definitions/refusals.js';
 import type { VhostPlan } from '../../src/operations/migrate-queues/plan/vhost-plan.js';
 import { policyMismatches } from '../../src/queues/quorum/convert.js';
 import { reassignPolicies } from '../../src/queues/quorum/policies.js';
-import { declarations, hasRelaxedCheck, redeclarationOutcome } from '../../src/queues/quorum/redeclaration.js';
+import { declarations, redeclarationOutcome } from '../../src/queues/quorum/redeclaration.js';
 import { convertSettings, droppableFeatures, foreignKeys, type Settings } from '../../src/queues/quorum/settings.js';
 import { hasFeature } from '../../src/versions/capabilities.js';
+import { findRefusals } from '../../src/versions/refusals/refusals.js';
 import { api } from '../api/servers.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
@@ -139,7 +139,7 @@ function conversion(lab: () => Lab): void {
   });
 
   test.runIf(runsTier('all'))('predicts declarations with the relaxed check', async ({ skip, onTestFinished }) => {
-    if (!hasRelaxedCheck(version)) skip();
+    if (!hasFeature(version, 'relaxed_redeclaration')) skip();
     await toolSays(host, 'eval', 'application:set_env(rabbit, quorum_relaxed_checks_on_redeclaration, true).');
     onTestFinished(
       async () =>

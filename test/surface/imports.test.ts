@@ -67,6 +67,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   definitions: ['queues/', 'cluster/', 'ssh/', 'file-error.ts', 'nearest.ts', ...belowCluster],
   queues: ['cluster/', ...belowCluster],
   status: ['cluster/', ...belowCluster],
+  'versions/khepri.ts': ['api/feature-flags.ts'],
+  'versions/refusals': ['api/', 'nearest.ts'],
   cluster: ['config/', 'ssh/', 'clock.ts', ...belowCluster],
   amqp: [...model, 'api/', 'errors.ts', 'file-error.ts', 'clock.ts', 'format/prose.ts'],
   checks: [...belowChecks, 'items.ts', 'file-error.ts'],

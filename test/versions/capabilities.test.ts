@@ -1,6 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { compareVersions, type Feature, features, hasFeature } from '../../src/versions/capabilities.js';
+import {
+  compareVersions,
+  type Feature,
+  features,
+  gainsFeature,
+  hasFeature,
+  losesFeature,
+} from '../../src/versions/capabilities.js';
 
 const src = new URL('../../src/', import.meta.url);
 
@@ -26,6 +33,13 @@ describe('capabilities', () => {
     expect([hasFeature('', 'pre_hashed_password'), hasFeature('unknown', 'ram_nodes')]).toEqual([true, false]);
   });
 
+  it('are gained or lost only by a step across their boundary', () => {
+    expect(gainsFeature('3.13.7', '4.2.0', 'native_amqp10')).toBe(true);
+    expect(gainsFeature('4.0.5', '4.2.0', 'native_amqp10')).toBe(false);
+    expect(losesFeature('3.13.7', '4.2.0', 'mirrored_queues')).toBe(true);
+    expect(losesFeature('', '4.2.0', 'mirrored_queues')).toBe(false);
+  });
+
   it('compare versions by number', () => {
     expect(['3.10.8', '3.9.30', '4.0.5', '3.10.10'].sort(compareVersions)).toEqual([
       '3.9.30',
@@ -40,8 +54,10 @@ describe('capabilities', () => {
     const sources = readdirSync(src, { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.ts') && !file.endsWith('capabilities.ts'))
       .map((file) => readFileSync(new URL(file, src), 'utf8'));
-    expect(Object.keys(features).filter((feature) => !sources.some((text) => text.includes(`'${feature}'`)))).toEqual(
-      [],
-    );
+    expect(
+      Object.keys(features).filter(
+        (feature) => !sources.some((text) => new RegExp(`'${feature}'|features\\.${feature}\\b`).test(text)),
+      ),
+    ).toEqual([]);
   });
 });

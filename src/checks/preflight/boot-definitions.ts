@@ -9,10 +9,10 @@ import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isCorrected } from '../../definitions/boot/correct.js';
 import { kindSpecs, listOf } from '../../definitions/document.js';
-import { findRefusals, type Refusal } from '../../definitions/refusals.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { isAtLeast } from '../../queues/quorum/settings.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { settingsOf } from '../../versions/config-settings.js';
+import { findRefusals, type Refusal } from '../../versions/refusals/refusals.js';
 import { joinNames } from '../finding.js';
 import { bindingName, sourceTypeAdder } from '../live-definitions.js';
 import {
@@ -97,8 +97,7 @@ function judgeFile(file: SharedBootFile, copy: string, next: NextBoot): readonly
     nodes.map(({ name }): RunFinding => ({ level: 'blocker', override: 'boot-definitions', node: name, message }));
   if (document === undefined) {
     const message = `each start imports ${path}, which is not valid JSON. Correct or remove it`;
-    // The parser of older versions accepts some invalid JSON.
-    return isAtLeast(next.to ?? next.from, '4.0.0')
+    return hasFeature(next.to ?? next.from, 'strict_json_at_boot')
       ? blockers(message)
       : nodes.map(({ name }) => notChecked(message, name));
   }
@@ -143,10 +142,10 @@ function changedTypes(
 /** Undefined if the type stays. An import reads only `metadata` (rabbit_definitions:add_vhost, vhost:new_metadata). */
 function typeAfterBoot(entry: Fields, version: string, ofNode: string | undefined): string | undefined {
   const named = defaultQueueTypeOf({ metadata: asRecord(entry.metadata) });
-  if (!isAtLeast(version, '3.10.8')) return undefined;
+  if (!hasFeature(version, 'default_queue_type')) return undefined;
   if (named !== undefined) return named;
-  if (isAtLeast(version, '4.1.1')) return ofNode ?? 'classic';
-  return isAtLeast(version, '4.0.5') ? undefined : (ofNode ?? 'none');
+  if (hasFeature(version, 'import_stores_queue_type')) return ofNode ?? 'classic';
+  return hasFeature(version, 'import_keeps_queue_type') ? undefined : (ofNode ?? 'none');
 }
 
 /** Returns what only the target refuses. An import does not look at a queue that exists. */

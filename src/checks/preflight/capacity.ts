@@ -3,8 +3,7 @@ import { dirname } from 'node:path';
 import { commandToType } from '../../advice.js';
 import type { ClusterNode } from '../../api/nodes.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { compareVersions } from '../../versions/capabilities.js';
-import { seriesOf } from '../../versions/upgrade-path.js';
+import { hasFeature, seriesOf } from '../../versions/capabilities.js';
 import { customDataBase, type MemberSurvey, pendingMembers, targetVersion } from '../survey/survey.js';
 import { type Check, missingDataBlockers, notChecked, type RunFinding, toVerdicts } from './verdict.js';
 
@@ -78,8 +77,8 @@ export const maintenance: Check = (survey, { nodes = [] }) => {
         return [blocker('is the only node: no other node can take over its clients and leaders')];
       const version = overview?.rabbitmq_version;
       if (version === undefined) return [notChecked('its version is unknown', name)];
-      if (compareVersions(version, '3.11.0') >= 0) return [];
-      if (compareVersions(version, '3.8.8') < 0) return [blocker(`RabbitMQ ${version} has no maintenance mode`)];
+      if (hasFeature(version, 'maintenance_mode_without_flag')) return [];
+      if (!hasFeature(version, 'maintenance_mode')) return [blocker(`RabbitMQ ${version} has no maintenance mode`)];
       if (flags === undefined) return missingDataBlockers(survey, 'flags');
       if (flags.some((flag) => flag.name === 'maintenance_mode_status' && flag.state === 'enabled')) return [];
       const turnOn = commandToType('enable_feature_flag', ['maintenance_mode_status']);

@@ -2,10 +2,9 @@ import { type Connection, connectionItems } from '../../api/connections.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
 import { findMirroringPolicies, gainWarnings } from '../../definitions/mirroring-policies.js';
-import { findNewRefusals } from '../../definitions/refusals.js';
 import type { CliError } from '../../errors.js';
-import { compareVersions } from '../../versions/capabilities.js';
-import { entersSpan, type VersionSpan } from '../../versions/upgrade-path.js';
+import { compareVersions, type Feature, gainsFeature, hasFeature } from '../../versions/capabilities.js';
+import { findNewRefusals } from '../../versions/refusals/refusals.js';
 import { changedDefinitions } from '../changed-definitions.js';
 import { joinNames } from '../finding.js';
 import { judgeDefinitions, refusableKinds } from '../live-definitions.js';
@@ -65,7 +64,8 @@ export const declarations: Check = async (survey, options) => {
 /** These checks never block, even if they fail. */
 const unchecked = (_: MemberSurvey, error: CliError): RunFinding => ({ ...uncheckedBlocker(error), level: 'warning' });
 
-interface ClientChange extends VersionSpan {
+interface ClientChange {
+  readonly comesWith: Feature;
   readonly affects: (connection: Connection) => boolean;
   readonly problem: string;
   /** The affected clients cannot connect. */
@@ -73,18 +73,18 @@ interface ClientChange extends VersionSpan {
 }
 
 export const clientChangesBetween = (from: string, to: string): readonly ClientChange[] =>
-  clientChanges.filter((change) => entersSpan(change, from, to));
+  clientChanges.filter(({ comesWith }) => gainsFeature(from, to, comesWith));
 
 const clientChanges: readonly ClientChange[] = [
   {
-    since: '4.1.0',
+    comesWith: 'minimum_frame_of_8192',
     affects: hasSmallFrames,
     refuses: true,
     problem:
       'clients with a frame_max below 8192, the default of amqplib before 0.10.7, cannot connect any more: upgrade them or raise their frame_max (release notes 4.1.0)',
   },
   {
-    ...{ since: '4.2.0', affects: speaksAmqp10 },
+    ...{ comesWith: 'amqp10_transient_by_default', affects: speaksAmqp10 },
     problem:
       'AMQP 1.0 messages without a header section are not durable any more: make sure that publishers set durable (release notes 4.2.0)',
   },
@@ -98,7 +98,7 @@ export const oldAddressesText = 'RabbitMQ 3 has only the old AMQP 1.0 addresses,
 
 /** Names the clients that certainly use amqp_address_v1. From 4.0 on, only the logs show its use. Throws API errors. */
 export async function oldAddressClients(api: ManagementApi, version: string): Promise<readonly string[]> {
-  if (compareVersions(version, '4.0.0') >= 0) return [];
+  if (hasFeature(version, 'native_amqp10')) return [];
   const { groups } = await findAffectedClients(api, [{ affects: speaksAmqp10 }]);
   return groups.flatMap(({ names }) => [...names]);
 }

@@ -2,6 +2,7 @@ import { commandToType } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { messagesText } from '../../queues/message-counts.js';
+import { hasKhepri } from '../../versions/khepri.js';
 import { asUnknown } from '../as-unknown.js';
 import { checkDeadReplicas, withDeadReplicas } from '../dead-replicas.js';
 import { type HealthFinding, joinNames, queueName, queueNames } from '../finding.js';
@@ -21,14 +22,7 @@ import { replicaAdvice } from '../replica-commands.js';
 import { alarmFinding, clusterAlarms } from '../resources.js';
 import { isUnreplicated } from '../survey/exposed-consumers.js';
 import { copiesIn, type MembershipChange, majorityOf, queuesWithoutSpare, queueTitle } from '../survey/queue-copies.js';
-import {
-  hasKhepri,
-  knowsPartitions,
-  type MemberSurvey,
-  needsMajority,
-  pendingMembers,
-  type Survey,
-} from '../survey/survey.js';
+import { knowsPartitions, type MemberSurvey, needsMajority, pendingMembers, type Survey } from '../survey/survey.js';
 import { checkVhosts } from '../vhosts.js';
 import { viewFrom } from '../views.js';
 import {
@@ -37,8 +31,7 @@ import {
   type Check,
   eachMember,
   type MemberFindings,
-  membersBefore,
-  membersSince,
+  membersWith,
   missingDataBlockers,
   notChecked,
   type RunFinding,
@@ -134,7 +127,7 @@ const lacksMajority = ({ type, state, members, online }: Queue): boolean =>
 
 /** From 3.13: new replicas have finished their initial sync. */
 export const initialSync: Check = async (survey) => {
-  const members = membersSince('3.13.0', survey.members);
+  const members = membersWith('initial_sync_check', survey.members);
   if (members.length === 0) return [];
   const { found, all } = await eachMember(members, async ({ member, name }) => {
     if (!(await initialSyncPending(member))) return [];
@@ -152,7 +145,7 @@ export const initialSync: Check = async (survey) => {
  * includes every member.
  */
 export const metadataStore: Check = async (survey) => {
-  const members = membersSince('4.0.6', survey.members);
+  const members = membersWith('metadata_store_checks', survey.members);
   const group = await checkKhepriGroup(survey);
   if (members.length === 0 && group === undefined) return [];
   const { found, all } = await eachMember(members, async ({ member }) =>
@@ -168,10 +161,9 @@ export const metadataStore: Check = async (survey) => {
 };
 
 /** Checks Khepri's Raft group through one node. Returns undefined without Khepri. */
-async function checkKhepriGroup({ members, flags = [] }: Survey): Promise<MemberFindings | undefined> {
-  const isOn = flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
+async function checkKhepriGroup({ members, flags }: Survey): Promise<MemberFindings | undefined> {
   const [via] = answeringMembers(members);
-  if (via === undefined || !(isOn || membersSince('4.3.0', [via]).length > 0)) return undefined;
+  if (via === undefined || !(hasKhepri({ flags }) || membersWith('khepri_only', [via]).length > 0)) return undefined;
   const names = members.map(({ name }) => name);
   return eachMember([via], async ({ member }) => {
     const problem = await metadataGroupProblem(member, names);
@@ -231,7 +223,7 @@ export const unreplicated: Check = (survey, options) => {
 
 /** Every mirrored queue has a synchronised mirror (up to 3.13). */
 export const mirrors: Check = async (survey, options) => {
-  const members = membersBefore('4.0.0', pendingMembers(survey, options));
+  const members = membersWith('mirrored_queues', pendingMembers(survey, options));
   if (members.length === 0) return [];
   const { found, all } = await eachMember(members, async ({ member, name }) => {
     const queues = await mirrorCritical(member);
@@ -269,7 +261,7 @@ const hasMirrors = ({ name, vhost }: CriticalQueue, { queues = [] }: Survey): bo
  * either the run waits or synchronisation blocks the queues.
  */
 export const mirrorSync: Check = (survey, options) => {
-  const turns = new Set(membersBefore('4.0.0', pendingMembers(survey, options)).map(({ name }) => name));
+  const turns = new Set(membersWith('mirrored_queues', pendingMembers(survey, options)).map(({ name }) => name));
   if (turns.size === 0) return [];
   const { queues = [] } = survey;
   const emptied = queues

@@ -1,14 +1,13 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, migrationAdvice } from '../../advice.js';
 import type { FeatureFlag } from '../../api/feature-flags.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { isErlangOnly } from '../../cluster/runs/run-options.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.js';
-import { migrationAdvice } from '../../queues/mirroring.js';
 import { comparePackageVersions } from '../../ssh/packages/package-manager.js';
-import { compareVersions } from '../../versions/capabilities.js';
+import { hasFeature, lastWithMirrors } from '../../versions/capabilities.js';
 import { permitKey, permitOf, settingsOf } from '../../versions/config-settings.js';
 import { entersSpan } from '../../versions/upgrade-path.js';
-import { deniedSince, flagsRequiredBefore, unreportedFeatures } from '../../versions/version-requirements.js';
+import { deniedSince, flagsRequiredBefore, isDenied, unreportedFeatures } from '../../versions/version-requirements.js';
 import {
   checkStableFlags,
   enableFlagsText,
@@ -54,10 +53,9 @@ export const flags: Check = async (survey, options) => {
   const stable = notOn(optional.filter(({ name }) => name !== 'khepri_db'));
   // A target that does not require khepri_db supports Mnesia.
   const onMnesia = isUpgrading && options.khepri ? [] : notOn(optional.filter(({ name }) => name === 'khepri_db'));
-  const khepriRemedy =
-    compareVersions(from, '4.0.0') < 0
-      ? 'Upgrade to 4.2 first, and enable it there: 3.13 with Khepri can never be upgraded to 4.x'
-      : enableFlagsText(khepri);
+  const khepriRemedy = hasFeature(from, 'upgradable_khepri')
+    ? enableFlagsText(khepri)
+    : 'Upgrade to 4.2 first, and enable it there: 3.13 with Khepri can never be upgraded to 4.x';
   const found: RunFinding[] = [
     ...missingDataBlockers(survey, 'flags'),
     ...(khepri.length === 0 ? [] : [khepriOff(to ?? '', khepriRemedy)]),
@@ -124,7 +122,7 @@ async function reportedFinding(
 ): Promise<RunFinding> {
   const [name = ''] = names;
   const denial = deniedSince[name];
-  if (denial === undefined || compareVersions(to, denial.since) < 0) return { level: 'warning', message };
+  if (denial === undefined || !isDenied(name, to)) return { level: 'warning', message };
   if (denial.gone === undefined && isPermitted(name, survey)) {
     return {
       level: 'warning',
@@ -163,7 +161,7 @@ const remedy = (name: string): string =>
 
 /** The broker reports mirroring as used while a policy has ha-mode, even if that policy applies to no queue. */
 async function mirroringRemedy({ member, overview }: MemberSurvey): Promise<string> {
-  const version = overview?.rabbitmq_version ?? '3.13.0';
+  const version = overview?.rabbitmq_version ?? lastWithMirrors;
   const policies = await findMirroringPolicies(member.node.api, version);
   const queues = policies.flatMap(({ vhost, convertible }) => convertible.map((name) => queueName(vhost, name)));
   const lines = [

@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isDown } from '../../ssh/broker-service.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { seriesOf } from '../../versions/upgrade-path.js';
+import { hasFeature, seriesOf } from '../../versions/capabilities.js';
+import { hasKhepri } from '../../versions/khepri.js';
 import { errorWithHint, joinNames, queueName } from '../finding.js';
 import type { JoiningNode } from '../survey/joining-and-leaving.js';
 import { runningVersions } from '../survey/survey.js';
@@ -51,8 +51,7 @@ export const joiningNodeChecks = (nodes: readonly JoiningNode[]): Checks => ({
 /** Checks that the cluster can have a RAM node. */
 export const ramSupport: Check = (survey) => {
   const version = runningVersions(survey).find((running) => !hasFeature(running, 'ram_nodes'));
-  const hasKhepri = survey.flags?.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
-  const subject = version === undefined ? hasKhepri && 'a cluster with Khepri' : `RabbitMQ ${version}`;
+  const subject = version === undefined ? hasKhepri(survey) && 'a cluster with Khepri' : `RabbitMQ ${version}`;
   const found: readonly RunFinding[] = subject
     ? [{ level: 'blocker', message: `${subject} has no RAM nodes: omit --ram` }]
     : missingDataBlockers(survey, 'flags');

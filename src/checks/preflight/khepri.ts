@@ -1,8 +1,9 @@
 import { getFullOverview, getOverview } from '../../api/overview.js';
 import { CheckFailed } from '../../errors.js';
-import { compareVersions } from '../../versions/capabilities.js';
+import { hasFeature } from '../../versions/capabilities.js';
+import { hasKhepri } from '../../versions/khepri.js';
 import { askEach, type NamedNode } from '../node-queries.js';
-import { hasKhepri, pendingMembers, targetVersion } from '../survey/survey.js';
+import { pendingMembers, targetVersion } from '../survey/survey.js';
 import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** With --khepri: checks that the migration to Khepri is safe on the target version. */
@@ -10,7 +11,7 @@ export const khepri: Check = async (survey, options) => {
   const to = targetVersion(survey, options);
   if (!options.khepri || to === undefined || hasKhepri(survey)) return [];
   const report = (level: RunFinding['level'], message: string) => [{ check: 'khepri', level, message }];
-  if (compareVersions(to, '3.13.0') < 0) return report('warning', `--khepri has no effect: ${to} has no Khepri`);
+  if (!hasFeature(to, 'khepri')) return report('warning', `--khepri has no effect: ${to} has no Khepri`);
   const members = answeringMembers(survey.members).map(({ member }) => member);
   const obstacle = await khepriObstacle(members, to);
   if (obstacle !== undefined) return report('blocker', `${obstacle}. To upgrade now, omit --khepri`);
@@ -29,8 +30,7 @@ export async function khepriObstacle(
   members: readonly { readonly name: string; readonly node: Pick<NamedNode['node'], 'api'> }[],
   version: string,
 ): Promise<string | undefined> {
-  // Release notes 4.0.1.
-  if (compareVersions(version, '4.0.0') < 0)
+  if (!hasFeature(version, 'upgradable_khepri'))
     return `${version} with Khepri can never be upgraded to 4.x, and khepri_db cannot be disabled. Enable it on 4.2`;
   for (const { name, node } of members) {
     const { exchange_types: types } = await getOverview(node.api, ['exchange_types']);

@@ -6,7 +6,7 @@ import type { LeavingNode } from '../survey/joining-and-leaving.js';
 import { isOnlyOn, isReplicated, losesMajorityWithout, majorityOf, type QueueCopies } from '../survey/queue-copies.js';
 import type { MemberSurvey } from '../survey/survey.js';
 import { consumersOf } from './consumers.js';
-import { type Check, membersBefore, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.js';
+import { type Check, membersWith, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.js';
 
 /** Checks for a leaving node and its queues. */
 export const leavingNodeChecks = (leaving: LeavingNode): Readonly<Record<string, Check>> => ({
@@ -120,7 +120,7 @@ function rescueAdvice(only: readonly QueueCopies[], others: readonly MemberSurve
           `  ${commandToType('delete_queue', [first.name], { vhost: first.vhost })}`,
           `  ${commandToType('declare_queue', [first.name], { vhost: first.vhost, node: to.name, 'queue-type': 'classic' })}`,
         ]),
-    ...(first !== undefined && membersBefore('4.0.0', others).length > 0
+    ...(first !== undefined && membersWith('mirrored_queues', others).length > 0
       ? ['Or give it a mirror elsewhere by a policy (ha-mode): that keeps its messages.']
       : []),
   ];

@@ -1,12 +1,13 @@
+import { hasKhepri } from '../../versions/khepri.js';
 import { askForMetadataFiles, deletedMetadata } from '../metadata-files.js';
 import { askEach } from '../node-queries.js';
-import { hasKhepri, pendingMembers } from '../survey/survey.js';
-import { type Check, membersBefore, notChecked, type RunFinding, toVerdicts } from './verdict.js';
+import { pendingMembers } from '../survey/survey.js';
+import { type Check, membersWith, notChecked, type RunFinding, toVerdicts } from './verdict.js';
 
 /** No node that the run stops has its metadata in deleted files. Other members with this fault get a warning. */
 export const metadataFiles: Check = async (survey, options) => {
   const stopping = pendingMembers(survey, options);
-  const atRisk = hasKhepri(survey) ? membersBefore('4.3.0', stopping) : [];
+  const atRisk = hasKhepri(survey) ? membersWith('join_can_delete_metadata_files', stopping) : [];
   const { found } = await askEach(
     survey.members,
     async (surveyed): Promise<readonly RunFinding[]> => {

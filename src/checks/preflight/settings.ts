@@ -1,14 +1,14 @@
 import { commandToType } from '../../advice.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsRabbitmq } from '../../ssh/sudo.js';
-import { compareVersions } from '../../versions/capabilities.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { fileRules } from '../../versions/config-keys.js';
 import { type ConfigFinding, configFindings, pluginFindings, pluginsOf } from '../../versions/config-rules.js';
 import { isInterpolated, partitionHandlingOf, type Setting, settingsOfConf } from '../../versions/config-settings.js';
+import { hasKhepri } from '../../versions/khepri.js';
 import { entersSpan } from '../../versions/upgrade-path.js';
 import type { NamedNode } from '../node-queries.js';
 import {
-  hasKhepri,
   type MemberSurvey,
   pendingMembers,
   settingsDuringRun,
@@ -69,7 +69,7 @@ export const ramNodes: Check = (survey, options) => {
   const to = targetVersion(survey, options);
   const views = survey.members.find(({ view }) => view !== undefined)?.view ?? [];
   const names = views.filter(({ type }) => type === 'ram').flatMap(({ name }) => name ?? []);
-  const gone = to !== undefined && compareVersions(to, '4.3.0') >= 0;
+  const gone = to !== undefined && !hasFeature(to, 'ram_nodes');
   const level = gone ? 'blocker' : 'warning';
   const found = names.map(
     (node): RunFinding => ({

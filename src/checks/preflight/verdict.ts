@@ -1,6 +1,6 @@
 import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
 import type { CliError } from '../../errors.js';
-import { compareVersions } from '../../versions/capabilities.js';
+import { type Feature, hasFeature } from '../../versions/capabilities.js';
 import { errorWithHint, type Finding, type HealthFinding } from '../finding.js';
 import { askEach } from '../node-queries.js';
 import type { MemberSurvey, Survey } from '../survey/survey.js';
@@ -78,13 +78,9 @@ export const asBlocker = ({ node, message, advice, lasting, names }: HealthFindi
 export const answeringMembers = (members: Survey['members']): readonly MemberSurvey[] =>
   members.filter(({ overview }) => overview !== undefined);
 
-/** Returns the members that run `version` or later. A check that applies to no member is skipped. */
-export const membersSince = (version: string, members: readonly MemberSurvey[]): readonly MemberSurvey[] =>
-  members.filter(({ overview }) => compareVersions(overview?.rabbitmq_version ?? version, version) >= 0);
-
-/** Returns the members older than `version`. */
-export const membersBefore = (version: string, members: readonly MemberSurvey[]): readonly MemberSurvey[] =>
-  members.filter((member) => !membersSince(version, [member]).includes(member));
+/** Returns the members whose version has the feature. A check that applies to no member is skipped. */
+export const membersWith = (feature: Feature, members: readonly MemberSurvey[]): readonly MemberSurvey[] =>
+  members.filter(({ overview }) => hasFeature(overview?.rabbitmq_version ?? '', feature));
 
 export interface MemberFindings {
   readonly found: readonly RunFinding[];

@@ -3,16 +3,17 @@ import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { isErlangOnly } from '../../cluster/runs/run-options.js';
 import { erlangRuntime, isErlangPackage } from '../../ssh/packages/erlang-packages.js';
 import { comparePackageVersions, type Package } from '../../ssh/packages/package-manager.js';
-import { compareVersions } from '../../versions/capabilities.js';
+import { compareVersions, seriesOf } from '../../versions/capabilities.js';
+import { hasKhepri } from '../../versions/khepri.js';
 import {
   checkUpgradePath,
   isBeyondTables,
   olderPatchWarnings,
   type PathFacts,
   pathWarnings,
-  seriesOf,
 } from '../../versions/upgrade-path.js';
 import { errorWithHint, joinNames } from '../finding.js';
+import type { Survey } from '../survey/survey.js';
 import { type MemberSurvey, pendingMembers, runningVersions, sourceVersion, targetVersion } from '../survey/survey.js';
 import { distinctVersions } from '../versions.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
@@ -110,9 +111,7 @@ function lowerRevision({ name, installed, candidate }: MemberSurvey): readonly R
   ];
 }
 
-const factsOf = ({ flags = [] }: { readonly flags: readonly { name?: string; state?: string }[] | undefined }) => ({
-  khepri: flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled'),
-});
+const factsOf = ({ flags }: Survey) => ({ khepri: hasKhepri({ flags }) });
 
 /** Checks that every host can install the same package from its repository. */
 export const packages: Check = (survey, options) => {

@@ -1,7 +1,7 @@
 import { listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { lacksReplicas, withLiveReplicas } from '../../queues/queue-replicas.js';
-import { runsAtLeast } from '../node-queries.js';
+import { runsWith } from '../node-queries.js';
 import { needsMajority, type Survey } from './survey.js';
 
 /** A queue or stream and the nodes that have a copy of it. */
@@ -51,8 +51,7 @@ async function readCopies(
   mustBeLive: (queue: Queue) => boolean = () => false,
 ): Promise<readonly QueueCopies[]> {
   const isStream = ({ type }: Queue) => type === 'stream';
-  // Before 3.13, HTTP reports a stream's replicas only in the statistics, which can be minutes old (see `listQueues`).
-  const asksStreams = queues.some(isStream) && !(await runsAtLeast(via, '3.13.0'));
+  const asksStreams = queues.some(isStream) && !(await runsWith(via, 'live_stream_replicas_over_http'));
   const isAsked = (queue: Queue) => lacksReplicas(queue) || (asksStreams && isStream(queue)) || mustBeLive(queue);
   return copiesIn(await withLiveReplicas(via.node, queues, isAsked));
 }

@@ -16,8 +16,8 @@ import {
   type PackageTarget,
   rabbitVersion,
 } from '../../ssh/packages/package-manager.js';
-import { compareVersions } from '../../versions/capabilities.js';
 import { partitionHandlingOf, type Setting, settingsOf } from '../../versions/config-settings.js';
+import { hasKhepri } from '../../versions/khepri.js';
 import type { ObjectFilter } from '../features.js';
 import { distinctVersions } from '../versions.js';
 import { joinFiles, nextBootFiles, type SettingsOnNode } from './next-boot.js';
@@ -126,10 +126,6 @@ export function runningVersions({ members }: Survey): readonly string[] {
 
 /** Returns the lowest running version; undefined if no node reports one. */
 export const sourceVersion = (survey: Survey): string | undefined => runningVersions(survey)[0];
-
-export const hasKhepri = (survey: Survey): boolean =>
-  survey.flags?.some(({ name, state }) => name === 'khepri_db' && state === 'enabled') === true ||
-  compareVersions(sourceVersion(survey) ?? '0.0.0', '4.3.0') >= 0;
 
 /** True if the cluster serves only while a majority of its nodes runs: with Khepri or pause_minority. */
 export const needsMajority = (survey: Survey): boolean =>

@@ -3,7 +3,8 @@ import { type BalancerProtocol, protocolNames } from '../../cluster/load-balance
 import { UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
 import { parseSize, plainVersion } from '../../quantities.js';
-import { compareVersions } from '../../versions/capabilities.js';
+import { hasFeature } from '../../versions/capabilities.js';
+import { newestSeries } from '../../versions/upgrade-path.js';
 import { accumulates, oneOf, option, parsedOption, parsePositiveInteger, rabbitctlOnly, withDefault } from './input.js';
 import { count } from './topology.js';
 
@@ -88,10 +89,8 @@ export const keepalivedFlags = {
   service: checked('systemd unit of the balancer', /^\w[\w.@-]*$/, 'a unit such as haproxy or nginx', 'haproxy'),
 };
 
-/** Older series import queues before the other nodes have joined, which leaves each queue with one replica. */
 const isSupported = (version: string): boolean =>
-  /^[1-9]\d?(\.(0|[1-9]\d?)){1,2}$/.test(version) &&
-  compareVersions(`${version}.0`.split('.', 3).join('.'), '3.10.0') >= 0;
+  /^[1-9]\d?(\.(0|[1-9]\d?)){1,2}$/.test(version) && hasFeature(version, 'import_awaits_cluster_size');
 
 function parsePlugins(word: string, name: string): readonly string[] {
   const plugins = word.split(',').map((plugin) => plugin.trim());
@@ -107,7 +106,7 @@ const newClusterFlags = {
     'RabbitMQ series or release',
     { test: isSupported },
     'a version from 3.10 on, such as 4.1 or 4.1.8',
-    '4.3',
+    newestSeries,
     plainVersion,
   ),
   name: checked(

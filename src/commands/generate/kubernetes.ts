@@ -6,13 +6,14 @@ import { fileResult } from '../../generate/file-text.js';
 import {
   bootDefinitions,
   definitionsText,
+  imageHas,
   imageOf,
-  isBefore,
   type NewCluster,
   warnOfEvenSize,
   yamlText,
 } from '../../generate/new-cluster.js';
 import { parseSize } from '../../quantities.js';
+import { firstVersionWith } from '../../versions/capabilities.js';
 
 export default class GenerateKubernetes extends BaseCommand<typeof GenerateKubernetes> {
   static override readonly section = 'whole_cluster';
@@ -59,7 +60,8 @@ async function runKubernetes({ flags, note }: KubernetesContext): Promise<Result
     note(
       `With --storage ${flags.storage}, a disk alarm will block publishers: the operator requires 2 GB of free space.`,
     );
-  if (isBefore(flags, '3.13.7')) note(`Current operators need RabbitMQ 3.13.7 or later, not ${flags.version}.`);
+  if (!imageHas(flags, 'cluster_operator'))
+    note(`Current operators need RabbitMQ ${firstVersionWith('cluster_operator')} or later, not ${flags.version}.`);
   const documents = [...secrets, clusterResource(flags)].map(yamlText).join('---\n');
   return fileResult(
     `# Created by rabbitctl generate kubernetes. It needs the RabbitMQ Cluster Operator.\n${documents}`,
@@ -79,8 +81,9 @@ function clusterResource(options: KubernetesOptions): object {
     containers: [{ name: 'rabbitmq', volumeMounts: [{ name: 'definitions', mountPath, readOnly: true }] }],
     volumes: [{ name: 'definitions', secret: { secretName: secretName(options) } }],
   };
-  // The operator's usual startup probe asks for an HTTP health check that older brokers lack.
-  const annotations = isBefore(options, '4.3.0') ? { 'rabbitmq.com/legacy-startup-probe': 'true' } : undefined;
+  const annotations = imageHas(options, 'startup_probe_over_http')
+    ? undefined
+    : { 'rabbitmq.com/legacy-startup-probe': 'true' };
   return {
     apiVersion: 'rabbitmq.com/v1beta1',
     kind: 'RabbitmqCluster',

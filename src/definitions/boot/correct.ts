@@ -9,10 +9,10 @@ import { DataError } from '../../errors.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { withDefaults } from '../../queues/quorum/policies.js';
 import { droppableFeatures } from '../../queues/quorum/settings.js';
+import { findRefusals, type Refusal } from '../../versions/refusals/refusals.js';
 import { changePolicies, listOf, policiesOf } from '../document.js';
 import { withoutMirroring } from '../mirroring-policies.js';
 import { convertExport } from '../quorum-export.js';
-import { findRefusals, type Refusal } from '../refusals.js';
 import { parseBootFile, readBootFiles } from './read-files.js';
 
 export interface Correction {

@@ -1,4 +1,5 @@
 import type { ManagementApi } from '../../api/management-api.js';
+import { gainsFeature } from '../../versions/capabilities.js';
 import { entersSpan } from '../../versions/upgrade-path.js';
 import { deniedSince } from '../../versions/version-requirements.js';
 import { clients, globalPrefetch, oldAddresses, onlyLogged } from './clients.js';
@@ -46,7 +47,7 @@ function beyondHttp({ from, to }: Facts): readonly Outcome[] {
     'the default max_message_size falls from 128 MiB to 16 MiB in 4.0, and HTTP does not show the largest message';
   return [
     ...(filterBug !== undefined && entersSpan(filterBug, from, to) ? [onlyLogged('amqp_filter_set_bug', to)] : []),
-    ...(entersSpan({ since: '4.0.0' }, from, to) ? [unknown('message-size', size)] : []),
+    ...(gainsFeature(from, to, 'message_limit_of_16_mib') ? [unknown('message-size', size)] : []),
     unknown('absent-clients', 'clients that are not connected now, such as nightly jobs, and their temporary queues'),
     unknown('config', 'the configuration files, boot definitions and third-party plugins of the nodes'),
     unknown('machines', 'Erlang, packages and disk space'),

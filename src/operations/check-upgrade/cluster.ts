@@ -5,9 +5,10 @@ import { enableFlagsText } from '../../checks/features.js';
 import { joinNames } from '../../checks/finding.js';
 import { mayHaveOldQueues, uncheckedText } from '../../checks/old-queues.js';
 import { khepriObstacle } from '../../checks/preflight/khepri.js';
-import { compareVersions } from '../../versions/capabilities.js';
+import { compareVersions, losesFeature, seriesOf } from '../../versions/capabilities.js';
 import { pluginChangesBetween } from '../../versions/config-rules.js';
-import { checkUpgradePath, entersSpan, pathWarnings, seriesOf } from '../../versions/upgrade-path.js';
+import { hasKhepri } from '../../versions/khepri.js';
+import { checkUpgradePath, pathWarnings } from '../../versions/upgrade-path.js';
 import { flagsRequiredBefore } from '../../versions/version-requirements.js';
 import type { Facts, Hop } from './facts.js';
 import { type Finding, type Outcome, orPassed, type Subject, unknown } from './report.js';
@@ -48,9 +49,6 @@ function judgeHop({ from, to }: Hop, khepri: boolean): readonly Finding[] {
       }));
   }
 }
-
-const hasKhepri = ({ flags }: Facts): boolean =>
-  flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
 
 const checkedLater = 'HTTP does not show that, so enable_feature_flag checks it over SSH';
 
@@ -127,7 +125,7 @@ export function plugins({ from, to, nodes, overview }: Facts): readonly Outcome[
 }
 
 export function ramNodes({ from, to, nodes }: Facts): readonly Outcome[] {
-  if (!entersSpan({ since: '4.3.0' }, from, to)) return [];
+  if (!losesFeature(from, to, 'ram_nodes')) return [];
   const objects = nodes.filter(({ type }) => type === 'ram').map(toSubject);
   if (objects.length === 0) return orPassed('ram-nodes', []);
   const advice = 'Make them disc nodes with change_cluster_node_type, or ask the provider of the cluster to do so.';

@@ -4,8 +4,9 @@ import type { Fields } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { changedDefinitions } from '../../checks/changed-definitions.js';
 import { judgeDefinitions, type LiveObject, refusableKinds, singular } from '../../checks/live-definitions.js';
-import { findNewRefusals, type Refusal } from '../../definitions/refusals.js';
+import { firstVersionWith } from '../../versions/capabilities.js';
 import { permitKey } from '../../versions/config-settings.js';
+import { findNewRefusals, type Refusal } from '../../versions/refusals/refusals.js';
 import { clientSubjects, permitAdvice } from './clients.js';
 import { type Facts, isProviderPolicy } from './facts.js';
 import { type Finding, type Outcome, orPassed, type Subject } from './report.js';
@@ -35,10 +36,10 @@ export async function definitions(facts: Facts): Promise<readonly Outcome[]> {
     providerFinding(refusal, members.filter(isProviders)),
   ]);
   const changed = (await changedDefinitions(facts.api, facts.from, facts.to)).map(
-    ({ since, problem, members }): Finding => ({
+    ({ comesWith, problem, members }): Finding => ({
       check: 'declarations',
       level: 'warning',
-      message: `from ${since}, ${problem}`,
+      message: `from ${firstVersionWith(comesWith)}, ${problem}`,
       objects: members.map(toSubject),
     }),
   );

@@ -7,7 +7,8 @@ import { asRecord } from '../../api/shapes.js';
 import { getCurrentUser } from '../../api/users.js';
 import { distinctVersions } from '../../checks/versions.js';
 import { CheckFailed } from '../../errors.js';
-import { newestKnownPatch, seriesOf } from '../../versions/upgrade-path.js';
+import { seriesOf } from '../../versions/capabilities.js';
+import { newestKnownPatch } from '../../versions/upgrade-path.js';
 import { versionsBetween } from '../upgrade-via/route.js';
 
 export interface Hop {

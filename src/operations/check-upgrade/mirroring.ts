@@ -8,14 +8,14 @@ import {
   policyName,
 } from '../../definitions/mirroring-policies.js';
 import { counted } from '../../format/prose.js';
-import { entersSpan } from '../../versions/upgrade-path.js';
+import { losesFeature } from '../../versions/capabilities.js';
 import { type Facts, isProviderPolicy } from './facts.js';
 import { type Finding, type Outcome, orPassed } from './report.js';
 
 /** Finds each mirroring policy with its queues, if the way leads into RabbitMQ 4. */
 export async function mirroring(facts: Facts): Promise<readonly Outcome[]> {
   const { api, from, to } = facts;
-  if (!entersSpan({ since: '4.0.0' }, from, to)) return [];
+  if (!losesFeature(from, to, 'mirrored_queues')) return [];
   const policies = await findMirroringPolicies(api, from);
   // The server never mirrors an exclusive queue.
   const all = policies.some(({ staying }) => staying.length > 0) ? await listQueues(api, undefined, ['exclusive']) : [];

@@ -4,8 +4,8 @@ import { isFound } from '../../api/refusals.js';
 import { asUnknown } from '../../checks/as-unknown.js';
 import { joinNames } from '../../checks/finding.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
-import { isAtLeast } from '../../queues/quorum/settings.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { restoreAccess, setConnectionLimit } from './access.js';
 import { missingText, noRoomError, reportDifferences, settledDifferences, withoutRoom } from './counts.js';
 import { endShovels } from './end-shovels.js';
@@ -88,7 +88,7 @@ export async function abortInPlace(run: MigrationRun): Promise<ClosingWords> {
 }
 
 async function restoreTopology(run: MigrationRun): Promise<void> {
-  const classic = isAtLeast(run.version, '3.10.8') && { 'x-queue-type': 'classic' };
+  const classic = hasFeature(run.version, 'default_queue_type') && { 'x-queue-type': 'classic' };
   await restoreQueues(run, ({ oldArguments }) => ({ ...oldArguments, ...classic }));
   if (run.record.done.at(-1) === 'move-out') await restoreRings(run);
 }

@@ -12,8 +12,9 @@ import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { exactPatterns, noLimit, withDefaults } from '../../queues/quorum/policies.js';
-import { isAtLeast, type Settings } from '../../queues/quorum/settings.js';
+import type { Settings } from '../../queues/quorum/settings.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { grant, returnPermissions, setConnectionLimit } from './access.js';
 import { priorityAbove } from './entrances.js';
 import { policyKinds, removeTemporaryPolicies, writePolicy } from './holding.js';
@@ -23,7 +24,7 @@ import type { MigrationRun } from './migration-run.js';
 import { localUri } from './move.js';
 import { type Migration, temporaryPrefix } from './plan/record.js';
 import { subscribersText } from './plan/report.js';
-import { federatesQuorumQueues, isCopied, isDeclarable } from './plan/vhost-plan.js';
+import { isCopied, isDeclarable } from './plan/vhost-plan.js';
 import { addBinding, compareWithPlan, explicitBindings, grouped, missingBindings } from './replace.js';
 
 export const besideStates = ['copy', 'federate', 'let-in'] as const;
@@ -45,7 +46,7 @@ export async function buildBeside(run: MigrationRun, into: string): Promise<Clos
 }
 
 const federates = ({ record, version }: MigrationRun): boolean =>
-  !record.skipsFederation && federatesQuorumQueues(version);
+  !record.skipsFederation && hasFeature(version, 'quorum_federation_from_classic');
 
 export const nextCommands = ({ vhost }: Migration): readonly string[] => [
   `To finish:   ${commandToType('migrate-queues finish', [], { vhost })}`,
@@ -82,7 +83,9 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
     for (const policy of [...originals, ...copies.filter((copy) => copy.kind === kind)]) {
       if (given.some((other) => isDeepStrictEqual(other, withDefaults(policy)))) continue;
       // An upgraded node keeps the keys for mirroring, but refuses them in a new policy.
-      const kept = isAtLeast(run.version, '4.0.0') ? without(/^ha-/, policy.definition) : { ...policy.definition };
+      const kept = hasFeature(run.version, 'mirrored_queues')
+        ? { ...policy.definition }
+        : without(/^ha-/, policy.definition);
       await writePolicy(run, into, { ...policy, definition: Object.keys(kept).length > 0 ? kept : noLimit }, kind);
     }
   }
@@ -133,7 +136,7 @@ export async function copyTopology(
   await run.each('copying queues', queues, (queue) => {
     const { name = '', durable = true, auto_delete = false } = queue;
     // Otherwise the default queue type would decide.
-    const type = isAtLeast(run.version, '3.10.8') && { 'x-queue-type': typeOfQueue(queue) };
+    const type = hasFeature(run.version, 'default_queue_type') && { 'x-queue-type': typeOfQueue(queue) };
     return declareQueue(api, to, name, { durable, auto_delete, arguments: { ...type, ...queue.arguments } });
   });
   await run.each('copying bindings', await missingBindings(run, to, bindings), async (binding) => {

@@ -9,9 +9,10 @@ import { declareQueue } from '../../api/topology.js';
 import { CheckFailed } from '../../errors.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { reassignPolicies } from '../../queues/quorum/policies.js';
-import { isAtLeast, type Settings } from '../../queues/quorum/settings.js';
+import type { Settings } from '../../queues/quorum/settings.js';
 import { deliveryLimitOf } from '../../queues/rules/delivery-limit.js';
 import { deadLetterRoute } from '../../queues/rules/policy.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { setConnectionLimit } from './access.js';
 import { awaitQuorumCounts, noRoomError, readPolicies, withoutRoom } from './counts.js';
 import { removeEntrances } from './entrances.js';
@@ -83,7 +84,7 @@ async function declareBuffers(
       const { exchange, routingKey } = deadLetterRoute(queue.arguments, policyOf(queue));
       const args = {
         'x-queue-type': 'quorum',
-        ...(isAtLeast(run.version, '4.0.0') && { 'x-delivery-limit': -1 }),
+        ...(hasFeature(run.version, 'default_delivery_limit') && { 'x-delivery-limit': -1 }),
         ...(exchange !== undefined && { 'x-dead-letter-exchange': exchange, 'x-dead-letter-routing-key': routingKey }),
       };
       return declareQueue(run.api, vhost, bufferOf(queue.name ?? ''), {

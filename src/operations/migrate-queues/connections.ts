@@ -9,8 +9,8 @@ import { emptyIfNotFound, isFound } from '../../api/refusals.js';
 import { joinNames } from '../../checks/finding.js';
 import { connectionCloser } from '../../cluster/connection-closer.js';
 import { CliError, Interrupted } from '../../errors.js';
-import { isAtLeast } from '../../queues/quorum/settings.js';
 import { mapSideBySide, requestsAtOnce } from '../../side-by-side.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import type { MigrationRun } from './migration-run.js';
 
 const explanation = 'queues are being migrated';
@@ -58,7 +58,7 @@ async function closeInBulk(
   isSelected: (connection: ClientConnection) => boolean,
 ): Promise<readonly ClientConnection[]> {
   const { api } = run;
-  if (!isAtLeast(run.version, '3.10.8')) return [];
+  if (!hasFeature(run.version, 'bulk_close_of_user_connections')) return [];
   const permissions = listUserPermissions(api, user);
   if (!(await isFound(permissions)) || (await permissions).length > 0) return [];
   const connections = await listUserConnections(api, user);
@@ -72,13 +72,13 @@ async function closeInBulk(
   return connections;
 }
 
-/** Lists the current connections. After 4.0 the list of all lags, but those of single users do not. */
+/** Lists the current connections. */
 export async function connectionsIn(
   { api, version }: Pick<MigrationRun, 'api' | 'version'>,
   vhost: string,
   permissions: readonly Permission[],
 ): Promise<readonly ClientConnection[]> {
-  const users = isAtLeast(version, '4.1.0') ? [...permissions, { user: 'none' }] : [];
+  const users = hasFeature(version, 'user_connections_listed_sooner') ? [...permissions, { user: 'none' }] : [];
   const lists = [
     await listClientConnections(api),
     ...(await mapSideBySide(users, ({ user = '' }) => emptyIfNotFound(api, listUserConnections(api, user)))),

@@ -19,8 +19,8 @@ import {
   entrancePattern,
   openEntrance,
 } from '../../queues/rules/entrance.js';
-import { losesBindings } from '../../runs/steps/shovels.js';
 import { requestsAtOnce } from '../../side-by-side.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import type { MigrationRun } from './migration-run.js';
 import type { Move } from './move.js';
 import { isTemporary, temporaryName, temporaryPrefix } from './plan/record.js';
@@ -99,7 +99,7 @@ const guard = `${temporaryPrefix}guard`;
 /** The lasting entrances get the guard from a policy, because an argument would stay. */
 const guardPolicy = `${guard}-entrances`;
 
-export const needsGuard = ({ version }: MigrationRun): boolean => losesBindings(version);
+export const needsGuard = ({ version }: MigrationRun): boolean => hasFeature(version, 'bindings_lost_with_node');
 
 /** Declares the alternate exchange of the entrances. Its queue refuses every message, which then stays in its source. */
 export async function declareGuard(run: MigrationRun, vhost: string): Promise<void> {

@@ -11,9 +11,10 @@ import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
 import { noLimit, type PolicyUser } from '../../queues/quorum/policies.js';
-import { isAtLeast, type Settings } from '../../queues/quorum/settings.js';
+import type { Settings } from '../../queues/quorum/settings.js';
 import { declareEntrance } from '../../queues/rules/entrance.js';
 import { deadLetterRoute } from '../../queues/rules/policy.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { entrancesOf, openEntrances, openRelays, priorityAbove, removeEntrances } from './entrances.js';
 import { fedByLinks } from './federated.js';
 import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
@@ -58,7 +59,7 @@ export function writePolicy({ api }: MigrationRun, vhost: string, policy: Policy
 export async function putHoldingPolicy(run: MigrationRun, kind: PolicyKind): Promise<void> {
   const { vhost, queues } = run.record;
   const storage = {
-    ...(!isAtLeast(run.version, '3.12.0') && { 'queue-mode': 'lazy' }),
+    ...(hasFeature(run.version, 'lazy_mode') && { 'queue-mode': 'lazy' }),
     ...(queues.some(({ mirrored }) => mirrored) && {
       'ha-mode': 'exactly',
       'ha-params': 3,

@@ -10,9 +10,9 @@ import { joinNames } from '../../checks/finding.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { currentPolicy, exactPatterns, withDefaults } from '../../queues/quorum/policies.js';
-import { isAtLeast } from '../../queues/quorum/settings.js';
 import { limitOf, policyDefinitionOf } from '../../queues/rules/policy.js';
 import { overflowInMove } from '../../queues/rules/room.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { allowsLoss, awaitQuorumCounts, readPolicies } from './counts.js';
 import { priorityAbove } from './entrances.js';
 import { removeTemporaryPolicies, writePolicy } from './holding.js';
@@ -52,7 +52,7 @@ export async function refuseOverflow(run: MigrationRun, vhost: string, names: re
     );
   // An upgraded node refuses mirroring keys. With reject-publish, an idle dead-letter-strategy would take effect.
   const isKept = (key: string) =>
-    key !== 'dead-letter-strategy' && !(key.startsWith('ha-') && isAtLeast(version, '4.0.0'));
+    key !== 'dead-letter-strategy' && !(key.startsWith('ha-') && !hasFeature(version, 'mirrored_queues'));
   const needs = queues.flatMap((queue) => {
     if (!isProtected(queue) && overflowOf(queue) !== 'needs policy') return [];
     const { name = '', policy: reported } = queue;

@@ -1,7 +1,7 @@
 import { getQueue, listQueues, type Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
-import { isAtLeast } from '../../queues/quorum/settings.js';
 import { mapSideBySide } from '../../side-by-side.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { type MigrationRun, messagesIn } from './migration-run.js';
 
 /** One request for a single queue costs about as much as this many rows of a list. */
@@ -33,10 +33,9 @@ export class SourceCounts {
     this.#queues = new Map(await run.countedQueues(names, vhost));
   }
 
-  /** Before 4.0, only the list has current counts. */
   async #ask(names: readonly string[]): Promise<readonly Queue[]> {
     const { api, version } = this.run;
-    if (!isAtLeast(version, '4.0.0') || names.length * rowsPerRequest > this.#queues.size)
+    if (!hasFeature(version, 'current_counts_of_one_queue') || names.length * rowsPerRequest > this.#queues.size)
       return listQueues(api, this.vhost, ['messages']);
     return mapSideBySide(names, async (name) => {
       const request = getQueue(api, this.vhost, name);

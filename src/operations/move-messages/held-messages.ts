@@ -4,9 +4,9 @@ import { QueueReader } from '../../amqp/read-queue.js';
 import type { AmqpSession, Delivery } from '../../amqp/session.js';
 import type { Queue } from '../../api/queues.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { isAtLeast } from '../../queues/quorum/settings.js';
 import type { QueueFacts } from '../../queues/rules/queue-facts.js';
 import { prefetchFor } from '../../runs/steps/shovels.js';
+import { hasFeature } from '../../versions/capabilities.js';
 
 interface Wanted {
   readonly missing: number;
@@ -76,7 +76,7 @@ export class HeldMessages {
     if (!this.#endsRedelivered && (deliveryLimit !== undefined || this.#batches.length === 1)) return true;
     const { ready } = await this.#session.count(name);
     if (ready === 0) return true;
-    const costsDeliveries = deliveryLimit !== undefined && !isAtLeast(version, '4.3.0');
+    const costsDeliveries = deliveryLimit !== undefined && hasFeature(version, 'requeue_counts_as_delivery');
     if (costsDeliveries || ready > mostReadForOrder || (await this.#guard.risk(ready))) return false;
     for await (const _ of this.read(this.#read + ready, () => ({ missing: ready, skipped: 0 })));
     return true;

@@ -5,9 +5,9 @@ import type { Cluster } from '../../cluster/cluster.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import { exactPatterns } from '../../queues/quorum/policies.js';
-import { isAtLeast } from '../../queues/quorum/settings.js';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { blocker, checkLifetime, checkQueue, checkRoom, missingQueue, type Planned, riskOfLoss } from './checks.js';
 import { countOrigins, type Group } from './count-origins.js';
 import { hasSingleConsumer } from './held-messages.js';
@@ -134,14 +134,14 @@ const checkReadable = ({ name, type, definition }: QueueFacts): readonly RunFind
 /** Runs before any message is read: repeated plans would otherwise drop the messages that they only count. */
 function checkDeliveryLimit(options: RunOptions, source: QueueFacts, version: string): readonly RunFinding[] {
   const { name, deliveryLimit: limit } = source;
-  if (limit === undefined || (isAtLeast(version, '4.3.0') && limit >= 3)) return [];
+  if (limit === undefined || (!hasFeature(version, 'requeue_counts_as_delivery') && limit >= 3)) return [];
   const problem = `queue ${name} has a delivery limit of ${limit}. Each plan and each run can add a delivery to its messages, and the queue drops or dead-letters those that pass the limit`;
   return [riskOfLoss(options, `${problem}\n${liftAdvice(moveOptionsOf(options).vhost, source, version)}`)];
 }
 
 function liftAdvice(vhost: string, { name, definition, deliveryLimit }: QueueFacts, version: string): string {
   const { policy } = definition;
-  const hasDefault = isAtLeast(version, '4.0.0');
+  const hasDefault = hasFeature(version, 'default_delivery_limit');
   if (definition.arguments?.['x-delivery-limit'] !== undefined)
     return 'Move its messages to a queue without a limit first, with --to.';
   if (policy && !hasDefault) return `Remove delivery-limit from policy ${policy}, or from its operator policy.`;

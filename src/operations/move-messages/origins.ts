@@ -5,9 +5,9 @@ import type { Headers, Message } from '../../amqp/message.js';
 import { asRecord } from '../../api/shapes.js';
 import { type CurrentUser, getCurrentUser } from '../../api/users.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { isAtLeast } from '../../queues/quorum/settings.js';
 import type { QueuesByName } from '../../queues/rules/queue-facts.js';
 import { type Routes, reachedQueues, readRoutes } from '../../queues/rules/routes.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { unfitness } from './checks.js';
 import type { MoveOptions } from './options.js';
 
@@ -106,7 +106,7 @@ function namedOrigin(message: Message, facts: OriginFacts): Origin | Stay {
   const endsHere = next.length === 1 && next[0] === facts.source;
   if (!wasWaiting || endsHere || home === undefined || home.messageTtl <= Number(expiration)) return death;
   const isCycle =
-    !isAtLeast(facts.version, '4.0.0') &&
+    !hasFeature(facts.version, 'ignores_published_x_death') &&
     deaths.some((one) => one.reason !== 'rejected' && next.includes(String(one.queue)));
   if (next.length > 0 && !isCycle && /^\d{1,11}$/.test(expiration)) return { ...death, expiration };
   return {

@@ -9,12 +9,12 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { NotPermitted } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { quorumCountLagMs } from '../../queues/message-counts.js';
-import { isAtLeast } from '../../queues/quorum/settings.js';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
 import { bytesIn } from '../../queues/rules/room.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
-import { losesBindings, prefetchFor } from '../../runs/steps/shovels.js';
+import { prefetchFor } from '../../runs/steps/shovels.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { missingPlugin } from '../migrate-queues/plan/cluster-checks.js';
 import { readSettings } from '../migrate-queues/plan/survey.js';
 import {
@@ -98,7 +98,7 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
     verdicts: [
       ...toVerdicts(
         'queues',
-        checkPair(source, target, nodes?.length !== 1 && losesBindings(rabbitmq)),
+        checkPair(source, target, nodes?.length !== 1 && hasFeature(rabbitmq, 'bindings_lost_with_node')),
         'both queues answer',
       ),
       ...toVerdicts('expiry', [...checkLifetime(target), ...checkCycle(options, target, rabbitmq)], ''),
@@ -153,7 +153,11 @@ function checkPair(source: QueueFacts, target: QueueFacts, mayLoseBinding: boole
 
 /** Before 4.0, the broker reads the x-death header of a published message, and drops a message that runs in a cycle. */
 function checkCycle(options: RunOptions, target: QueueFacts, version: string): readonly RunFinding[] {
-  if (isAtLeast(version, '4.0.0') || target.deadLetters.exchange === undefined || !Number.isFinite(target.messageTtl))
+  if (
+    hasFeature(version, 'ignores_published_x_death') ||
+    target.deadLetters.exchange === undefined ||
+    !Number.isFinite(target.messageTtl)
+  )
     return [];
   const message = `queue ${target.name} dead-letters its messages when they expire. RabbitMQ ${version} drops those that would return to a queue in which they have died, unless a consumer rejected them there\nMove dead letters straight to that queue, or use --to-origin.`;
   return [riskOfLoss(options, message)];

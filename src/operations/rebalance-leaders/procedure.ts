@@ -14,7 +14,7 @@ import { visibleJson, visibleLines } from '../../format/visible.js';
 import { waitUntil } from '../../runs/engine/wait-until.js';
 import { readClusterLock } from '../../runs/lock/read-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
-import { compareVersions } from '../../versions/capabilities.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import {
   leadersByNode,
   listQueueLeaders,
@@ -190,8 +190,7 @@ async function fetchLeaders(
     vhosts: parsePattern(options, 'vhost-pattern'),
     queues: parsePattern(options, 'queue-pattern'),
   };
-  // rabbit_amqqueue:filter_per_type/2 includes streams since 4.0.
-  return listQueueLeaders(cluster.api, filter, compareVersions(rabbitmq, '4.0.0') >= 0, list);
+  return listQueueLeaders(cluster.api, filter, hasFeature(rabbitmq, 'rebalance_of_streams'), list);
 }
 
 function parsePattern(options: RebalanceOptions, name: 'vhost-pattern' | 'queue-pattern'): RegExp {

@@ -9,7 +9,7 @@ import { type NodeFacts, ownMembers } from '../../diagnosis/facts.js';
 import { Defect } from '../../errors.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { preflight } from '../../runs/preflight/preflight.js';
-import { compareVersions } from '../../versions/capabilities.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { checkGone } from './gone-nodes.js';
 import { asideText, type DataContents, readDataContents } from './node-data.js';
 import type { RepairPlan, RepairRunOptions } from './options.js';
@@ -67,7 +67,7 @@ function survivorBlockers({ name, machine, unseen }: NodeFacts, version: string 
   if (machine === undefined) return blocker(`its machine cannot be checked: ${unseen}`);
   if (machine.damaged !== undefined)
     return blocker('its last boot found its own Raft data damaged. Restore a backup; if you have, start the node once');
-  if (version && compareVersions(version, '3.13.0') >= 0) return [];
+  if (version && hasFeature(version, 'repair_of_lost_majority')) return [];
   return blocker(
     `--gone needs RabbitMQ 3.13 or later, and its version is ${version || 'unknown'}. See "A lost majority" in docs/troubleshooting.md`,
   );
@@ -91,7 +91,7 @@ function cookieBlockers(
 }
 
 function lostQueues(queues: readonly QueueCopies[] | undefined, node: string, version = ''): readonly RunFinding[] {
-  const mirrors = version.startsWith('3.')
+  const mirrors = hasFeature(version, 'mirrored_queues')
     ? '. A mirror that was not promoted is no copy: see "A lost majority" in docs/troubleshooting.md'
     : '';
   if (queues === undefined)

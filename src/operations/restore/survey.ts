@@ -26,8 +26,7 @@ import { CliError } from '../../errors.js';
 import type { BackedUpNode, Manifest } from '../../runs/backup-files/backup-directory.js';
 import { listConfigurationFiles } from '../../runs/backup-files/configuration.js';
 import { verifyBackupParts } from '../../runs/backup-files/verify.js';
-import { compareVersions } from '../../versions/capabilities.js';
-import { seriesOf } from '../../versions/upgrade-path.js';
+import { compareVersions, seriesOf } from '../../versions/capabilities.js';
 import type { RestoreOptions } from './options.js';
 
 /** Checks that the backup is intact and matches the target nodes. */

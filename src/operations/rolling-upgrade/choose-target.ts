@@ -12,6 +12,7 @@ import {
   isRelease,
   rabbitVersion,
 } from '../../ssh/packages/package-manager.js';
+import { hasKhepri } from '../../versions/khepri.js';
 import { checkUpgradePath } from '../../versions/upgrade-path.js';
 import type { UpgradeFlags } from './options.js';
 
@@ -52,7 +53,7 @@ export async function chooseTarget(input: OperationInput & { readonly flags: Upg
 async function surveyVersions(cluster: Cluster) {
   const members = await cluster.members();
   const [flags, answers] = await Promise.all([listFeatureFlags(cluster.api), Promise.all(members.map(versionsOf))]);
-  const khepri = flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
+  const khepri = hasKhepri({ flags });
   const nodes = answers.filter((answer) => typeof answer !== 'string');
   const isComplete = nodes.length === answers.length;
   const next = isComplete ? nextStep(nodes, khepri) : undefined;

@@ -12,7 +12,7 @@ import { config, ramNodes } from '../../checks/preflight/settings.js';
 import { answeringMembers, type Check, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import { packages, path } from '../../checks/preflight/versions.js';
 import { readSettingsFile } from '../../checks/survey/settings-file.js';
-import { hasKhepri, runningVersions, type Survey, sourceVersion, targetVersion } from '../../checks/survey/survey.js';
+import { runningVersions, type Survey, sourceVersion, targetVersion } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -23,7 +23,8 @@ import { changesText } from '../../runs/progress/words.js';
 import { nothingToDo } from '../../runs/records/plan.js';
 import { type FlagsStep, type Hop, stepTitle, type WayStep } from '../../runs/records/way.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
-import { compareVersions } from '../../versions/capabilities.js';
+import { hasFeature, losesFeature } from '../../versions/capabilities.js';
+import { hasKhepri } from '../../versions/khepri.js';
 import { flagsRequiredBefore } from '../../versions/version-requirements.js';
 import { affectsClients } from '../migrate-queues/plan/migration-plan.js';
 import { planWithFile } from '../rolling-upgrade/plan.js';
@@ -46,7 +47,7 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
   const today = first.survey;
   const hops = forecasts.map((forecast) => hopOf(forecast, hasKhepri(today)));
   const ahead = settingsForMigration(options.put);
-  const intoFour = hops.find(({ from, to }) => from !== '' && isBefore(from, '4.0.0') && !isBefore(to, '4.0.0'));
+  const intoFour = hops.find(({ from, to }) => losesFeature(from, to, 'mirrored_queues'));
   const mirroring = await planMirroredQueues(cluster, runNodes, options, intoFour?.from, ahead);
   const flagsFirst = flagsStep(today, hops[0], options);
   const later = (survey: Survey): Survey => ({ ...survey, isGoneByThen: mirroring.covers });
@@ -55,7 +56,7 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
   const convertsLater = !convertsFirst && mirroring.steps.length > 0;
   const restartFirst = convertsFirst ? await restartBeforeMigration(cluster, intoFour?.from ?? '', ahead) : undefined;
   // Versions before 3.13 do not boot with the permits that plans advise.
-  const putIn = file && (restartFirst ?? hops.find(({ to }) => !isBefore(to, '3.13.0')) ?? hops.at(-1));
+  const putIn = file && (restartFirst ?? hops.find(({ to }) => hasFeature(to, 'deprecated_features')) ?? hops.at(-1));
   const bootsFirst = convertsLater || restartFirst !== undefined;
   const inTime = (verdict: Verdict) =>
     bootsFirst ? afterBoot(verdict, options, convertsLater && intoFour?.from) : verdict;
@@ -141,9 +142,7 @@ const withoutMirrors = (today: Survey, converts: ObjectFilter): Survey => ({
   queues: today.queues?.filter((queue) => !converts('queues', queue)).map((queue) => ({ ...queue, slave_nodes: [] })),
 });
 
-const isBefore = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
-
-const needsKhepri = (version: string): boolean => !isBefore(version, '4.3.0');
+const needsKhepri = (version: string): boolean => hasFeature(version, 'khepri_only');
 
 /** Khepri is enabled as late as possible: it is experimental up to 4.1, and 3.13 with Khepri is a dead end. */
 function optionsOfHops(targets: readonly string[], options: RunOptions): readonly RunOptions[] {
@@ -157,13 +156,13 @@ function optionsOfHops(targets: readonly string[], options: RunOptions): readonl
   });
 }
 
-function hopOf({ options, survey, erlang }: HopForecast, hasKhepri: boolean): Hop {
+function hopOf({ options, survey, erlang }: HopForecast, isKhepriOn: boolean): Hop {
   const from = sourceVersion(survey) ?? '';
   const to = targetVersion(survey, options) ?? options.target ?? '';
   const { candidate, changes } = survey.members.find((member) => member.changes !== undefined) ?? {};
   const before = erlangBefore(survey);
   const requiredFlags = flagsRequiredBefore(from, to);
-  const khepri = options.khepri && !hasKhepri;
+  const khepri = options.khepri && !isKhepriOn;
   const main = changes?.filter(({ name, from }) => from !== undefined && /rabbitmq-server|^erlang/.test(name)) ?? [];
   const others = (changes?.length ?? 0) - main.length;
   const flags =

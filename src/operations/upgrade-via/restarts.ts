@@ -3,8 +3,8 @@ import { basename } from 'node:path';
 import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import type { Survey } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { isAtLeast } from '../../queues/quorum/settings.js';
 import type { FlagsStep, Hop, RestartStep } from '../../runs/records/way.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { pluginsOf } from '../../versions/config-rules.js';
 import { settingsOfConf, settingsOfTerms } from '../../versions/config-settings.js';
 import { type PlannedSettings, plannedSettingsOf, readSettings } from '../migrate-queues/plan/survey.js';
@@ -42,8 +42,10 @@ export const hasAmqp10Plugin = ({ members }: Survey): boolean =>
  */
 export function restartBeforeHop(today: Survey, before: FlagsStep | Hop | undefined, hop: Hop): readonly RestartStep[] {
   const enablesFlag =
-    before?.state === 'hop' ? !isAtLeast(before.from, '4.0.0') : before?.flags.includes('rabbitmq_4.0.0') === true;
-  if (!enablesFlag || !isAtLeast(hop.to, '4.3.0') || !hasAmqp10Plugin(today)) return [];
+    before?.state === 'hop'
+      ? !hasFeature(before.from, 'flag_rabbitmq_4_0_0')
+      : before?.flags.includes('rabbitmq_4.0.0') === true;
+  if (!enablesFlag || !hasFeature(hop.to, 'needs_restart_after_amqp10_plugin') || !hasAmqp10Plugin(today)) return [];
   const details = ['After the plugin rabbitmq_amqp1_0, 4.3 needs a restart with the flag rabbitmq_4.0.0 enabled.'];
   return [{ state: 'restart', from: hop.from, details }];
 }

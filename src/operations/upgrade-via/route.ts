@@ -3,8 +3,8 @@ import { distinctVersions } from '../../checks/versions.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { availableVersions } from '../../ssh/packages/available-versions.js';
 import { isRelease, rabbitVersion } from '../../ssh/packages/package-manager.js';
-import { compareVersions } from '../../versions/capabilities.js';
-import { checkUpgradePath, legalChain, newestKnownPatch, seriesOf } from '../../versions/upgrade-path.js';
+import { compareVersions, seriesOf } from '../../versions/capabilities.js';
+import { checkUpgradePath, legalChain, newestKnownPatch } from '../../versions/upgrade-path.js';
 
 /** The versions that the members run, lowest first. */
 export interface RunningVersions {

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { printJson } from '../../api/json.js';
 import type { Policy, PolicyKind } from '../../api/policies.js';
 import type { Queue } from '../../api/queues.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { planLaterQueues } from './later-queues.js';
 import {
   candidatesFor,
@@ -19,9 +20,7 @@ import {
   type Change,
   type ConversionTarget,
   convertSettings,
-  countsProperties,
   foreignKeys,
-  isAtLeast,
   mergeDefinitions,
   type Settings,
 } from './settings.js';
@@ -170,7 +169,8 @@ function draftQueue(source: Queue, policies: Record<PolicyKind, readonly FullPol
   const queue: QueueConversion = {
     ...{ name, outcome, oldArguments, changes, before, after: before },
     ...(staysBecause !== undefined && { staysBecause }),
-    mirrored: 'ha-mode' in before.definition && source.exclusive !== true && !isAtLeast(target.version, '4.0.0'),
+    mirrored:
+      'ha-mode' in before.definition && source.exclusive !== true && hasFeature(target.version, 'mirrored_queues'),
     arguments: outcome === 'converted' ? { ...own.kept, 'x-queue-type': 'quorum' } : oldArguments,
   };
   return { queue, policies: user, 'operator-policies': operator };
@@ -230,7 +230,11 @@ function draftPolicy(
     definition = next.definition;
   }
   // Before 3.12, a copy cannot outrank such a rival without taking the original from the classic queue.
-  if (original !== undefined && !fitsType(original, 'quorum', version) && !isAtLeast(version, '3.12.0'))
+  if (
+    original !== undefined &&
+    !fitsType(original, 'quorum', version) &&
+    !hasFeature(version, 'policies_by_queue_type')
+  )
     isClear &&= next === undefined || next.priority < original.priority;
   if (!isClear) {
     const reason = `it is not certain which ${source} applies: give the matching policies different priorities and simple patterns`;
@@ -251,11 +255,11 @@ const effectivePolicy = (policy: FullPolicy | undefined, operator: FullPolicy | 
 function changesByType(args: Settings, policy: Settings, version: string): readonly Change[] {
   const has = (key: string) => `x-${key}` in args || key in policy;
   const changes: Change[] = [];
-  if (isAtLeast(version, '4.0.0') && !has('delivery-limit')) {
+  if (hasFeature(version, 'default_delivery_limit') && !has('delivery-limit')) {
     const reason = `a message is ${has('dead-letter-exchange') ? 'dead-lettered' : 'deleted'} after 20 redeliveries, unless a policy sets delivery-limit (-1 for none)`;
     changes.push({ effect: 'differs', source: 'queue type', key: 'delivery-limit', value: 20, reason });
   }
-  if (countsProperties(version) && has('max-length-bytes')) {
+  if (hasFeature(version, 'quorum_counts_properties') && has('max-length-bytes')) {
     const reason = 'quorum queues count properties and headers towards the limit, so fewer messages fit';
     changes.push({ effect: 'differs', source: 'queue type', key: 'max-length-bytes', reason });
   }

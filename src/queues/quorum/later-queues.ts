@@ -1,3 +1,4 @@
+import { hasFeature } from '../../versions/capabilities.js';
 import {
   type FullPolicy,
   fitsType,
@@ -8,7 +9,7 @@ import {
   type PolicyCopy,
   patternWithout,
 } from './policies.js';
-import { type ConversionTarget, convertSettings, isAtLeast } from './settings.js';
+import { type ConversionTarget, convertSettings } from './settings.js';
 
 /**
  * Returns copies of the classic queues' policies whose pattern no `planned` copy has, as when no queue matches it today.
@@ -55,7 +56,8 @@ export function planLaterQueues(
       continue;
     const name = freeName(`${original.name}-quorum`, all);
     const draft = { ...original, name, 'apply-to': 'quorum_queues', definition: hasKeys ? keys : noLimit };
-    const isPossible = isAtLeast(version, '3.12.0') && changes.every(({ effect }) => effect !== 'blocks');
+    const isPossible =
+      hasFeature(version, 'policies_by_queue_type') && changes.every(({ effect }) => effect !== 'blocks');
     const pattern = isPossible ? patternWithout(bystanders, draft, all, version) : undefined;
     if (pattern !== undefined) copies.push({ ...draft, pattern, kind, original: original.name, queues: [] });
     else if (hasKeys) notInherited.push(original);

@@ -5,8 +5,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deletePolicy, type Policy, type PolicyKind, putPolicy } from '../../api/policies.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { patternMatches, supportsPolicyKeys } from '../policies.js';
-import { foreignKeys, isAtLeast, type Settings } from './settings.js';
+import { foreignKeys, type Settings } from './settings.js';
 
 /** A new policy. Its name is not in use, so deleting it undoes it. */
 export interface PolicyCopy extends FullPolicy {
@@ -63,7 +64,7 @@ export function planCopies(needs: readonly PolicyNeed[], context: PolicyContext)
       continue;
     }
     const priority = priorityFor(original, [...new Set([...candidates.values()].flat())], version);
-    const applyTo = isAtLeast(version, '3.12.0') ? 'quorum_queues' : 'queues';
+    const applyTo = hasFeature(version, 'policies_by_queue_type') ? 'quorum_queues' : 'queues';
     const draft = { name: '', pattern: original?.pattern ?? '', 'apply-to': applyTo, priority, definition };
     const others = [
       ...context.bystanders,
@@ -112,7 +113,8 @@ function groupsInOrder(needs: readonly PolicyNeed[]): readonly (readonly [Policy
 function priorityFor(original: FullPolicy | undefined, rivals: readonly FullPolicy[], version: string): number {
   const highest = Math.max(...rivals.map(({ priority }) => priority));
   const own = original?.priority ?? 0;
-  const staysBelow = original !== undefined && !isAtLeast(version, '3.12.0') && !fitsType(original, 'quorum', version);
+  const staysBelow =
+    original !== undefined && !hasFeature(version, 'policies_by_queue_type') && !fitsType(original, 'quorum', version);
   if (!staysBelow || highest >= own) return Math.max(own, Math.floor(highest) + 1);
   return highest < own - 1 ? own - 1 : (highest + own) / 2;
 }
@@ -223,7 +225,7 @@ export const hasClearWinner = ([first, second]: readonly FullPolicy[], name: str
 export function fitsType({ 'apply-to': applyTo, definition }: FullPolicy, type: string, version: string): boolean {
   if (!['all', 'queues', type === 'stream' ? 'streams' : `${type}_queues`].includes(applyTo)) return false;
   if (type === 'quorum') return foreignKeys(definition, version).length === 0;
-  if (!isAtLeast(version, '3.8.10')) return true;
+  if (!hasFeature(version, 'policy_keys_by_queue_type')) return true;
   return Object.keys(definition).every((key) => supportsPolicyKeys(type, [key], version) !== false);
 }
 
@@ -240,7 +242,7 @@ export const withDefaults = (policy: Policy): FullPolicy => ({
  * adding and deleting one that matches nothing: it ignores a write that changes no value. Throws API errors.
  */
 export async function reassignPolicies(api: ManagementApi, vhost: string, version: string): Promise<void> {
-  if (isAtLeast(version, '3.8.10')) return;
+  if (hasFeature(version, 'policy_keys_by_queue_type')) return;
   const name = 'rabbitctl-reassign';
   await putPolicy(api, vhost, name, { pattern: '^$', 'apply-to': 'queues', definition: { 'max-length': 1 } });
   await deletePolicy(api, vhost, name);

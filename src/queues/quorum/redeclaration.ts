@@ -1,7 +1,6 @@
 // What happens to a client that declares a converted queue again (rabbit_amqqueue: augment_declare_args and
 // assert_equivalence).
 import { hasFeature } from '../../versions/capabilities.js';
-import { isAtLeast } from './settings.js';
 
 export const relaxedCheckSetting = 'quorum_queue.property_equivalence.relaxed_checks_on_redeclaration';
 
@@ -24,16 +23,14 @@ export type RedeclarationOutcome = 'accepted' | 'refused' | 'unknown';
 export function redeclarationOutcome(declaration: Declaration, context: RedeclarationContext): RedeclarationOutcome {
   const { version, defaultQueueType, relaxedCheck } = context;
   if (declaration === 'passive' || declaration === 'quorum') return 'accepted';
-  if (declaration === 'old arguments') return isAtLeast(version, '3.10.8') ? 'accepted' : 'refused';
-  const filledIn = defaultQueueType ?? (isAtLeast(version, '4.0.0') ? 'classic' : undefined);
+  if (declaration === 'old arguments') return hasFeature(version, 'default_queue_type') ? 'accepted' : 'refused';
+  const filledIn = defaultQueueType ?? (hasFeature(version, 'implicit_classic_type') ? 'classic' : undefined);
   const type = declaration === 'classic' ? 'classic' : filledIn;
   if (type === 'quorum') return 'accepted';
-  if (type !== 'classic' || !hasRelaxedCheck(version)) return 'refused';
+  if (type !== 'classic' || !hasFeature(version, 'relaxed_redeclaration')) return 'refused';
   if (relaxedCheck === undefined) return 'unknown';
   return relaxedCheck ? 'accepted' : 'refused';
 }
-
-export const hasRelaxedCheck = (version: string): boolean => isAtLeast(version, '3.11.16');
 
 /**
  * Returns the default queue type that a run gives to the virtual host with the converted queues, or undefined to leave
@@ -70,7 +67,7 @@ function wayFor(declaration: Declaration, version: string): Pick<ClientAdvice, '
     ({ way: 'upgrade first', advice: `${change}, or upgrade to 3.11.17 or later first.` }) as const;
   const relax = `${relaxedCheckSetting} = true on every node.`;
   if (declaration === 'classic')
-    return hasRelaxedCheck(version)
+    return hasFeature(version, 'relaxed_redeclaration')
       ? { way: 'in place', advice: `Set ${relax}` }
       : upgrade('Declare x-queue-type=quorum');
   if (declaration !== 'no type')

@@ -1,6 +1,6 @@
 // What the quorum queues of each version do with the arguments and policy keys of a classic queue. Source:
 // rabbit_quorum_queue at the release tags. test/hosts/quorum-conversion.test.ts tries the tables on real nodes.
-import { compareVersions } from '../../versions/capabilities.js';
+import { features, hasFeature, isAtLeast } from '../../versions/capabilities.js';
 
 /** The arguments of a queue, or the definition of a policy. */
 export type Settings = Readonly<Record<string, unknown>>;
@@ -62,18 +62,12 @@ export function convertSettings(
 /** `message-ttl` for both the argument `x-message-ttl` and the policy key. */
 export const featureOf = (key: string): string => key.replace(/^x-/, '').replace(/^federation-.*/, 'federation');
 
-export const isAtLeast = (version: string, first: string): boolean => compareVersions(version, first) >= 0;
-
-/** True if a quorum queue counts properties and headers towards max-length-bytes. A classic queue counts only bodies. */
-export const countsProperties = (version: string): boolean => isAtLeast(version, '4.3.0');
-
 /** Returns the keys that each switch a whole policy off for quorum queues. */
 export const foreignKeys = (definition: Settings, version: string): readonly string[] =>
   Object.keys(definition).filter((key) => {
     const since = lateFeatures.get(featureOf(key))?.since;
     if (since !== undefined) return !isAtLeast(version, since);
-    // The first versions list the keys that they support, later versions the keys that they do not.
-    return isAtLeast(version, '3.8.13') ? foreignKey.test(key) : !earliestKey.test(key);
+    return hasFeature(version, 'quorum_lists_foreign_keys') ? foreignKey.test(key) : !earliestKey.test(key);
   });
 
 const earliestKey =
@@ -82,10 +76,10 @@ const foreignKey =
   /^(ha-(mode|params|sync-mode|promote-on-.*)|queue-(mode|master-locator)|max-(priority|age)|stream-max-segment-size-bytes|initial-cluster-size)$/;
 
 const lateFeatures = new Map([
-  ['message-ttl', { since: '3.10.0', name: 'message TTL' }],
-  ['expires', { since: '3.8.10', name: 'queue TTL' }],
-  ['overflow', { since: '3.8.10', name: 'overflow setting' }],
-  ['federation', { since: '3.8.13', name: 'federation' }],
+  ['message-ttl', { ...features.quorum_message_ttl, name: 'message TTL' }],
+  ['expires', { ...features.quorum_queue_ttl, name: 'queue TTL' }],
+  ['overflow', { ...features.quorum_overflow, name: 'overflow setting' }],
+  ['federation', { ...features.quorum_federation, name: 'federation' }],
 ]);
 
 interface Fate extends Pick<Change, 'effect' | 'reason'> {
@@ -116,10 +110,9 @@ function fateOf(feature: string, value: unknown, version: string): Fate | undefi
     return { effect: 'blocks', reason, nearestValue: 'reject-publish' };
   }
   if (feature === 'max-priority') return Number(value) === 0 ? classicOnly : fateOfPriorities(version);
-  // Before 3.10 a quorum queue keeps all its messages in memory unless it has a limit.
-  if (feature === 'queue-mode' && value === 'lazy' && !isAtLeast(version, '3.10.0'))
+  if (feature === 'queue-mode' && value === 'lazy' && hasFeature(version, 'quorum_messages_in_memory'))
     return movedTo('max-in-memory-length', 0);
-  if (feature === 'queue-master-locator' && value !== 'client-local' && isAtLeast(version, '3.10.0'))
+  if (feature === 'queue-master-locator' && value !== 'client-local' && hasFeature(version, 'quorum_leader_locator'))
     return movedTo('queue-leader-locator', 'balanced');
   return feature === 'queue-version' || foreignKey.test(feature) ? classicOnly : undefined;
 }
@@ -131,9 +124,9 @@ const movedTo = (key: string, value: string | number): Fate => ({
 });
 
 function fateOfPriorities(version: string): Fate {
-  if (isAtLeast(version, '4.3.0'))
+  if (hasFeature(version, 'quorum_32_priorities'))
     return { effect: 'differs', reason: 'quorum queues always have the priorities 0 to 31' };
-  return isAtLeast(version, '4.0.0')
+  return hasFeature(version, 'quorum_priorities')
     ? { effect: 'differs', reason: 'quorum queues have two priorities, 0 to 4 and above 4, and deliver them 1:2' }
     : { effect: 'blocks', reason: 'quorum queues have no priorities before 4.0.0' };
 }

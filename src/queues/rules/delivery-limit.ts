@@ -3,8 +3,9 @@ import type { Queue } from '../../api/queues.js';
 import { expectObject } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { CliError, Interrupted } from '../../errors.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { typeOfQueue } from '../quorum/convert.js';
-import { isAtLeast, type Settings } from '../quorum/settings.js';
+import type { Settings } from '../quorum/settings.js';
 import { policyDefinitionOf, readVhostPolicies } from './policy.js';
 
 export interface DeliveryLimit {
@@ -29,7 +30,7 @@ export async function findDeliveryLimit(
     const { rabbitmq } = await cluster.version();
     const policy = policyDefinitionOf({ ...queue, name }, await readVhostPolicies(api, vhost), rabbitmq);
     const limit = deliveryLimitOf(queue, policy, rabbitmq);
-    return limit === undefined ? undefined : { limit, countsNacks: !isAtLeast(rabbitmq, '4.3.0') };
+    return limit === undefined ? undefined : { limit, countsNacks: hasFeature(rabbitmq, 'requeue_counts_as_delivery') };
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
     return error;
@@ -44,7 +45,7 @@ export const getDefinition = async (api: ManagementApi, vhost: string, name: str
 export function deliveryLimitOf(queue: Queue, policy: Settings, version: string): number | undefined {
   if (typeOfQueue(queue) !== 'quorum') return undefined;
   const given = [queue.arguments?.['x-delivery-limit'], policy['delivery-limit']].filter((one) => one !== undefined);
-  const hasDefault = isAtLeast(version, '4.0.0');
+  const hasDefault = hasFeature(version, 'default_delivery_limit');
   if (given.length === 0) return hasDefault ? 20 : undefined;
   const limits = given.map(Number).filter((limit) => limit >= 0 || !hasDefault);
   return limits.length === 0 ? undefined : Math.min(...limits);

@@ -3,8 +3,8 @@ import { getQueue, listEveryQueue, listQueues, type Queue } from '../../api/queu
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { CliError, Interrupted, TimedOut } from '../../errors.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { typeOfQueue } from '../quorum/convert.js';
-import { isAtLeast } from '../quorum/settings.js';
 import { isServing } from '../shards.js';
 import { deliveryLimitOf } from './delivery-limit.js';
 import { deadLetterRoute, limitOf, policyDefinitionOf, readVhostPolicies } from './policy.js';
@@ -50,7 +50,9 @@ export async function readQueueFacts(
   const { rabbitmq } = await cluster.version();
   const few = names !== undefined && names.length <= mostByName ? names : undefined;
   const [all, policies] = await Promise.all([
-    few && isAtLeast(rabbitmq, '3.13.7') ? readByName(api, vhost, few) : listEveryQueue(api, vhost, columns),
+    few && hasFeature(rabbitmq, 'counts_of_one_queue')
+      ? readByName(api, vhost, few)
+      : listEveryQueue(api, vhost, columns),
     readVhostPolicies(api, vhost),
   ]);
   const found = all

@@ -1,8 +1,9 @@
 // How many messages a queue still takes, and what it does with the others.
 
 import type { Queue } from '../../api/queues.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { typeOfQueue } from '../quorum/convert.js';
-import { isAtLeast, type Settings } from '../quorum/settings.js';
+import type { Settings } from '../quorum/settings.js';
 import { limitOf } from './policy.js';
 
 export interface LengthLimits {
@@ -36,7 +37,7 @@ export function lengthLimitsOf(queue: Queue, policy: Settings, version: string):
 function overflowOf(queue: Queue, policy: Settings, version: string): LengthLimits['overflow'] {
   const argument = queue.arguments?.['x-overflow'];
   if (typeOfQueue(queue) === 'quorum')
-    return (policy.overflow ?? argument) === 'reject-publish' && isAtLeast(version, '3.8.10')
+    return (policy.overflow ?? argument) === 'reject-publish' && hasFeature(version, 'quorum_overflow')
       ? 'reject-publish'
       : 'drop-head';
   const mode = argument ?? policy.overflow;

@@ -2,7 +2,7 @@ import { commandToType } from '../../advice.js';
 import { listQueues } from '../../api/queues.js';
 import { joinNames } from '../../checks/finding.js';
 import { isSyncing } from '../../checks/mirrors.js';
-import { runsAtLeast } from '../../checks/node-queries.js';
+import { runsWith } from '../../checks/node-queries.js';
 import { initialSyncPending } from '../../checks/quorum.js';
 import {
   isReplicated,
@@ -78,7 +78,7 @@ export async function awaitSync(context: NodeContext): Promise<void> {
     const copying = lag.isBehind ? await lag.measure(progressed) : undefined;
     const replicas = copying ?? (await checkReplicas(context, lag, progressed));
     if (replicas !== true) return replicas;
-    if (await runsAtLeast(member, '4.0.0')) return true;
+    if (!(await runsWith(member, 'mirrored_queues'))) return true;
     const { syncing, manual } = await engine.fromPeers(member, (peer) => listUnsyncedMirrors(member.name, peer));
     if (syncing.length > 0)
       return { reason: `mirrors of ${joinNames(syncing)} are synchronising`, left: syncing.length, unit: 'mirrors' };

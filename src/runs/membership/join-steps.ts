@@ -13,6 +13,7 @@ import { CheckFailed, CliError } from '../../errors.js';
 import { becomeKeeper, runAsKeeper, withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
+import { hasKhepri } from '../../versions/khepri.js';
 import { Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
@@ -68,15 +69,11 @@ const reset: Step<JoinFacts> = {
     if ((await readJoinFacts(context)).isMember) {
       throw new Paused('reset', `${member.name} became a member in the meantime`, { node: member.name });
     }
+    const flags = await context.engine.fromPeers(member, (peer) => listFeatureFlags(peer.node.api));
     // With Khepri, join_cluster resets the node.
-    if (!(await usesKhepri(context))) await runStepTool(context, member, 'rabbitmqctl', 'reset');
+    if (!hasKhepri({ flags })) await runStepTool(context, member, 'rabbitmqctl', 'reset');
   },
 };
-
-async function usesKhepri({ member, engine }: NodeContext): Promise<boolean> {
-  const flags = await engine.fromPeers(member, (peer) => listFeatureFlags(peer.node.api));
-  return flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
-}
 
 /**
  * Throws Paused if a client has declared a queue since planning. A node that this run installed has only the queues

@@ -5,7 +5,7 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { runAsRoot, wrapAsRabbitmq } from '../../ssh/sudo.js';
-import { seriesOf } from '../../versions/upgrade-path.js';
+import { seriesOf } from '../../versions/capabilities.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import type { NodePlan } from '../records/plan.js';
 

@@ -8,7 +8,7 @@ import { drainedNodes, isDrained } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { TimedOut, Unavailable } from '../../errors.js';
 import { counted } from '../../format/prose.js';
-import { compareVersions } from '../../versions/capabilities.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { Paused } from '../engine/engine.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
@@ -61,8 +61,8 @@ export async function revive(context: NodeContext): Promise<void> {
 export async function canDrain({ member, peers }: NodeContext): Promise<boolean> {
   if (peers.length === 0) return false;
   const version = await runningVersion(member).catch(() => '');
-  if (version !== '' && compareVersions(version, '3.8.8') < 0) return false;
-  if (version === '' || compareVersions(version, '3.11.0') >= 0) return true;
+  if (!hasFeature(version, 'maintenance_mode')) return false;
+  if (hasFeature(version, 'maintenance_mode_without_flag')) return true;
   const flags = await listFeatureFlags(member.node.api);
   return flags.some(({ name, state }) => name === 'maintenance_mode_status' && state === 'enabled');
 }

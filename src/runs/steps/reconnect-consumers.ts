@@ -15,6 +15,7 @@ import { connectionCloser } from '../../cluster/connection-closer.js';
 import { TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { mapSideBySide } from '../../side-by-side.js';
+import { hasKhepri } from '../../versions/khepri.js';
 import type { Engine } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
 
@@ -37,8 +38,7 @@ export async function awaitCancelled(watch: Watch, exposure: Exposure): Promise<
 export async function returningEarly({ api }: Watch['cluster'], exposure: Exposure): Promise<Exposure> {
   const consumers = exposure.consumers.filter(({ isDurable }) => !isDurable);
   const flags = consumers.length === 0 ? [] : await listFeatureFlags(api);
-  const hasKhepri = flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
-  return { ...exposure, consumers: hasKhepri ? [] : consumers };
+  return { ...exposure, consumers: hasKhepri({ flags }) ? [] : consumers };
 }
 
 /** Returns whether all consumers are back in time. */

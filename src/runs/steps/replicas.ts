@@ -4,7 +4,7 @@ import { joinNames, queueName } from '../../checks/finding.js';
 import { listSyncingQueues, mirrorCritical } from '../../checks/mirrors.js';
 import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/quorum.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { compareVersions } from '../../versions/capabilities.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
 import type { Remaining } from '../engine/wait-until.js';
@@ -50,7 +50,7 @@ const typeName = (type: string): string => (type.includes('stream') ? 'stream' :
 export const awaitMirrors: Step = {
   state: 'await-mirrors',
   // A drained node does not answer over HTTP, so this step precedes the drain and takes the version from the plan.
-  applies: ({ plan }) => compareVersions(plan.from, '4.0.0') < 0,
+  applies: ({ plan }) => hasFeature(plan.from, 'mirrored_queues'),
   isDone: (facts) => hasReachedPhase(facts, 'drained'),
   perform: (context) => {
     const whyBehind = mirrorSynchroniser(context);

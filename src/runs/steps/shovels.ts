@@ -4,7 +4,6 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { putParameter } from '../../api/parameters.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
-import { isAtLeast } from '../../queues/quorum/settings.js';
 
 export interface TemporaryShovel {
   readonly name: string;
@@ -40,9 +39,6 @@ export const prefetchFor = (meanBytes: number | undefined, memory = bytesInFligh
 /** The URI of a connection inside the node, which has no user and needs no permission. */
 export const localUri = (vhost: string): string =>
   `amqp:///${encodeURIComponent(vhost).replace(/[!'()*]/g, (mark) => `%${mark.charCodeAt(0).toString(16)}`)}`;
-
-/** While its node is down, these versions can drop the bindings of an unmirrored queue and keep its entrance. */
-export const losesBindings = (version: string): boolean => !isAtLeast(version, '3.12.0');
 
 /** `2500 of 10000 messages moved, about 6.0 s left`. `movedBefore` had moved when the `seconds` began. */
 export function progressText(total: number, left: number, seconds: number, movedBefore = 0): string {

@@ -1,6 +1,6 @@
 import type { Queue } from '../../api/queues.js';
 import { joinNames, queueName } from '../../checks/finding.js';
-import { runsAtLeast } from '../../checks/node-queries.js';
+import { runsWith } from '../../checks/node-queries.js';
 import { CheckFailed, NotPermitted } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { listPlacements } from '../../queues/queue-replicas.js';
@@ -18,8 +18,7 @@ export const moveLeaders: Step = {
   perform: async (context) => {
     const { member, engine } = context;
     const moves = planStreamMoves(await engine.fromPeers(member, (peer) => listPlacements(peer.node)), member.name);
-    // restart_stream came with 3.12.
-    if (moves.length === 0 || !(await runsAtLeast(member, '3.12.0'))) return;
+    if (moves.length === 0 || !(await runsWith(member, 'restart_stream'))) return;
     await restartStreams(context, moves).catch((error: unknown) => {
       if (!(error instanceof CheckFailed || error instanceof NotPermitted)) throw error;
       context.warn(`not all stream leaders were moved: ${error.message}. The rest move when the node stops`);

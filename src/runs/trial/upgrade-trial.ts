@@ -15,7 +15,7 @@ import { dnfPackages, packageSpec as dnfSpec } from '../../ssh/packages/dnf.js';
 import { unpackScript as dnfUnpack } from '../../ssh/packages/dnf-scripts.js';
 import { detectPackageManager, rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { runAsRoot } from '../../ssh/sudo.js';
-import { seriesOf } from '../../versions/upgrade-path.js';
+import { seriesOf } from '../../versions/capabilities.js';
 import { verifyDefinitionsText } from '../backup-files/verify.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { blockersIn } from '../progress/plan-text.js';

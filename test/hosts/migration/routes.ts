@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { localUri } from '../../../src/operations/migrate-queues/move.js';
-import { isAtLeast } from '../../../src/queues/quorum/settings.js';
+import { isAtLeast } from '../../../src/versions/capabilities.js';
 import type { Lab } from '../../lab/lab.js';
 import { until } from '../../lab/until.js';
 import { runsTier } from '../../tiers.js';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { localUri } from '../../../src/operations/migrate-queues/move.js';
 import { temporaryName } from '../../../src/operations/migrate-queues/plan/record.js';
-import { isAtLeast } from '../../../src/queues/quorum/settings.js';
+import { isAtLeast } from '../../../src/versions/capabilities.js';
 import type { Lab } from '../../lab/lab.js';
 import { reportToStderr } from '../../lab/report.js';
 import { until } from '../../lab/until.js';

@@ -6,7 +6,7 @@ import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../../
 import type { Cluster } from '../../../cluster/cluster.js';
 import { listOf } from '../../../definitions/document.js';
 import { redeclarationOutcome, relaxedCheckSetting } from '../../../queues/quorum/redeclaration.js';
-import { isAtLeast } from '../../../queues/quorum/settings.js';
+import { hasFeature } from '../../../versions/capabilities.js';
 import { about, finding } from './findings.js';
 import { type MigrationSurvey, readSettings, type VhostSurvey } from './survey.js';
 import { convertedQueues, hasRelaxedNodes, type VhostPlan } from './vhost-plan.js';
@@ -30,7 +30,7 @@ export function clientFindings(
       queuesOf(affected.filter((consumer) => global.has(consumer.channel_details?.name))),
       'consumers use global prefetch, for which a quorum queue closes their connection',
       globalPrefetchAdvice(version),
-    ).map(advising(denyGlobalQos, isAtLeast(version, '3.13.0'))),
+    ).map(advising(denyGlobalQos, hasFeature(version, 'deprecated_features'))),
     ...finding(untyped?.advice !== undefined, 'warning', `${refusalText(untyped?.outcome)}\n${untyped?.advice}`).map(
       advising(relaxCheck, untyped?.advice?.includes(relaxedCheckSetting) === true),
     ),
@@ -58,7 +58,7 @@ const relaxCommands = (): string => settingCommands(relaxedCheckSetting, 'true')
 
 /** A broker that denies global_qos refuses no client (rabbit_channel, basic.qos). */
 const globalPrefetchAdvice = (version: string): string =>
-  isAtLeast(version, '3.13.0')
+  hasFeature(version, 'deprecated_features')
     ? `Set ${denyGlobalQos} before the conversion. The broker then applies the prefetch to each consumer, and clients such as Celery work unchanged.`
     : 'Change them to a prefetch for each consumer (global=false), or upgrade to 3.13 first, where a setting does that for them.';
 
@@ -67,8 +67,10 @@ export function loggedPrefetchVerdicts({ globalPrefetch, version }: MigrationSur
   const { logged = [], unread = [] } = globalPrefetch ?? {};
   const message = `clients have used global prefetch, and a converted queue will refuse such consumers with error 540. Logged by ${joinNames(logged)}\n${globalPrefetchAdvice(version)}`;
   const found = [
-    ...finding(logged.length > 0, 'warning', message).map(advising(denyGlobalQos, isAtLeast(version, '3.13.0'))),
-    ...(isAtLeast(version, '3.13.0')
+    ...finding(logged.length > 0, 'warning', message).map(
+      advising(denyGlobalQos, hasFeature(version, 'deprecated_features')),
+    ),
+    ...(hasFeature(version, 'deprecated_features')
       ? []
       : [
           notChecked(
@@ -126,7 +128,7 @@ export async function refusalReminder(cluster: Cluster, migrated: readonly strin
   );
   if (vhosts.length === 0) return [];
   const { rabbitmq: version } = await cluster.version();
-  const canRelax = isAtLeast(version, '3.11.17');
+  const canRelax = hasFeature(version, 'queue_type_of_vhost_over_http');
   const relaxedCheck = canRelax && hasRelaxedNodes({ settings: await readSettings(cluster, []) });
   const lines = vhosts.flatMap((vhost) => {
     const { name = '' } = vhost;
@@ -134,7 +136,7 @@ export async function refusalReminder(cluster: Cluster, migrated: readonly strin
     const outcome = redeclarationOutcome('no type', { version, defaultQueueType, relaxedCheck });
     if (outcome === 'accepted') return [];
     const setType = commandToType('update_vhost_metadata', [name], { 'default-queue-type': 'classic' });
-    const needsType = canRelax && defaultQueueType === undefined && !isAtLeast(version, '4.0.0');
+    const needsType = canRelax && defaultQueueType === undefined && !hasFeature(version, 'implicit_classic_type');
     return [`In ${name}, ${refusalText(outcome)}.${needsType ? ` They need a default type: ${setType}` : ''}`];
   });
   return lines.length > 0 && canRelax && !relaxedCheck ? [...lines, `To accept them:\n${relaxCommands()}`] : lines;

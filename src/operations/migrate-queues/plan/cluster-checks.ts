@@ -2,18 +2,10 @@ import { commandToType } from '../../../advice.js';
 import type { ClusterNode } from '../../../api/nodes.js';
 import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import { counted } from '../../../format/prose.js';
-import { isAtLeast } from '../../../queues/quorum/settings.js';
 import { hasFeature } from '../../../versions/capabilities.js';
 import { knownPart, measuringBytes, measuringPrefix } from './speed.js';
 import type { MigrationSurvey } from './survey.js';
-import {
-  convertedQueues,
-  federatesQuorumQueues,
-  leastDiskBytes,
-  type Selection,
-  sizeText,
-  type VhostPlan,
-} from './vhost-plan.js';
+import { convertedQueues, leastDiskBytes, type Selection, sizeText, type VhostPlan } from './vhost-plan.js';
 
 /** Checks that the nodes can carry out the plans. */
 export function clusterVerdicts(
@@ -25,7 +17,8 @@ export function clusterVerdicts(
   const diskBytes = plans.reduce((sum, plan) => sum + leastDiskBytes(plan), 0);
   const unsized = plans.filter(({ bytes }) => bytes === null);
   const unknown = unsized.map(({ name }) => notChecked(`the size of the backlog in ${name} is unknown`));
-  const isMemoryKnown = isAtLeast(survey.version, '3.10.0') && plans.every(({ messages }) => messages !== null);
+  const isMemoryKnown =
+    !hasFeature(survey.version, 'quorum_messages_in_memory') && plans.every(({ messages }) => messages !== null);
   return [
     ...toVerdicts('nodes', [...unfitNodes(survey), ...nodeWarnings(survey)], 'all nodes run without alarms', seen),
     ...toVerdicts('flags', missingFlag(survey), 'quorum queues are enabled'),
@@ -116,7 +109,7 @@ export function missingPlugin(
 
 function federation(survey: MigrationSurvey, into: string | undefined): readonly RunFinding[] {
   if (into === undefined) return [];
-  if (federatesQuorumQueues(survey.version))
+  if (hasFeature(survey.version, 'quorum_federation_from_classic'))
     return missingPlugin(survey, 'rabbitmq_federation', 'rabbitmq_queue_federation');
   const message = `RabbitMQ ${survey.version} cannot federate quorum queues: consumers in ${into} get the old queues' messages only when you finish the migration`;
   return [{ level: 'warning', message }];
@@ -161,7 +154,7 @@ const bytesInMemory = ({ version }: MigrationSurvey, plans: readonly VhostPlan[]
     return (
       sum +
       32 * knownPart([queue], 'messages') +
-      (hasLimit || isAtLeast(version, '3.10.0') ? 0 : knownPart([queue], 'bytes'))
+      (hasLimit || !hasFeature(version, 'quorum_messages_in_memory') ? 0 : knownPart([queue], 'bytes'))
     );
   }, 0);
 

@@ -10,10 +10,11 @@ import { visibleJson, visibleLines } from '../../../format/visible.js';
 import { hideInReport, hideSecrets } from '../../../hide-secrets.js';
 import { noLimit, type PolicyCopy } from '../../../queues/quorum/policies.js';
 import type { ClientAdvice } from '../../../queues/quorum/redeclaration.js';
-import { type Change, isAtLeast } from '../../../queues/quorum/settings.js';
+import type { Change } from '../../../queues/quorum/settings.js';
 import { entranceOf } from '../../../queues/rules/entrance.js';
 import { verdictsText } from '../../../runs/progress/plan-text.js';
 import { amqp10Lines } from '../../../runs/steps/moved-messages.js';
+import { hasFeature } from '../../../versions/capabilities.js';
 import { type MigrationPlan, planMigration } from './migration-plan.js';
 import { firstLines, foldWarnings, largestFirst, mostListed } from './shorten.js';
 import { type Backlog, type Speed, totalOf } from './speed.js';
@@ -174,7 +175,7 @@ function consumerLines({ name, into, federates }: VhostPlan, version: string): r
     into !== undefined && subscribersText,
     `A message that ${into === undefined ? 'the run' : 'finish'} moves keeps its routing key, but names the exchange ${entranceOf('QUEUE')}, which stays for retries.`,
     ...amqp10Lines(version),
-    isAtLeast(version, '4.0.0') &&
+    hasFeature(version, 'quorum_priorities') &&
       'Messages with the property priority change their order: quorum queues obey it even without x-max-priority.',
   ].filter((line) => line !== false);
 }

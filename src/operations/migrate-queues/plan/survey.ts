@@ -26,10 +26,11 @@ import type { Cluster } from '../../../cluster/cluster.js';
 import { collectItems } from '../../../items.js';
 import type { VhostObjects } from '../../../queues/quorum/convert.js';
 import { relaxedCheckSetting } from '../../../queues/quorum/redeclaration.js';
-import { isAtLeast } from '../../../queues/quorum/settings.js';
 import { type Routes, readRoutes } from '../../../queues/rules/routes.js';
 import { figuresByTool } from '../../../status/node-figures.js';
+import { hasFeature } from '../../../versions/capabilities.js';
 import { permitOf, type Setting, settingsOf, settingsOfTerms } from '../../../versions/config-settings.js';
+import { isDenied } from '../../../versions/version-requirements.js';
 import { dropsWhileKeptOut, entersAs } from './link-uris.js';
 
 /** The facts that a migration is planned from. */
@@ -134,9 +135,9 @@ export async function withMachineFacts(cluster: Cluster, survey: MigrationSurvey
   const members = (await cluster.members()).flatMap((node) =>
     settings.filter((own) => own.node === node.name).map((own) => ({ ...own, name: node.name, node })),
   );
-  // Older versions do not log the use of deprecated features.
   const logging = members.filter(
-    ({ permitsGlobalQos }) => isAtLeast(version, '3.13.0') && (permitsGlobalQos ?? !isAtLeast(version, '4.3.0')),
+    ({ permitsGlobalQos }) =>
+      hasFeature(version, 'deprecated_features') && (permitsGlobalQos ?? !isDenied('global_qos', version)),
   );
   const logs = await askEach(logging, async (member) => {
     const files = nodes.find(({ name }) => name === member.name)?.log_files ?? [`/var/log/rabbitmq/${member.name}.log`];

@@ -6,15 +6,10 @@ import { type RunFinding, toVerdicts, type Verdict } from '../../../checks/prefl
 import { duration } from '../../../format/time-text.js';
 import { typeOfQueue } from '../../../queues/quorum/convert.js';
 import { currentPolicy, withDefaults } from '../../../queues/quorum/policies.js';
-import {
-  type Change,
-  countsProperties,
-  droppableFeatures,
-  featureOf,
-  isAtLeast,
-} from '../../../queues/quorum/settings.js';
+import { type Change, droppableFeatures, featureOf } from '../../../queues/quorum/settings.js';
 import { limitOf } from '../../../queues/rules/policy.js';
 import { overflowInMove } from '../../../queues/rules/room.js';
+import { hasFeature } from '../../../versions/capabilities.js';
 import { clientFindings } from './client-checks.js';
 import { about, finding } from './findings.js';
 import { operatorPolicyFindings } from './operator-policies.js';
@@ -88,7 +83,7 @@ function conversion({ version }: MigrationSurvey, { queues, notInherited }: Vhos
     ),
     ...about('warning', staying, 'mirrored queues stay classic, and will have no replicas on RabbitMQ 4').map(asMinor),
     ...finding(
-      !isAtLeast(version, '3.10.0'),
+      !hasFeature(version, 'quorum_message_ttl'),
       'warning',
       'messages with the property expiration will not expire: quorum queues ignore it before 3.10.0',
     ),
@@ -171,7 +166,7 @@ function overflow(
 ): readonly RunFinding[] {
   const filled = convertedQueues(plan).filter(({ messages }) => messages !== 0);
   const tight = filled.filter(({ messages, bytes, arguments: args, after }) => {
-    if (messages === null || bytes === null || !countsProperties(version)) return false;
+    if (messages === null || bytes === null || !hasFeature(version, 'quorum_counts_properties')) return false;
     const limit = limitOf('max-length-bytes', args, after.definition);
     return bytes <= limit && bytes + messages * bytesPerEntry > limit;
   });

@@ -7,7 +7,7 @@ import {
   type VhostConversion,
 } from '../../../queues/quorum/convert.js';
 import { adviseClients, type ClientAdvice, defaultQueueTypeToSet } from '../../../queues/quorum/redeclaration.js';
-import { isAtLeast } from '../../../queues/quorum/settings.js';
+import { hasFeature } from '../../../versions/capabilities.js';
 import { type Backlog, knownPart, predictSeconds, type Speed, totalOf } from './speed.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
 
@@ -82,7 +82,7 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
     notInherited: (setsDefaultQueueType ?? now.defaultQueueType) === 'quorum' ? notInherited : [],
     ...{ name: vhost.name, into, queues, messages, bytes, setsDefaultQueueType },
     clients: adviseClients({ ...now, defaultQueueType: setsDefaultQueueType ?? now.defaultQueueType }),
-    federates: isNewVhost && !selection['skip-federation'] && federatesQuorumQueues(version),
+    federates: isNewVhost && !selection['skip-federation'] && hasFeature(version, 'quorum_federation_from_classic'),
     diskBytes: bytes === null ? null : leastDiskBytes({ queues, into }),
     seconds: predictSeconds(work, speed) + (isNewVhost || messages === 0 ? 0 : countingSeconds),
   };
@@ -104,9 +104,6 @@ export function leastDiskBytes(plan: Pick<VhostPlan, 'queues' | 'into'>): number
   const stored = hopsOf(plan.into) * (knownPart(queues, 'bytes') + knownPart(queues, 'messages') * bytesPerEntry);
   return stored + Math.min(stored, writeAheadLogBytes);
 }
-
-/** Whether a quorum queue can pull from a classic queue through federation (release notes of 3.8.18). */
-export const federatesQuorumQueues = (version: string): boolean => isAtLeast(version, '3.8.18');
 
 /** False for an object that belongs to a connection, the server or a plugin, or whose name HTTP cannot carry. */
 export const isDeclarable = ({ name = '', exclusive, arguments: args }: Queue): boolean =>

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { findObstacles } from '../../src/definitions/import-obstacles.js';
 import { parseDefinitions } from '../../src/definitions/read-definitions.js';
-import { type Broker, findNewRefusals, findRefusals, refusalRules } from '../../src/definitions/refusals.js';
+import { type Broker, findNewRefusals, findRefusals, refusalRules } from '../../src/versions/refusals/refusals.js';
 import { type Case, objectOf, ruleCases } from '../hosts/definition-cases.js';
 
 const refusalsOf = (row: Case, broker: Broker) => findRefusals(row[0], objectOf(row, '/', 'x'), broker);

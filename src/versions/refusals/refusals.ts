@@ -1,10 +1,10 @@
 // What each RabbitMQ version refuses in definitions. test/hosts/definition-refusals.test.ts tests the table against
 // real brokers.
 
-import { commandToType } from '../advice.js';
-import { type Fields, type ObjectKind, objectKinds } from '../api/definitions.js';
-import { asRecord } from '../api/shapes.js';
-import { migrationAdvice } from '../queues/mirroring.js';
+import { commandToType, migrationAdvice } from '../../advice.js';
+import { type Fields, type ObjectKind, objectKinds } from '../../api/definitions.js';
+import { asRecord } from '../../api/shapes.js';
+import { features, hasFeature, isInRange } from '../capabilities.js';
 import type { VersionRange } from './accepted-keys.js';
 import { checkLink } from './link-refusals.js';
 import * as checks from './refusal-checks.js';
@@ -41,10 +41,10 @@ export function findRefusals(kind: CheckedKind, object: Fields, broker: Broker):
     const { kinds, feature, skipped, find, remedy = 'Correct it.' } = row;
     if (!kinds.includes(kind)) continue;
     const permitted = feature === undefined ? undefined : broker.permitted?.get(feature);
-    if (permitted ?? !checks.isInRange(broker.version, row)) continue;
+    if (permitted ?? !isInRange(broker.version, row)) continue;
     for (const problem of find(object, broker, kind)) {
       if (problem === false) continue;
-      const effect = skipped !== undefined && checks.isInRange(broker.version, skipped) ? 'skipped' : 'refused';
+      const effect = skipped !== undefined && isInRange(broker.version, skipped) ? 'skipped' : 'refused';
       const common = {
         rule,
         remedy: typeof remedy === 'string' ? remedy : remedy(),
@@ -66,7 +66,7 @@ export function findNewRefusals(kind: CheckedKind, object: Fields, from: Broker,
 
 /** What an import does with an object that refers to a missing user, virtual host, exchange or queue. */
 export const missingReferenceEffect = (kind: ObjectKind, version: string): Refusal['effect'] =>
-  kind === 'bindings' && checks.isInRange(version, { until: '3.13.6' }) ? 'skipped' : 'refused';
+  kind === 'bindings' && hasFeature(version, 'import_skips_dangling_bindings') ? 'skipped' : 'refused';
 
 interface Rule extends VersionRange {
   readonly kinds: readonly CheckedKind[];
@@ -102,7 +102,7 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
   },
   'default-queue-type': {
     kinds: ['vhosts'],
-    since: '3.10.8',
+    ...features.default_queue_type,
     skipped: { until: '4.0.0' },
     find: checks.checkQueueType,
   },
@@ -110,10 +110,10 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
   'policy-keys': { kinds: policies, find: checks.checkPolicyKeys, remedy: 'Correct or remove the key.' },
   plugins: { kinds: ['policies', 'parameters'], find: checks.checkPlugins, remedy: 'Enable the plugin on every node.' },
   'link-values': { kinds: ['parameters'], find: checkLink },
-  'mirroring-values': { kinds: policies, until: '4.0.0', find: checks.checkMirroring },
+  'mirroring-values': { kinds: policies, ...features.mirrored_queues, find: checks.checkMirroring },
   mirroring: {
     kinds: policies,
-    since: '4.0.0',
+    since: features.mirrored_queues.until,
     find: (policy) => {
       const keys = checks.mirroringKeysOf(policy);
       return [keys.length > 0 && `RabbitMQ 4 has no mirrored queues (${keys.join(', ')})`];
@@ -123,7 +123,7 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
   },
   'unlimited-deliveries': {
     kinds: policies,
-    until: '4.0.0',
+    until: features.default_delivery_limit.since,
     find: ({ definition }) => [
       Number(asRecord(definition)['delivery-limit']) < 0 && 'a negative delivery-limit needs RabbitMQ 4.0.0 or later',
     ],

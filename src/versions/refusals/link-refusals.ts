@@ -1,9 +1,10 @@
 // The values that a broker accepts for shovels and federation upstreams. Source: rabbit_shovel_parameters and
 // rabbit_federation_parameters at the release tags. A problem never quotes a value: URIs hold passwords.
-import type { Fields } from '../api/definitions.js';
-import { asRecord } from '../api/shapes.js';
+import type { Fields } from '../../api/definitions.js';
+import { asRecord } from '../../api/shapes.js';
+import { hasFeature, isInRange } from '../capabilities.js';
 import { boolean, oneOf, text, type ValueRule, type VersionRange } from './accepted-keys.js';
-import { type Broker, isInRange, type Problems, unlessExtended, wrongValue } from './refusal-checks.js';
+import { type Broker, type Problems, unlessExtended, wrongValue } from './refusal-checks.js';
 
 /** Checks the value of a shovel, an upstream or a set of upstreams. */
 export function checkLink({ component, value }: Fields, broker: Broker): Problems {
@@ -41,7 +42,7 @@ function checkKeys(value: Fields, keys: Keys, broker: Broker, isComplete = true)
 
 function checkShovel(value: Fields, broker: Broker): Problems {
   const { 'src-protocol': source = 'amqp091', 'dest-protocol': destination = 'amqp091' } = value;
-  const protocols = ['amqp091', 'amqp10', ...(isInRange(broker.version, { since: '4.2.0' }) ? ['local'] : [])];
+  const protocols = ['amqp091', 'amqp10', ...(hasFeature(broker.version, 'local_shovels') ? ['local'] : [])];
   const keys = {
     ...shovelKeys,
     ...all('src-protocol dest-protocol', oneOf(...protocols)),

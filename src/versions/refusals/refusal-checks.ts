@@ -1,9 +1,9 @@
 // The longer checks of the table in refusals.ts.
-import type { Fields } from '../api/definitions.js';
-import { asRecord } from '../api/shapes.js';
-import { nearest } from '../nearest.js';
-import { compareVersions } from '../versions/capabilities.js';
-import { policyKeys, queueArguments, requiredFields, type ValueRule, type VersionRange } from './accepted-keys.js';
+import type { Fields } from '../../api/definitions.js';
+import { asRecord } from '../../api/shapes.js';
+import { nearest } from '../../nearest.js';
+import { hasFeature, isInRange } from '../capabilities.js';
+import { policyKeys, queueArguments, requiredFields, type ValueRule } from './accepted-keys.js';
 
 /** The broker that gets the definitions. Only the version is required; other facts make the answer more exact. */
 export interface Broker {
@@ -17,10 +17,6 @@ export interface Broker {
 
 /** A check returns false for each condition that the object meets. `uncertain`: the known facts do not decide. */
 export type Problems = readonly (false | string | { readonly uncertain: string })[];
-
-export const isInRange = (version: string, { since, until }: VersionRange): boolean =>
-  (since === undefined || compareVersions(version, since) >= 0) &&
-  (until === undefined || compareVersions(version, until) < 0);
 
 export const wrongValue = (key: string, value: unknown, rule: ValueRule | undefined): string | false =>
   rule !== undefined && !rule.accepts(value) && `${key} must be ${rule.expected}`;
@@ -46,7 +42,7 @@ export function checkUser({ tags, administrator, password, password_hash: hash }
 /** Checks the fields of a policy and the values of its known keys. */
 export function checkPolicy(policy: Fields, { version }: Broker, kind: string): Problems {
   const { pattern, definition, priority = 0, 'apply-to': target = 'all' } = policy;
-  const byType = isInRange(version, { since: '3.12.0' }) ? ['classic_queues', 'quorum_queues', 'streams'] : [];
+  const byType = hasFeature(version, 'policies_by_queue_type') ? ['classic_queues', 'quorum_queues', 'streams'] : [];
   const targets = ['all', 'exchanges', 'queues', ...byType];
   const entries = Object.entries(asRecord(definition));
   return [
@@ -140,10 +136,9 @@ const queueTypes = ['classic', 'quorum', 'stream'];
 export function checkQueueType(object: Fields, broker: Broker, kind: string): Problems {
   const { version } = broker;
   const type = kind === 'queues' ? argumentOf(object, 'x-queue-type') : asRecord(object.metadata).default_queue_type;
-  if (type === 'stream') return [isInRange(version, { until: '3.9.0' }) && 'streams need RabbitMQ 3.9.0 or later'];
+  if (type === 'stream') return [!hasFeature(version, 'streams') && 'streams need RabbitMQ 3.9.0 or later'];
   if (type === undefined || type === null || queueTypes.includes(String(type))) return [];
-  // Some versions export the word "undefined" or the name of a module, and read it again.
-  const isReadBack = kind === 'vhosts' || isInRange(version, { since: '3.13.4' });
+  const isReadBack = kind === 'vhosts' || hasFeature(version, 'import_reads_exported_types');
   if (isReadBack && /^(undefined$|rabbit_)/.test(String(type))) return [];
   return [unlessExtended(broker, `${String(type)} is not a known queue type`)];
 }
@@ -151,7 +146,8 @@ export function checkQueueType(object: Fields, broker: Broker, kind: string): Pr
 /** Before 3.10, only quorum queues refuse arguments. */
 const oldQuorumLacks = (version: string): readonly string[] => [
   ...['x-message-ttl', 'x-max-priority', 'x-queue-mode'],
-  ...(isInRange(version, { until: '3.8.10' }) ? ['x-expires', 'x-overflow'] : []),
+  ...(hasFeature(version, 'quorum_queue_ttl') ? [] : ['x-expires']),
+  ...(hasFeature(version, 'quorum_overflow') ? [] : ['x-overflow']),
 ];
 
 /** Checks the values of known arguments, and that the queue type accepts them. Brokers ignore other arguments. */
@@ -160,11 +156,13 @@ export function checkQueueArguments(queue: Fields, { version }: Broker): Problem
   return Object.entries(asRecord(queue.arguments)).map(([key, value]) => {
     const known = queueArguments.get(key);
     if (known === undefined || !isInRange(version, { since: known.since ?? '0.0.0' })) return false;
-    const isForeign = isInRange(version, { since: '3.10.0' })
+    const isForeign = hasFeature(version, 'arguments_by_queue_type')
       ? queueTypes.includes(type) && known.types?.includes(type) === false
       : type === 'quorum' && oldQuorumLacks(version).includes(key);
     const isTooEarly =
-      key === 'x-queue-leader-locator' && type === 'classic' && isInRange(version, { since: '3.10.0', until: '4.0.0' });
+      key === 'x-queue-leader-locator' &&
+      type === 'classic' &&
+      hasFeature(version, 'classic_queue_refuses_leader_locator');
     if (isForeign || isTooEarly) return `a ${type} queue does not accept ${key}`;
     if (key === 'x-dead-letter-routing-key' && argumentOf(queue, 'x-dead-letter-exchange') === undefined)
       return `${key} needs x-dead-letter-exchange`;
