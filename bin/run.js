@@ -3,4 +3,4 @@
 'use strict';
 
 require('./compile-cache.js').enableCompileCache();
-require('../dist/rabbitctl.cjs').run();
+require('./chunks.js').loadProgram().run();

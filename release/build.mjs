@@ -5,12 +5,9 @@ import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { billOfMaterials } from './bill-of-materials.mjs';
 import { buildInfo } from './build-info.mjs';
-import { bundle } from './bundle.mjs';
+import { chunksOf, packed } from './chunks.mjs';
 import { entryOf } from './entry.mjs';
 import { licencesOf } from './licences.mjs';
-
-/** Node parses a whole file before it runs it, so large libraries that not every command needs get their own files. */
-const beside = ['amqplib', 'ssh2', 'undici'];
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = `${root}/dist`;
@@ -19,16 +16,8 @@ process.umask(0o022);
 mkdirSync(dist, { recursive: true });
 
 const info = buildInfo(root);
-const files = await Promise.all([
-  bundle(root, { entry: await entryOf(root, info), outfile: `${dist}/rabbitctl.cjs`, info, beside }),
-  ...beside.map((name) =>
-    bundle(root, {
-      entry: `module.exports = require('./release/libraries/${name}.cjs');`,
-      outfile: `${dist}/${name}.cjs`,
-      info,
-    }),
-  ),
-]);
-writeFileSync(`${dist}/licences.txt`, licencesOf(root, files.flat()));
-writeFileSync(`${dist}/bom.cdx.json`, billOfMaterials(root, files.flat()));
+const { chunks, files } = await chunksOf(root, await entryOf(root, info), info);
+writeFileSync(`${dist}/rabbitctl.chunks`, packed(chunks));
+writeFileSync(`${dist}/licences.txt`, licencesOf(root, files));
+writeFileSync(`${dist}/bom.cdx.json`, billOfMaterials(root, files));
 writeFileSync(`${dist}/build.json`, `${JSON.stringify(info)}\n`);

@@ -3,13 +3,23 @@ import { build } from 'esbuild';
 
 /**
  * Bundles `entry`, a TypeScript text that may import `./src/…`, into the CommonJS file `outfile`. A module behind `import()`
- * still runs only on demand. `beside` names libraries that the bundle loads from `./NAME.cjs`. Resolves to the bundled files.
+ * still runs only on demand. Resolves to the bundled files.
  */
-export async function bundle(root, { entry, outfile, info, beside = [] }) {
-  const { metafile } = await build({
+export async function bundle(root, { entry, outfile, info }) {
+  return bundledFiles(await build({ ...bundleOptions(root, entry, info), outfile }));
+}
+
+/** Returns the files whose code is in a result of esbuild, which also reads files of which it keeps nothing. */
+export function bundledFiles({ metafile }) {
+  const inputs = Object.values(metafile.outputs).flatMap((output) => Object.entries(output.inputs));
+  return inputs.filter(([, { bytesInOutput }]) => bytesInOutput > 0).map(([file]) => file);
+}
+
+/** The options of esbuild that the npm package and the executable share. */
+export function bundleOptions(root, entry, info) {
+  return {
     stdin: { contents: entry, resolveDir: root, sourcefile: 'entry.ts', loader: 'ts' },
     absWorkingDir: root,
-    outfile,
     bundle: true,
     platform: 'node',
     target: 'node20',
@@ -22,8 +32,9 @@ export async function bundle(root, { entry, outfile, info, beside = [] }) {
     // licences.txt has the full texts.
     legalComments: 'none',
     define: {
-      RABBITCTL_BUILD: JSON.stringify(info),
-      RABBITCTL_SCRIPTS: JSON.stringify(scriptsOf(root)),
+      // These are strings of JSON. esbuild would turn an object into a module that every other module imports.
+      RABBITCTL_BUILD: JSON.stringify(JSON.stringify(info)),
+      RABBITCTL_SCRIPTS: JSON.stringify(JSON.stringify(scriptsOf(root))),
       // oclif's check of the Node version reads ../package.json, which is not oclif's own beside a bundle.
       'process.env.OCLIF_DISABLE_ENGINE_WARNING': '"true"',
       // bun would replace these by the directory of the build.
@@ -35,13 +46,9 @@ export async function bundle(root, { entry, outfile, info, beside = [] }) {
     supported: { 'dynamic-import': false },
     // The native parts of ssh2 are optional. oclif asks for typescript only to load commands from sources.
     external: ['cpu-features', '*.node', 'typescript'],
-    plugins: beside.map(loadedFromBeside),
     metafile: true,
     logLevel: 'error',
-  });
-  // esbuild also reads files of which it keeps nothing.
-  const inputs = Object.values(metafile.outputs).flatMap((output) => Object.entries(output.inputs));
-  return inputs.filter(([, { bytesInOutput }]) => bytesInOutput > 0).map(([file]) => file);
+  };
 }
 
 /** The programs for the nodes, by their path below src/ (src/ssh/script.ts). */
@@ -51,9 +58,3 @@ function scriptsOf(root) {
     .sort();
   return Object.fromEntries(paths.map((path) => [path, readFileSync(`${root}/src/${path}`, 'utf8')]));
 }
-
-const loadedFromBeside = (library) => ({
-  name: library,
-  setup: ({ onResolve }) =>
-    onResolve({ filter: new RegExp(`^${library}$`) }, () => ({ path: `./${library}.cjs`, external: true })),
-});

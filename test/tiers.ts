@@ -25,6 +25,7 @@ export const slowUnitFiles = [
   'operations/simulation/every-step.test.ts',
   'operations/simulation/rolling.test.ts',
   'operations/upgrade-via/way.test.ts',
+  'release/chunks.test.ts',
   'release/install.test.ts',
   'surface/shellcheck.test.ts',
   'test-journal.test.ts',

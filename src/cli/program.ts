@@ -50,15 +50,15 @@ export interface ClientVersion {
   readonly build: string;
 }
 
-/** Injected by the build; undefined when running from source. */
-declare const RABBITCTL_BUILD: { readonly version: string; readonly commit: string } | undefined;
+/** The version and commit as JSON. Injected by the build; undefined when running from source. */
+declare const RABBITCTL_BUILD: string | undefined;
 
 /** The version of rabbitctl itself. */
 export async function clientVersion(): Promise<ClientVersion> {
   const { bun, node } = process.versions;
   const runtime = bun === undefined ? `Node.js ${node}` : `standalone, Bun ${bun}`;
   const build = `${runtime}, ${process.platform}-${process.arch}`;
-  if (typeof RABBITCTL_BUILD === 'object') return { ...RABBITCTL_BUILD, build };
+  if (typeof RABBITCTL_BUILD === 'string') return { ...JSON.parse(RABBITCTL_BUILD), build };
   const { version } = JSON.parse(await readFile(new URL('../../package.json', import.meta.url), 'utf8')) as {
     version: string;
   };

@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs';
 
-/** The text of each script file by its path below src/. Injected by the build; undefined when running from source. */
-declare const RABBITCTL_SCRIPTS: Readonly<Record<string, string>> | undefined;
+/** The text of each script file by its path below src/, as JSON. Injected by the build; undefined when running from source. */
+declare const RABBITCTL_SCRIPTS: string | undefined;
+
+let built: Readonly<Record<string, string>> | undefined;
 
 /**
  * Returns a program that runs on the nodes, such as `ssh/scripts/kill.sh`, between two line ends. Comment lines and a
@@ -24,8 +26,9 @@ function linesOf(path: string): readonly string[] {
 }
 
 function read(path: string): string {
-  if (typeof RABBITCTL_SCRIPTS !== 'object') return readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
-  const text = RABBITCTL_SCRIPTS[path];
+  if (typeof RABBITCTL_SCRIPTS !== 'string') return readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
+  built ??= JSON.parse(RABBITCTL_SCRIPTS) as Record<string, string>;
+  const text = built[path];
   if (text === undefined) throw new Error(`the build has no script ${path}`);
   return text;
 }

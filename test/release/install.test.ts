@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -29,7 +29,7 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the npm package', { timeout }, () =>
     await smokeTest(fromTarball, process.execPath);
     expect(readdirSync(fromTarball).filter((name) => !name.startsWith('.'))).toEqual(['rabbitctl']);
     const licences = readFileSync(join(fromTarball, 'rabbitctl/dist/licences.txt'), 'utf8');
-    for (const name of ['@oclif/core', 'amqplib', 'ssh2', 'undici']) expect(licences).toContain(`\n${name} `);
+    for (const name of ['@oclif/core', 'amqplib', 'ssh2', 'undici', 'yaml']) expect(licences).toContain(`\n${name} `);
   });
 
   it('lists its bundled libraries in CycloneDX, with the locked versions', () => {
@@ -65,7 +65,8 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the npm package', { timeout }, () =>
       const { home, version } = await smokeTest(fromTarball, node);
       expect(version).toContain('build: Node.js 24.');
       const cached = readdirSync(join(home, '.cache/rabbitctl/compiled'), { recursive: true, withFileTypes: true });
-      expect(cached.some((entry) => entry.isFile())).toBe(true);
+      // One entry for each chunk, not only for the files in bin/.
+      expect(cached.filter((entry) => entry.isFile()).length).toBeGreaterThan(10);
     },
   );
 
@@ -91,7 +92,7 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the npm package', { timeout }, () =>
     expect(await rabbitctl(...listUsers)).toMatchObject(prints('ann\t[monitoring]\n'));
     expect(await rabbitctl(...listUsers, '--formatter', 'pretty_table')).toMatchObject(prints('│ ann'));
     expect(await rabbitctl('add_vhost')).toMatchObject({ code: 64, stdout: '' });
-    expect(existsSync(join(modules, 'rabbitctl/dist/ssh2.cjs'))).toBe(true);
+    expect(await rabbitctl(...listUsers, '-o', 'yaml')).toMatchObject(prints(': ann\n'));
     const version = await rabbitctl('version', '--client');
     expect(version).toMatchObject(prints('build: Node.js'));
     return { home, version: version.stdout };

@@ -1,11 +1,10 @@
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { json, serve } from '../api/servers.js';
 import { builtTool } from '../cli/built-tool.js';
-import { type Ended, ended, start } from '../cli/run-tool.js';
+import { recordedRun } from './recorded-run.js';
 
 // The modules inside a standalone executable cannot be observed.
 const it = test.skipIf(process.env.RABBITCTL_BIN !== undefined);
@@ -15,18 +14,21 @@ beforeAll(async () => {
   tool = await builtTool();
 }, 120_000);
 
-it('list_queues over HTTP loads no SSH', async () => {
+it('list_queues over HTTP loads no SSH, and less than a third of the program', async () => {
   const server = await serve((_, response) =>
     json(response, [{ name: 'q', vhost: '/', type: 'classic', messages: 3 }]),
   );
-  const run = await recorded(['--url', `http://127.0.0.1:${server.port}`, 'list_queues', '--quiet']);
+  const run = await recordedRun(tool, ['--url', `http://127.0.0.1:${server.port}`, 'list_queues', '--quiet']);
   expect(run).toMatchObject({ stdout: 'name\tmessages\nq\t3\n', stderr: '', code: 0 });
   expect(run.files).not.toContain('ssh2.cjs');
+  expect(run.files).toContain('undici.cjs');
+  expect(run.bytes).toBeLessThan(1_300_000);
 });
 
-it('help loads neither undici nor ssh2', async () => {
-  const run = await recorded(['list_queues', '--help']);
-  expect(run).toMatchObject({ code: 0, files: ['compile-cache.js', 'rabbitctl.cjs', 'run.js'] });
+it('help loads no library that has its own chunk', async () => {
+  const run = await recordedRun(tool, ['list_queues', '--help']);
+  expect(run.code).toBe(0);
+  expect(run.files.filter((name) => /^\D+\.cjs$/.test(name))).toEqual(['main.cjs']);
 });
 
 it('join_cluster over SSH loads ssh2', async () => {
@@ -39,16 +41,7 @@ it('join_cluster over SSH loads ssh2', async () => {
   const entry = `nodes = ["rabbit@b"]\nssh = { config_file = "${place}/ssh" }\n`;
   writeFileSync(join(place, 'config'), `default = "one"\n[clusters.one]\n${entry}`);
   const overSsh = ['-n', 'rabbit@b', '--ssh', `ops@127.0.0.1:${server.port}`];
-  const run = await recorded(['--config', join(place, 'config'), ...overSsh, 'join_cluster', 'rabbit@a']);
+  const run = await recordedRun(tool, ['--config', join(place, 'config'), ...overSsh, 'join_cluster', 'rabbit@a']);
   expect(run).toMatchObject({ stdout: '', code: 69 });
   expect(run.files).toContain('ssh2.cjs');
 });
-
-/** Runs the built tool and returns the files that it loaded. */
-async function recorded(argv: readonly string[]): Promise<Ended & { readonly files: readonly string[] }> {
-  const file = join(mkdtempSync(join(tmpdir(), 'rabbitctl-loaded-')), 'modules');
-  const recorder = pathToFileURL(join(import.meta.dirname, 'record-modules.mjs')).href;
-  const run = await ended(start(process.execPath, ['--import', recorder, tool, ...argv], { LOADED_MODULES: file }));
-  const found = readFileSync(file, 'utf8').trim().split('\n');
-  return { ...run, files: [...new Set(found.map((path) => basename(path)))].toSorted() };
-}

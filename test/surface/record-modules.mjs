@@ -1,9 +1,11 @@
-// node --import this: appends the name of every file that require() loaded to the file named by LOADED_MODULES.
+// node --import this: appends the length and name of everything that Node compiled as CommonJS to the file named by LOADED_MODULES.
 
 import { appendFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import Module from 'node:module';
+import { basename } from 'node:path';
 
-const { cache } = createRequire(import.meta.url);
-process.on('exit', () => {
-  appendFileSync(process.env.LOADED_MODULES, `${Object.keys(cache).join('\n')}\n`);
-});
+const compile = Module.prototype._compile;
+Module.prototype._compile = function (code, path, ...rest) {
+  appendFileSync(process.env.LOADED_MODULES, `${code.length} ${basename(path)}\n`);
+  return compile.call(this, code, path, ...rest);
+};
