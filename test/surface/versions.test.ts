@@ -7,7 +7,7 @@ const versionText = /^[3-9]\.(\d+\.?){0,2}$/;
 /** `/^3\./`, `/^[34]\./`, `/^(3|4)\./`. */
 const versionPattern = /^\/\^v?[[(]?[3-9][\d|-]*[\])]?\\\./;
 /** `major >= 4`, `Number.parseInt(version) < 4`, `version[0] === '3'`. */
-const numberTest = /(\b(major|minor)|version(\[0\]|(, 10)?\))) ([<>]=?|[!=]==) '?[\d.]+'?$/i;
+const numberTest = /(\b(major|minor)|version(\[0\]|(, 10)?\))) ([<>]=?|[!=]==) '?[1-9][\d.]*'?$/i;
 
 /** Finds the versions of RabbitMQ that code names. Messages and the examples in advice may name them. */
 function literalVersions(file: ts.SourceFile): readonly string[] {
