@@ -177,6 +177,7 @@ it('advises no deletion of an exclusive queue', async () => {
 it.each([
   ['own', { 'max-length': 5 }, 'blocker', 'update_policy --unset queue-master-locator own'],
   ['bare', {}, 'blocker', 'clear_policy bare'],
+  ['bare', {}, 'blocker', 'The policy bare sets nothing else'],
   ['AWS-DEFAULT-POLICY', {}, 'warning', 'the provider of the cluster'],
 ])('judges queue-master-locator in the policy %s', async (name, keys, level, advice) => {
   const policy = { vhost: '/', name, pattern: '.*', definition: { 'queue-master-locator': 'random', ...keys } };

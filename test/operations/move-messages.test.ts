@@ -73,6 +73,20 @@ describe('the plan', () => {
 describe('a run', () => {
   it('moves exactly its limit, whichever request it is killed at', killMoveAtEveryRequest);
 
+  it.each([
+    ['dead', 3, 'dead has 3 more messages than expected. Clients may have published'],
+    ['orders', 1, 'orders has 1 more message than expected. Other clients may have published'],
+    ['orders', -3, 'orders has 3 fewer messages than expected. Consumers, a message TTL'],
+  ] as const)('says so if clients change %s by %i messages', async (queue, change, line) => {
+    const { scene, run } = await planned(() => {}, 100);
+    scene.shovel = (count) => {
+      const ended = scene.transfer(count);
+      scene[queue].messages += change;
+      return ended;
+    };
+    expect((await run())?.hint).toContain(line);
+  });
+
   it('asks for its two queues by name', async () => {
     const { scene, run } = await planned();
     const requests: string[] = [];

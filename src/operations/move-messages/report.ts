@@ -37,11 +37,11 @@ export async function reportArrival(run: MoveRun): Promise<ClosingWords> {
       .map((queue) => !queue.refuses && roomIn(queue, run.planned.meanBytes) === 0 && dropText(queue.name)),
     run.left > 0 && `${counted(run.left, 'planned message')} could no longer be taken from ${name}.`,
     surplus > 0 &&
-      `${name} has ${surplus} more than the move explains: new messages, messages that consumers rejected again, or messages that a full or stopped target refused.`,
+      `${name} has ${counted(surplus, 'more message')} than expected. Clients may have published or rejected messages meanwhile, or a full or stopped target may have refused some.`,
     arrived < moved &&
-      `${target} ${has} ${moved - arrived} fewer than the move explains: consumers, a message TTL or a length limit can remove messages.`,
+      `${target} ${has} ${counted(moved - arrived, 'fewer message')} than expected. Consumers, a message TTL or a length limit may have removed messages.`,
     arrived > moved &&
-      `${target} ${has} ${arrived - moved} more than the move explains: messages of other publishers, or duplicates after a fault.`,
+      `${target} ${has} ${counted(arrived - moved, 'more message')} than expected. Other clients may have published messages, or a fault may have duplicated some.`,
     ...staying.map(({ messages, cause }) => `${counted(messages, 'message')} stayed in ${name}: ${cause}`),
     staying.length > 0 && stayingAdvice(run.options),
   ];
