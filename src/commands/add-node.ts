@@ -21,7 +21,7 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
       openPorts,
     ],
   };
-  static override guide = 'docs/cluster-operations.md';
+  static override guide = 'docs/nodes.md';
   static override args = nodeArguments;
   static override flags = {
     install: rabbitctlOnly(flag("set up a bare Debian machine with the members' packages and settings; adds replicas")),

@@ -9,7 +9,7 @@ export default class CheckUpgrade extends BaseCommand<typeof CheckUpgrade> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Reports what an upgrade would break, over HTTP alone; exit code 69 if something blocks it';
   static override needs: Needs = { via: 'http', tag: 'administrator', readsFirst: true };
-  static override guide = 'docs/check-upgrade.md';
+  static override guide = 'docs/upgrade.md';
   static override repeatable = true;
   static override readonly formatter = 'string';
   static override flags = {

@@ -23,7 +23,7 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
       openPorts,
     ],
   };
-  static override guide = 'docs/cluster-operations.md';
+  static override guide = 'docs/nodes.md';
   static override args = clusterArguments;
   static override flags = {
     install: rabbitctlOnly(flag('install RabbitMQ on bare Debian machines, and create the user that you log in with')),

@@ -20,7 +20,7 @@ export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShard
     plugin: 'rabbitmq_consistent_hash_exchange',
     lines: [httpTo('one node', 'administrator')],
   };
-  static override guide = 'docs/sharded-queues.md';
+  static override guide = 'docs/shovels-and-shards.md';
   static override args = shardedQueueArguments;
   static override flags = {
     vhost,

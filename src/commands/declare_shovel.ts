@@ -23,7 +23,7 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
   static override summary = 'Declares a shovel, which moves messages from a queue or exchange to another';
   static override needs: Needs = { via: 'http', tag: 'policymaker', plugin: 'rabbitmq_shovel' };
   static override hasData = false;
-  static override guide = 'docs/shovels-and-federation.md';
+  static override guide = 'docs/shovels-and-shards.md';
   static override args = { name: text('name of the shovel') };
   static override flags = {
     'source-uri': uriOption('source, if it is not this virtual host'),

@@ -14,7 +14,7 @@ export default class DeleteShardedQueue extends BaseCommand<typeof DeleteSharded
   static override summary = 'Deletes a sharded queue after its consumers have emptied it';
   static override needs: Needs = { via: 'cluster', tag: 'administrator', lines: [httpTo('one node', 'administrator')] };
   static override risky = true;
-  static override guide = 'docs/sharded-queues.md';
+  static override guide = 'docs/shovels-and-shards.md';
   static override args = { ...shardedQueueArguments, name: naming('exchange', shardedQueueArguments.name) };
   static override flags = {
     vhost,

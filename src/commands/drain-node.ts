@@ -14,7 +14,7 @@ export default class DrainNode extends BaseCommand<typeof DrainNode> {
     tag: 'administrator',
     lines: [httpTo('every node', 'administrator'), ownerSshTo('the node to drain')],
   };
-  static override guide = 'docs/cluster-operations.md';
+  static override guide = 'docs/restarts.md';
   static override args = nodeArguments;
   static override flags = { ...runFlags, ...overrideFlags(drainNodeSpec) };
   static override stopsGracefully = true;

@@ -15,7 +15,7 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
     tag: 'management',
     lines: [httpTo('any node', 'management'), 'the AMQP port, and permission to read the queue'],
   };
-  static override guide = 'docs/message-files.md';
+  static override guide = 'docs/messages.md';
   static override risky = true;
   static override takesRetry = false;
   static override stopsGracefully = true;

@@ -22,7 +22,7 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
       'with --to: all permissions for the exchange QUEUE.rabbitctl',
     ],
   };
-  static override guide = 'docs/message-files.md';
+  static override guide = 'docs/messages.md';
   static override takesRetry = false;
   static override stopsGracefully = true;
   static override readonly formatter = 'string';

@@ -31,7 +31,7 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
     ],
   };
   static override risky = true;
-  static override guide = 'docs/move-messages.md';
+  static override guide = 'docs/messages.md';
   static override args = {
     name: naming(
       'queue',

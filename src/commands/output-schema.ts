@@ -9,7 +9,7 @@ export default class OutputSchema extends BaseCommand<typeof OutputSchema> {
   static override readonly section = 'help';
   static override summary = "Prints the JSON Schema of a command's --output json";
   static override needs: Needs = { via: 'local' };
-  static override guide = 'docs/json.md';
+  static override guide = 'docs/scripts.md';
   static override args = {
     command: text('name of the command'),
     subcommand: optional(text('second word of a command such as plugins list')),

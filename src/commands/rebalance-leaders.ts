@@ -16,7 +16,7 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
       'with --type or a pattern: SSH to a node, with sudo, to run rabbitmq-queues',
     ],
   };
-  static override guide = 'docs/rebalance-leaders.md';
+  static override guide = 'docs/restarts.md';
   static override args = {
     action: withAction(
       optional(

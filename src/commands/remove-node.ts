@@ -22,7 +22,7 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
     lines: [httpTo('every remaining node', 'administrator'), ownerSshTo('every node'), exceptDeadNode],
   };
   static override risky = true;
-  static override guide = 'docs/cluster-operations.md';
+  static override guide = 'docs/nodes.md';
   static override args = nodeArguments;
   static override flags = {
     'keep-connections': keepConnections,

@@ -28,7 +28,7 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
       openPorts,
     ],
   };
-  static override guide = 'docs/cluster-operations.md';
+  static override guide = 'docs/nodes.md';
   static override args = replaceArguments;
   static override flags = {
     'sync-cookie': syncCookie,

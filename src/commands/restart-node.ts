@@ -16,7 +16,7 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
     lines: [httpTo('every node', 'administrator'), ownerSshTo('every node')],
   };
   static override risky = true;
-  static override guide = 'docs/cluster-operations.md';
+  static override guide = 'docs/restarts.md';
   static override args = nodeArguments;
   static override flags = { ...restartNodeFlags, ...overrideFlags(restartNodeSpec) };
   static override stopsGracefully = true;

@@ -22,7 +22,7 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
       'root and systemd for --put, --hook-stopped and --reboot',
     ],
   };
-  static override guide = 'docs/rolling-restart.md';
+  static override guide = 'docs/restarts.md';
   static override args = rollingArguments;
   static override flags = {
     nodes,

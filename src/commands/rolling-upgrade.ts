@@ -27,7 +27,7 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
       'apt or dnf on the nodes, with repositories that have the version; or custom commands (--install-command)',
     ],
   };
-  static override guide = 'docs/rolling-upgrade.md';
+  static override guide = 'docs/upgrade.md';
   static override args = rollingArguments;
   static override flags = {
     to: rabbitctlOnly(versionOption("RabbitMQ version, or the package's exact version; omit it to list the versions")),

@@ -15,7 +15,7 @@ export default class StartCluster extends BaseCommand<typeof StartCluster> {
     tag: 'administrator',
     lines: [ownerSshTo('every node'), `once the nodes are up, ${httpTo('every node', 'administrator')}`],
   };
-  static override guide = 'docs/cluster-operations.md';
+  static override guide = 'docs/restarts.md';
   static override args = rollingArguments;
   static override flags = { ...runFlags, ...customCommandFlags, ...overrideFlags(startClusterSpec) };
   static override stopsGracefully = true;

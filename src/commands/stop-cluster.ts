@@ -16,7 +16,7 @@ export default class StopCluster extends BaseCommand<typeof StopCluster> {
     lines: [httpTo('every node', 'administrator'), ownerSshTo('every node')],
   };
   static override risky = true;
-  static override guide = 'docs/cluster-operations.md';
+  static override guide = 'docs/restarts.md';
   static override args = rollingArguments;
   static override flags = {
     ...runFlags,

@@ -12,7 +12,7 @@ export default class SupportBundle extends BaseCommand<typeof SupportBundle> {
     tag: 'monitoring',
     lines: ['HTTP, SSH and sudo, where available: it lists what it could not get'],
   };
-  static override guide = 'docs/support-bundle.md';
+  static override guide = 'docs/troubleshooting.md';
   static override args = { file: text('a new local file, such as support.tar.gz') };
   static override flags = { since: duration('how far back the logs go, such as 30m or 1d; default 2h', 7_200_000) };
   // Per request, and short because nodes may hang.

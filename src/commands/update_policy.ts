@@ -22,7 +22,7 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
   static override readonly section = 'policies';
   static override summary = 'Changes single keys of a policy or of several policies, and keeps the other keys';
   static override needs: Needs = { via: 'http', tag: 'policymaker', readsFirst: true };
-  static override guide = 'docs/bulk-changes.md';
+  static override guide = 'docs/definitions.md';
   static override readonly formatter = 'table';
   static override showsDryRun = true;
   static override args = { name: naming('policy', optional(text('name of the policy'))) };

@@ -45,7 +45,7 @@ export function transformDefinitions(document: Fields, { names, targetVersion, d
   return result;
 }
 
-/** All but the first have the names of rabbitmqadmin v2. docs/quorum-conversion.md lists the differences. */
+/** All but the first have the names of rabbitmqadmin v2. docs/definitions-reference.md lists the differences. */
 const transformations = {
   convert_to_quorum_queues: convertExport,
   prepare_for_quorum_queue_migration: prepareForMigration,

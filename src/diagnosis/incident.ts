@@ -1,4 +1,4 @@
-/** docs/troubleshooting.md has a section for each. */
+/** docs/incidents.md has a section for each. */
 export type Cause =
   | 'paused'
   | 'cut-off'

@@ -35,7 +35,10 @@ test('help --all lists every command, and so do the sections together', async ()
 
 test('help exit-codes has the codes and the documented exceptions', async () => {
   expect((await run(['help', 'exit-codes'])).stdout).toMatch(/77 +login refused.*delete_queue +64/s);
-  const rows = readFileSync('docs/exit-codes.md', 'utf8').split('## Exceptions')[1] ?? '';
+  const rows =
+    readFileSync('docs/script-reference.md', 'utf8')
+      .split(/^### Exceptions$/m)[1]
+      ?.split(/^#/m)[0] ?? '';
   for (const [command] of exitCodeExceptions) expect(rows).toContain(command);
 });
 

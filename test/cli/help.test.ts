@@ -134,7 +134,7 @@ describe('the guide', () => {
     const bun = { argv: [], execPath: program, versions: { bun: '1' } } as unknown as NodeJS.Process;
     expect(locateGuide('docs/health.md', node)).toBe(`${place}/docs/health.md`);
     expect(locateGuide('docs/health.md', bun)).toBe(`${place}/share/doc/rabbitctl/docs/health.md`);
-    expect(locateGuide('docs/watch.md', bun)).toBe("docs/watch.md in rabbitctl's sources");
+    expect(locateGuide('docs/runs.md', bun)).toBe("docs/runs.md in rabbitctl's sources");
     expect(locateGuide('https://www.rabbitmq.com/docs/cli', bun)).toBe('https://www.rabbitmq.com/docs/cli');
   });
 });

@@ -6,9 +6,9 @@ import { thresholdNames, thresholds } from '../../src/config/health-thresholds.j
 import { exitCodeOf } from '../../src/health/run-health.js';
 import { root } from '../surface/source-imports.js';
 
-/** The cells of each table row in the guide and its reference page. */
-const rows = ['docs/health.md', 'docs/health-checks.md']
-  .flatMap((page) => readFileSync(join(root, page), 'utf8').split('\n'))
+/** The cells of each table row in the guide and its reference page, up to the part about doctor. */
+const rows = ['docs/health.md', 'docs/health-reference.md']
+  .flatMap((page) => readFileSync(join(root, page), 'utf8').split('## Checks of doctor')[0]?.split('\n') ?? [])
   .filter((line) => line.startsWith('| '))
   .map((line) => line.split('|').map((cell) => cell.trim()));
 

@@ -8,7 +8,7 @@ import { documentedBlock } from './documented-block.js';
 import { Operator } from './operator.js';
 import { outputOf } from './states.js';
 
-withLab('trixie', 'docs/ansible.md', (lab) => {
+withLab('trixie', 'the playbook of docs/from-rabbitmqctl.md', (lab) => {
   test('the playbook sets up a node through the links, and a second run changes nothing', async ({
     onTestFinished,
   }) => {
@@ -20,8 +20,8 @@ withLab('trixie', 'docs/ansible.md', (lab) => {
       await host.tool('rabbitmq-plugins', ['disable', 'rabbitmq_shovel']);
       await lab().reset();
     });
-    writeFileSync(join(operator.home, 'rabbitmq.yml'), documentedBlock('ansible.md', 'hosts: localhost'));
-    const commands = documentedBlock('ansible.md', 'ansible-playbook')
+    writeFileSync(join(operator.home, 'rabbitmq.yml'), documentedBlock('from-rabbitmqctl.md', 'hosts: localhost'));
+    const commands = documentedBlock('from-rabbitmqctl.md', 'ansible-playbook')
       .replace('rabbitctl', '"$@"')
       .replace('rabbit@mq1', host.node);
     // Ansible refuses the non-blocking pipes of Node.js.

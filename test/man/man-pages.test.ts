@@ -44,7 +44,7 @@ it.skipIf(labUnavailable() !== undefined)(
   120_000,
 );
 
-it('its exit codes are those of docs/exit-codes.md', () => {
-  const readme = readFileSync(join(root, 'docs/exit-codes.md'), 'utf8');
+it('its exit codes are those of docs/script-reference.md', () => {
+  const readme = readFileSync(join(root, 'docs/script-reference.md'), 'utf8');
   for (const [code, when] of exitCodes) expect(readme).toContain(`| ${code} | ${when} |`);
 });

@@ -40,7 +40,7 @@ export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome)
 export function checkThroughLink(row: Row, version: string, { tool, ours }: Outcome): void {
   const [theirs, here] = [tool.answer.stderr, ours.answer.stderr];
   const stderrs = `\ntool: ${theirs}\nours: ${here}`;
-  // A limit that docs/ssh-output.md states: a password does not go into the tool's arguments.
+  // A limit that docs/connection-reference.md states: a password does not go into the tool's arguments.
   if (row.argv.includes('--formatter') && here.includes('reads a password from stdin only')) return;
   const documented = differenceOf(row, version, { tool, ours });
   if (documented === undefined) expect([ours.printed, ours.effect], stderrs).toEqual([tool.printed, tool.effect]);

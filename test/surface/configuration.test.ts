@@ -4,10 +4,12 @@ import { expect, it } from 'vitest';
 import { parseConfig } from '../../src/config/config-parser.js';
 import { root } from './source-imports.js';
 
-const page = readFileSync(join(root, 'docs/configuration.md'), 'utf8');
+const page = ['configuration.md', 'connection-reference.md']
+  .map((name) => readFileSync(join(root, 'docs', name), 'utf8'))
+  .join('\n');
 
 it.each(['defaults', 'clusters.a', 'defaults.api', 'defaults.ssh', 'defaults.api.oauth'])(
-  'docs/configuration.md names every key of %s',
+  'the manual names every key of %s',
   async (section) => {
     const refusal = await parseConfig(`[${section}]\nnonsense = 1\n`, 'config.toml').catch((error: unknown) => error);
     const known = /Known: (.*)\.$/.exec((refusal as { hint?: string }).hint ?? '')?.[1]?.split(', ') ?? [];
@@ -16,7 +18,7 @@ it.each(['defaults', 'clusters.a', 'defaults.api', 'defaults.ssh', 'defaults.api
   },
 );
 
-it('docs/configuration.md names every variable that is a setting', () => {
+it('the manual names every variable that is a setting', () => {
   const sources = ['flags-and-env', 'choose-target', 'config-file'].map((name) =>
     readFileSync(join(root, `src/config/${name}.ts`), 'utf8'),
   );

@@ -42,7 +42,7 @@ const tail = `
 - \`trace_on\` and \`trace_off\` exit with 64 on an extra argument; the tool of 4.0.5 ignores it.
 - \`await_online_nodes 0\` exits with 65; the tool of 4.0.5 crashes with 70.
 - \`set_parameter\` prints \`***\` for passwords in its banner and its errors, and reads the value \`-\` from stdin.
-- Other banners, \`log_tail\` and \`log_tail_stream\` [hide passwords](data-safety.md#secrets-in-output) too.
+- Other banners, \`log_tail\` and \`log_tail_stream\` [hide passwords](terminal-reference.md#secrets-in-output) too.
 - \`delete_queue --if-empty\` and \`--if-unused\` keep a stream that fails the condition; the tool deletes it. For a quorum
   queue they exit with 64; the tool deletes nothing either, but can exit with 0.
 - Before 3.8.16 and from 3.10.9 to 3.12.4, the tool's \`list_amqp10_connections\` makes the broker close all AMQP 0-9-1

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { root } from './source-imports.js';
+import { root, sourceFiles } from './source-imports.js';
 
 const pagesIn = (folder: string) =>
   readdirSync(join(root, folder)).flatMap((name) => (name.endsWith('.md') ? join(folder, name) : []));
@@ -16,17 +16,17 @@ const linksOf = (page: string) =>
     anchor,
   }));
 
-/** The anchors that GitHub gives the headings of a page. */
-const anchorsOf = (page: string) =>
-  [...proseOf(page).matchAll(/^#+ (.*)$/gm)].map(([, title = '']) =>
-    title
-      .toLowerCase()
-      .replaceAll(/[^\w -]/g, '')
-      .replaceAll(' ', '-'),
-  );
+/** The anchor that GitHub gives a heading. */
+const anchorOf = (title: string) =>
+  title
+    .toLowerCase()
+    .replaceAll(/[^\w -]/g, '')
+    .replaceAll(' ', '-');
+
+const anchorsOf = (page: string) => [...proseOf(page).matchAll(/^#+ (.*)$/gm)].map(([, title = '']) => anchorOf(title));
 
 it('every link leads to an existing file and heading', () => {
-  const broken = ['.', 'docs'].flatMap(pagesIn).flatMap((page) =>
+  const broken = ['.', 'docs', 'docs/reference'].flatMap(pagesIn).flatMap((page) =>
     linksOf(page)
       .filter(
         ({ target, anchor }) => !existsSync(join(root, target)) || (anchor && !anchorsOf(target).includes(anchor)),
@@ -36,7 +36,40 @@ it('every link leads to an existing file and heading', () => {
   expect(broken).toEqual([]);
 });
 
-it('the index lists every page', () => {
-  const listed = linksOf('docs/README.md').map(({ target }) => target);
-  expect(pagesIn('docs').filter((page) => !listed.includes(page))).toEqual(['docs/README.md']);
+it('the README lists every page', () => {
+  const listed = linksOf('README.md').map(({ target }) => target);
+  expect(pagesIn('docs').filter((page) => !listed.includes(page))).toEqual([]);
+});
+
+it('the manual has at most 40 pages besides the command reference', () => {
+  const pages = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' });
+  expect(pages.filter((page) => page.endsWith('.md') && dirname(page) !== 'reference').length).toBeLessThanOrEqual(40);
+});
+
+it('a guide reads in about five minutes', () => {
+  const table = proseOf('README.md').split('## Documentation')[1] ?? '';
+  const guides = table.split('\n').flatMap((row) => row.split('|')[2]?.match(/docs\/[\w.-]+\.md/g) ?? []);
+  // Files to copy are not read.
+  const wordsIn = (page: string) => proseOf(page).match(/\S*\w\S*/g)?.length ?? 0;
+  expect(guides.length).toBeGreaterThan(15);
+  expect(guides.filter((page) => wordsIn(page) > 1400)).toEqual([]);
+});
+
+it('every page and section that the program or a page names exists', () => {
+  const scripts = ['bin', 'release'].flatMap((folder) =>
+    readdirSync(join(root, folder)).flatMap((name) => (/\.(m?js|ts)$/.test(name) ? join(folder, name) : [])),
+  );
+  const mention = /(?:"([^"\n]+)" in )?(?<![\w/])(docs\/[\w./-]+\.md)(?:#([\w-]+))?/g;
+  const named = [...sourceFiles(), ...scripts, ...['.', 'docs'].flatMap(pagesIn)].flatMap((file) =>
+    [...readFileSync(join(root, file), 'utf8').matchAll(mention)].map(([text, title, page = '', anchor]) => ({
+      text: `${file}: ${text}`,
+      page,
+      anchor: title === undefined ? anchor : anchorOf(title),
+    })),
+  );
+  expect(named.filter(({ text, anchor }) => text.startsWith('src/') && anchor)).not.toEqual([]);
+  const broken = named.filter(
+    ({ page, anchor }) => !existsSync(join(root, page)) || (anchor && !anchorsOf(page).includes(anchor)),
+  );
+  expect(broken.map(({ text }) => text)).toEqual([]);
 });

@@ -1,4 +1,4 @@
-// The story of docs/upgrade-from-3.13.md. Apart from the upgrade itself, the operator types only printed commands.
+// The story of docs/upgrade-from-3.md. Apart from the upgrade itself, the operator types only printed commands.
 import { expect, test } from 'vitest';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import { Operator } from '../hosts/operator.js';

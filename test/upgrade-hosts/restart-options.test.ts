@@ -1,4 +1,4 @@
-// The story of docs/rolling-restart.md, on the layout of RabbitMQ's own packages. Each test builds on the one before.
+// The story of docs/restarts.md, on the layout of RabbitMQ's own packages. Each test builds on the one before.
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';

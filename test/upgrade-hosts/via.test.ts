@@ -1,4 +1,4 @@
-// The way of docs/upgrade-via.md: from 3.12.13 with mirrored queues to 4.3.6.
+// The way of docs/upgrade.md: from 3.12.13 with mirrored queues to 4.3.6.
 import { expect, test } from 'vitest';
 import type { RunEvent } from '../../src/runs/records/event.js';
 import { asAdministrator } from '../hosts/as-administrator.js';

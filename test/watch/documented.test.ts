@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { record } from './records.js';
 
-const text = readFileSync(join(import.meta.dirname, '../../docs/watch-recordings.md'), 'utf8');
+const text = readFileSync(join(import.meta.dirname, '../../docs/script-reference.md'), 'utf8');
 
-test('docs/watch-recordings.md names every key of a record', () => {
+test('docs/script-reference.md names every key of a record', () => {
   const one = record();
   const { nodes, totals, rates, queues } = one;
   const objects = [
@@ -24,7 +24,7 @@ test('docs/watch-recordings.md names every key of a record', () => {
   expect(keys.filter((key) => !new RegExp(`\`${key}(\\[\\])?\``).test(text))).toEqual([]);
 });
 
-test('docs/watch-recordings.md names every kind of event', () => {
+test('docs/script-reference.md names every kind of event', () => {
   const source = readFileSync(join(import.meta.dirname, '../../src/watch/record.ts'), 'utf8');
   const kinds = [...(source.split('export type EventKind =')[1]?.split(';')[0] ?? '').matchAll(/'(\w+)'/g)].map(
     ([, kind]) => kind,

@@ -53,7 +53,7 @@ export const helpTopics: ReadonlyMap<string, string> = new Map([
   ...sectionNames.map((name) => [name, 'a section of commands'] as const),
 ]);
 
-/** The table of docs/exit-codes.md, for `help exit-codes` and the manual page. */
+/** The table of docs/script-reference.md, for `help exit-codes` and the manual page. */
 export const exitCodes: readonly (readonly [string, string])[] = [
   ['0', 'success'],
   ['64', 'the command line is invalid'],

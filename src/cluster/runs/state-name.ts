@@ -19,7 +19,7 @@ export const nodeStates = [
   'soak',
 ] as const;
 
-/** Additional states of a restart that changes the machine (docs/rolling-restart.md). */
+/** Additional states of a restart that changes the machine (docs/checks-and-states.md). */
 export const restartStates = ['hook-stopped', 'put-settings', 'reboot', 'watch-alarms', 'put-back'] as const;
 
 /** Additional states of a joining or leaving node (docs/checks-and-states.md). */
@@ -41,13 +41,13 @@ export const membershipStates = [
   'stand-alone',
 ] as const;
 
-/** The additional state of a node in a cold backup (docs/backup.md). */
+/** The additional state of a node in a cold backup (docs/checks-and-states.md). */
 export const backupStates = ['download'] as const;
 
-/** States of a node that is restored from a backup (docs/backup.md). */
+/** States of a node that is restored from a backup (docs/checks-and-states.md). */
 export const restoreStates = ['import', 'put-files', 'put-data'] as const;
 
-/** States of a migration to quorum queues (docs/migrate-queues.md). */
+/** States of a migration to quorum queues (docs/checks-and-states.md). */
 export const migrationStates = [
   'prepare',
   'lock-out',
@@ -60,7 +60,7 @@ export const migrationStates = [
   'federate',
 ] as const;
 
-/** States of an upgrade in several hops (docs/upgrade-via.md). The limit of `hop`, `restart` and `migrate` is that of their checks. */
+/** States of an upgrade in several hops (docs/checks-and-states.md). The limit of `hop`, `restart` and `migrate` is that of their checks. */
 const wayStates = ['hop', 'restart', 'shovel-plugin', 'migrate', 'policies'] as const;
 
 /** States of the whole cluster. Most occur once, before the first node or after the last. */

@@ -17,7 +17,7 @@ export default class MigrateQueuesPlan extends BaseCommand<typeof MigrateQueuesP
       'with --measure: the plugin rabbitmq_shovel',
     ],
   };
-  static override guide = 'docs/quorum-conversion.md';
+  static override guide = 'docs/migrate-queues.md';
   static override stopsGracefully = true;
   static override flags = {
     ...selectionFlags,

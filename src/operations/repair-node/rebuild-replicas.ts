@@ -87,7 +87,7 @@ export function rebuildBlockers(queues: readonly QueueCopies[], node: string, is
   const found: RunFinding[] = [];
   if (needy[0] !== undefined) {
     const status = commandToType('quorum_status', [needy[0].name], { vhost: needy[0].vhost });
-    const message = `the other replicas of these queues have no majority: ${titles(needy)}\nBring those back first. To see them: ${status}\nIf they cannot return, see "A queue without a majority" in docs/troubleshooting.md.`;
+    const message = `the other replicas of these queues have no majority: ${titles(needy)}\nBring those back first. To see them: ${status}\nIf they cannot return, see "A queue without a majority" in docs/incidents.md.`;
     found.push({ level: 'blocker', node, message });
   }
   if (sole[0] === undefined) return found;

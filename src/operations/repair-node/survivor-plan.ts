@@ -69,7 +69,7 @@ function survivorBlockers({ name, machine, unseen }: NodeFacts, version: string 
     return blocker('its last boot found its own Raft data damaged. Restore a backup; if you have, start the node once');
   if (version && hasFeature(version, 'repair_of_lost_majority')) return [];
   return blocker(
-    `--gone needs RabbitMQ 3.13 or later, and its version is ${version || 'unknown'}. See "A lost majority" in docs/troubleshooting.md`,
+    `--gone needs RabbitMQ 3.13 or later, and its version is ${version || 'unknown'}. See "A lost majority" in docs/incidents.md`,
   );
 }
 
@@ -92,7 +92,7 @@ function cookieBlockers(
 
 function lostQueues(queues: readonly QueueCopies[] | undefined, node: string, version = ''): readonly RunFinding[] {
   const mirrors = hasFeature(version, 'mirrored_queues')
-    ? '. A mirror that was not promoted is no copy: see "A lost majority" in docs/troubleshooting.md'
+    ? '. A mirror that was not promoted is no copy: see "A lost majority" in docs/incidents.md'
     : '';
   if (queues === undefined)
     return [

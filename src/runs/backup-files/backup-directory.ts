@@ -12,7 +12,7 @@ import { makePrivateDirectory } from '../../make-folder.js';
 import { decodeText } from '../../text-input.js';
 import type { DataPlaces } from './data-places.js';
 
-/** The contents of a backup directory: a stable interface, versioned by `version` (docs/backup.md). Holds no secrets. */
+/** The contents of a backup directory: a stable interface, versioned by `version` (docs/backup-reference.md). Holds no secrets. */
 export interface Manifest {
   readonly format: 'rabbitctl-backup';
   /** 2 if a node had moved a part of its data, which a reader of version 1 would restore to the wrong place. */

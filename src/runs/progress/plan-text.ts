@@ -29,7 +29,7 @@ export function planText({ texts }: { readonly texts: RunTexts }, plan: Plan, ve
   return folded(`${paragraphs.filter((text) => text !== '').join('\n\n')}\n`);
 }
 
-/** Returns the plan as JSON (docs/runs.md), versioned by `version`. Omits the baseline, which may be large. */
+/** Returns the plan as JSON (docs/script-reference.md), versioned by `version`. Omits the baseline, which may be large. */
 export function planJson(plan: Plan, verdicts: readonly Verdict[]): Json {
   const { baseline: _, ...fields } = plan;
   const blocked = verdicts.some(({ level }) => level === 'blocker');

@@ -83,7 +83,7 @@ export interface NodeStatus {
   readonly wayBack?: readonly (readonly string[])[];
 }
 
-/** Returns the status as JSON (docs/runs.md), versioned by `version`. */
+/** Returns the status as JSON (docs/script-reference.md), versioned by `version`. */
 export const statusJson = ({ hasLocalCommands: _, part, ...status }: RunStatus): Json =>
   plainJson({ version: 1, ...status, part: part && statusJson(part) });
 

@@ -14,20 +14,7 @@ import {
 import { exitCodeOf, type RunEvent } from '../../../src/runs/records/event.js';
 import { root } from '../../surface/source-imports.js';
 
-const doc = [
-  'runs.md',
-  'checks-and-states.md',
-  'rolling-upgrade.md',
-  'upgrade-via.md',
-  'rolling-restart.md',
-  'cluster-operations.md',
-  'backup.md',
-  'full-stop-upgrade.md',
-  'new-machines.md',
-  'sharded-queues.md',
-  'migrate-queues.md',
-  'move-messages.md',
-]
+const doc = ['runs.md', 'checks-and-states.md', 'script-reference.md']
   .map((file) => readFileSync(join(root, 'docs', file), 'utf8'))
   .join('\n');
 
