@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import { endedText, type RunEndedEvent } from '../../../src/runs/progress/event-text.js';
+import type { Plan } from '../../../src/runs/records/plan.js';
+import { rollingTexts } from '../../../src/runs/rolling/texts.js';
 import { commands } from './look.js';
 
 type EndedFields = Pick<RunEndedEvent, 'outcome'> & { readonly [Key in 'reason' | 'node' | 'message']?: string };
@@ -39,4 +41,11 @@ it('wraps a long list of nodes', () => {
   expect(lines[1]).toMatch(/^ {2}done {7}rabbit@mq1, rabbit@mq2,/);
   expect(lines[2]).toMatch(/^ {13}rabbit@mq\d+,/);
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(105);
+});
+
+it('a restart ends with the number of nodes that it restarted', () => {
+  const plan = { nodes: [{}, {}, {}], alreadyDone: 1 } as unknown as Plan;
+  expect(text({ outcome: 'done', ...rollingTexts.done(plan) })).toContain(
+    'Done: the run restarted 2 nodes, and all replicas have caught up',
+  );
 });
