@@ -165,3 +165,6 @@ export const sharedPackages: Check = (survey, options) => {
   });
   return toVerdicts('packages', found, '', false);
 };
+
+/** In a full stop, mixed versions of RabbitMQ matter only if the run does not end them. */
+export const lastingVersions: Check = (survey, options) => (isErlangOnly(options) ? versions(survey, options) : []);

@@ -30,11 +30,12 @@ import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.j
 import { inspectNode, type NodeFacts } from '../../runs/engine/node-facts.js';
 import { nodeContext, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
-import { makePlan, rollingChecks } from '../../runs/preflight/preflight.js';
+import { makePlan } from '../../runs/preflight/preflight.js';
 import { halfWayFirst, rollingStatus, rollingTurn } from '../../runs/rolling/procedure.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
 import { clearJobs, runFinalSteps } from '../../runs/steps/after-nodes.js';
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
+import { restartChecks } from '../rolling-restart/checks.js';
 import { leftOutText } from './left-out.js';
 import { copyData, download, dropLocalCopy, hasLocalCopy } from './local-copy.js';
 import { findLockOut } from './lock-out.js';
@@ -44,7 +45,7 @@ export const backup: Procedure = {
   plan: (cluster, { members }, options) =>
     makePlan(cluster, members, options, {
       checks: {
-        ...rollingChecks,
+        ...restartChecks,
         directory: checkDirectory,
         place: checkDataLocation,
         migration: () => checkMigration(cluster),

@@ -5,9 +5,10 @@ import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import { type MemberSurvey, pendingMembers, type Survey } from '../../checks/survey/survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
-import { makePlan, rollingChecks } from '../../runs/preflight/preflight.js';
+import { makePlan } from '../../runs/preflight/preflight.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { settingsOf } from '../../versions/config-settings.js';
+import { restartChecks } from './checks.js';
 import { changesMachines, type RestartOptions, type RestartPlan } from './options.js';
 import { rebootCheck } from './reboot-check.js';
 import { restartReasons } from './restart-reasons.js';
@@ -45,7 +46,7 @@ export const planRestart: Procedure<RestartPlan>['plan'] = async (cluster, { mem
     const found = plans.flatMap(({ settings }) => settings?.findings ?? []);
     return toVerdicts('settings', found, 'no other file overrides the new settings');
   };
-  const checks = { ...rollingChecks, machine, reboot: rebootCheck, settings, 'load-definitions': loadDefinitions };
+  const checks = { ...restartChecks, machine, reboot: rebootCheck, settings, 'load-definitions': loadDefinitions };
   const { plan, verdicts } = await makePlan(cluster, members, requested, {
     checks: Object.fromEntries(Object.entries(checks).map(([name, check]) => [name, withoutSkipped(check)])),
     standing: async (surveyed) => ((await isSkipped(surveyed)) ? 'done' : 'to-do'),

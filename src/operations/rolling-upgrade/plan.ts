@@ -8,9 +8,10 @@ import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { PlanResult, Procedure } from '../../runs/engine/procedure.js';
-import { makePlan, rollingUpgradeChecks } from '../../runs/preflight/preflight.js';
+import { makePlan } from '../../runs/preflight/preflight.js';
 import { linesByNodes, machine } from '../rolling-restart/plan.js';
 import { planSettings, type SettingsPlan } from '../rolling-restart/settings-plan.js';
+import { rollingUpgradeChecks } from './checks.js';
 
 /** Plans a rolling upgrade. Throws the errors of `makePlan` and `readSettingsFile`. */
 export const planUpgrade: Procedure['plan'] = async (cluster, { members }, options) => {

@@ -9,7 +9,7 @@ import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import { inspectNode, type NodeFacts } from '../../runs/engine/node-facts.js';
 import { nodeConditions, turnRunner } from '../../runs/engine/node-turn.js';
 import type { PlanResult, Procedure } from '../../runs/engine/procedure.js';
-import { allAtOnceChecks, makePlan } from '../../runs/preflight/preflight.js';
+import { makePlan } from '../../runs/preflight/preflight.js';
 import { type NodePlan, nothingToDo } from '../../runs/records/plan.js';
 import { assertNoDowngrade, awaitCatchup, awaitRejoin, problemOf } from '../../runs/rolling/health-gates.js';
 import { hookAfter, hookBefore, rollingStatus } from '../../runs/rolling/procedure.js';
@@ -20,6 +20,7 @@ import { passTrial } from '../../runs/trial/upgrade-trial.js';
 import { leftoverHoldWarnings } from '../rolling-upgrade/leftover-holds.js';
 import { rollingUpgrade } from '../rolling-upgrade/procedure.js';
 import { isRamNode, writeStopRecords } from '../stop-cluster/procedure.js';
+import { allAtOnceChecks } from './checks.js';
 import { admitPublishers, drainQueues } from './drain-queues.js';
 import {
   type Action,

@@ -1,31 +1,4 @@
-import { commandToType } from '../../advice.js';
-import { canDrainQueues, diskOfMachines, promotion, reachAndInstall } from '../../checks/preflight/all-at-once.js';
-import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
-import { capacity, disk, shape } from '../../checks/preflight/capacity.js';
-import { clients, declarations } from '../../checks/preflight/clients.js';
-import {
-  alarms,
-  initialSync,
-  leaders,
-  membership,
-  metadataStore,
-  mirrorSync,
-  mirrors,
-  quorum,
-  unreplicated,
-  vhosts,
-} from '../../checks/preflight/cluster-health.js';
-import { consumersOf } from '../../checks/preflight/consumers.js';
-import { deadLetters } from '../../checks/preflight/dead-letters.js';
-import { erlang } from '../../checks/preflight/erlang.js';
-import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
-import { khepri } from '../../checks/preflight/khepri.js';
-import { metadataFiles } from '../../checks/preflight/metadata-files.js';
-import { reach, withoutSsh } from '../../checks/preflight/reach.js';
-import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
-import { lasting } from '../../checks/preflight/stop-and-start.js';
 import { type Check, uncheckedBlocker, type Verdict } from '../../checks/preflight/verdict.js';
-import { packages, path, sharedPackages, versions } from '../../checks/preflight/versions.js';
 import { takeBaseline } from '../../checks/survey/baseline.js';
 import {
   customDataBase,
@@ -37,16 +10,16 @@ import {
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { isErlangOnly, type RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { matchingNode } from '../../config/addresses.js';
 import { CliError, UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
 import type { PlanResult } from '../engine/procedure.js';
 import type { NodePlan } from '../records/plan.js';
 
-/** How to evaluate a plan. The defaults are those of upgrades and restarts. */
+/** How to evaluate a plan. */
 export interface PlanRules {
-  readonly checks?: Readonly<Record<string, Check>>;
+  readonly checks: Readonly<Record<string, Check>>;
   /** Returns a node's progress before the run starts. */
   readonly standing?: (
     surveyed: MemberSurvey,
@@ -63,7 +36,7 @@ export async function makePlan(
   cluster: Cluster,
   members: readonly Member[],
   requested: RunOptions,
-  { checks = rollingChecks, standing = initialProgress }: PlanRules = {},
+  { checks, standing = initialProgress }: PlanRules,
 ): Promise<PlanResult> {
   const options = withFullNames(members, requested);
   const chosen = new Set(options.nodes ?? members.map(({ name }) => name));
@@ -145,37 +118,11 @@ function leadersByNode({ queues = [] }: Survey): ReadonlyMap<string, number> {
   return leaders;
 }
 
-/** The checks for upgrades and restarts, in display order. */
-export const rollingChecks: Readonly<Record<string, Check>> = {
-  ...{
-    reach,
-    'without-ssh': withoutSsh,
-    membership,
-    shape,
-    versions,
-    path,
-    erlang,
-    flags,
-    khepri,
-    packages,
-    'shared-packages': sharedPackages,
-    config,
-    'boot-definitions': bootDefinitions,
-  },
-  ...{ alarms, vhosts, leaders, quorum, unreplicated, consumers: consumersOf(), mirrors, 'mirror-sync': mirrorSync },
-  ...{ 'initial-sync': initialSync, 'metadata-store': metadataStore },
-  'metadata-files': metadataFiles,
-  ...{ 'deprecated-features': deprecatedFeatures, 'ram-nodes': ramNodes, capacity, disk, 'node-cleanup': nodeCleanup },
-  'dead-letters': deadLetters,
-  'partition-handling': partitionHandling,
-  ...{ clients, declarations },
-};
-
 /** Runs all checks in parallel and applies the operator's overrides. A check that cannot run is a blocker. */
 export async function preflight(
   survey: Survey,
   options: RunOptions,
-  checks: Readonly<Record<string, Check>> = rollingChecks,
+  checks: Readonly<Record<string, Check>>,
 ): Promise<readonly Verdict[]> {
   const found = await Promise.all(
     Object.entries(checks).map(async ([name, check]) => {
@@ -203,58 +150,4 @@ export function applyOverrides(verdicts: readonly Verdict[], { overrides }: RunO
 function uncheckedVerdict(check: string, error: CliError): Verdict {
   const { node } = error;
   return { check, ...uncheckedBlocker(error), ...(node !== undefined && { node }) };
-}
-
-/** These checks concern a cluster that serves with mixed versions, or with one node down. */
-const rollingOnly = [
-  'shape',
-  'versions',
-  'quorum',
-  'unreplicated',
-  'consumers',
-  'mirror-sync',
-  'initial-sync',
-  'capacity',
-  'partition-handling',
-];
-
-export const allAtOnceChecks: Readonly<Record<string, Check>> = {
-  ...Object.fromEntries(Object.entries(rollingChecks).filter(([name]) => !rollingOnly.includes(name))),
-  // Mixed versions of RabbitMQ matter only if the run does not end them.
-  versions: (survey, options) => (isErlangOnly(options) ? versions(survey, options) : []),
-  ...{ reach: reachAndInstall, disk: diskOfMachines, mirrors: promotion, lasting, 'drain-queues': canDrainQueues },
-};
-
-/** The checks of a rolling upgrade. A lasting blocker advises --all-at-once if the same check passes with that option. */
-export const rollingUpgradeChecks: Readonly<Record<string, Check>> = Object.fromEntries(
-  Object.entries(rollingChecks).map(([name, check]) => [
-    name,
-    [...rollingOnly, 'reach', 'path', 'shared-packages'].includes(name)
-      ? withAdvice(check, allAtOnceChecks[name])
-      : check,
-  ]),
-);
-
-function withAdvice(check: Check, counterpart: Check | undefined): Check {
-  return async (survey, options) => {
-    const verdicts = await check(survey, options);
-    const isSolvable = (verdict: Verdict) =>
-      verdict.level === 'blocker' &&
-      verdict.lasting !== 'transient' &&
-      verdict.unchecked !== true &&
-      !options.overrides.some((override) => override === verdict.override);
-    if (!verdicts.some(isSolvable)) return verdicts;
-    const remaining = await counterpart?.(survey, { ...options, kind: 'upgrade-all-at-once' });
-    if (remaining?.some(({ level }) => level === 'blocker')) return verdicts;
-    const how =
-      options.commands === undefined
-        ? commandToType('rolling-upgrade', ['plan'], {
-            to: options.target,
-            erlang: options.erlang,
-            'all-at-once': true,
-          })
-        : 'add --all-at-once';
-    const advice = `Or upgrade with one outage of the whole cluster: ${how}`;
-    return verdicts.map((one) => (isSolvable(one) ? { ...one, message: `${one.message}\n${advice}` } : one));
-  };
 }

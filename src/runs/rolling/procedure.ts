@@ -18,7 +18,6 @@ import {
   turnRunner,
 } from '../engine/node-turn.js';
 import type { NodeStatusInput, Procedure } from '../engine/procedure.js';
-import { makePlan } from '../preflight/preflight.js';
 import type { NodeStatus } from '../progress/status-text.js';
 import type { NodePlan } from '../records/plan.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
@@ -113,8 +112,7 @@ export async function endStoppedTurn(stop: TurnFailure<NodeFacts>, inspect: Insp
 }
 
 /** Restarts nodes, one after the other. */
-export const rolling: Procedure = {
-  plan: (cluster, { members }, options) => makePlan(cluster, members, options),
+export const rolling: Omit<Procedure, 'plan'> = {
   inOrder: halfWayFirst,
   before: saveInitialDefinitions,
   takeTurn: turnRunner(rollingTurn),

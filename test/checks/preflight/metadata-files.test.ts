@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { metadataFiles } from '../../../src/checks/preflight/metadata-files.js';
 import { stopChecks } from '../../../src/checks/preflight/stop-and-start.js';
-import { allAtOnceChecks, rollingChecks, rollingUpgradeChecks } from '../../../src/runs/preflight/preflight.js';
+import { restartChecks } from '../../../src/operations/rolling-restart/checks.js';
+import { rollingUpgradeChecks } from '../../../src/operations/rolling-upgrade/checks.js';
+import { allAtOnceChecks } from '../../../src/operations/upgrade-all-at-once/checks.js';
 import { type Facts, member, restart, survey, verdictLines } from './surveys.js';
 
 const probe = { service: 'active', instance: 'a', startedAt: 1, processes: 1, registered: true } as const;
@@ -30,6 +32,6 @@ test('only warns of a node that the run does not stop', async () => {
 });
 
 test('runs before restarts, upgrades and full stops', () => {
-  for (const checks of [rollingChecks, rollingUpgradeChecks, allAtOnceChecks, stopChecks])
+  for (const checks of [restartChecks, rollingUpgradeChecks, allAtOnceChecks, stopChecks])
     expect(Object.values(checks)).toContain(metadataFiles);
 });

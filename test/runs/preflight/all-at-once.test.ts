@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest';
 import { readStoppedMachine } from '../../../src/checks/survey/stopped-machine.js';
 import type { Survey } from '../../../src/checks/survey/survey.js';
+import { rollingUpgradeChecks } from '../../../src/operations/rolling-upgrade/checks.js';
 import { upgradeOptionsOf } from '../../../src/operations/rolling-upgrade/options.js';
-import { allAtOnceChecks, rollingUpgradeChecks } from '../../../src/runs/preflight/preflight.js';
+import { allAtOnceChecks } from '../../../src/operations/upgrade-all-at-once/checks.js';
 import { type Facts, member, survey, three, upgradeTo, verdictLines } from '../../checks/preflight/surveys.js';
 
 async function blockers(check: string, surveyed: Survey, to: string, allAtOnce: boolean) {

@@ -1,6 +1,8 @@
 import { afterEach, expect, it } from 'vitest';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { UsageError } from '../../../src/errors.js';
+import { restartChecks } from '../../../src/operations/rolling-restart/checks.js';
+import { rollingUpgradeChecks } from '../../../src/operations/rolling-upgrade/checks.js';
 import { makePlan } from '../../../src/runs/preflight/preflight.js';
 import { Life } from '../../operations/simulation/life.js';
 import { random } from '../../operations/simulation/random.js';
@@ -33,7 +35,9 @@ function plan(scene: Scene, more: Partial<RunOptions> = {}) {
     scene.world,
     new Life(timeline, random(1), { user: 'ops', host: 'one', pid: 1 }, {}),
   );
-  const made = openSimulatedMembers(cluster).then((members) => makePlan(cluster, members, { ...options, ...more }));
+  const made = openSimulatedMembers(cluster).then((members) =>
+    makePlan(cluster, members, { ...options, ...more }, { checks: rollingUpgradeChecks }),
+  );
   return timeline.until(made);
 }
 
@@ -96,7 +100,9 @@ it('in a restart every node has its turn', async () => {
     new Life(timeline, random(1), { user: 'ops', host: 'one', pid: 1 }, {}),
   );
   const members = await timeline.until(openSimulatedMembers(cluster));
-  const { plan: made } = await timeline.until(makePlan(cluster, members, { ...restart, kind: 'restart' }));
+  const { plan: made } = await timeline.until(
+    makePlan(cluster, members, { ...restart, kind: 'restart' }, { checks: restartChecks }),
+  );
   expect(made.nodes.map(({ standing }) => standing)).toEqual(Array(5).fill('to-do'));
   expect(made.nodes[0]).not.toHaveProperty('candidate');
 });

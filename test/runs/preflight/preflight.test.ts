@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
+import type { Survey } from '../../../src/checks/survey/survey.js';
+import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { Unavailable } from '../../../src/errors.js';
-import { applyOverrides, preflight } from '../../../src/runs/preflight/preflight.js';
+import { restartChecks } from '../../../src/operations/rolling-restart/checks.js';
+import { rollingUpgradeChecks } from '../../../src/operations/rolling-upgrade/checks.js';
+import { applyOverrides, preflight as runChecks } from '../../../src/runs/preflight/preflight.js';
 import {
   failedCheck,
   member,
@@ -10,6 +14,9 @@ import {
   upgradeTo,
   verdictLines,
 } from '../../checks/preflight/surveys.js';
+
+const preflight = (surveyed: Survey, options: RunOptions) =>
+  runChecks(surveyed, options, options.kind === 'restart' ? restartChecks : rollingUpgradeChecks);
 
 const checksOf = async (...args: Parameters<typeof preflight>) => [
   ...new Set((await preflight(...args)).map(({ check }) => check)),

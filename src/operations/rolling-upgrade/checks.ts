@@ -1,0 +1,65 @@
+import { commandToType } from '../../advice.js';
+import { reachAndInstall } from '../../checks/preflight/all-at-once.js';
+import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
+import { capacity, disk, shape } from '../../checks/preflight/capacity.js';
+import { clients, declarations } from '../../checks/preflight/clients.js';
+import {
+  alarms,
+  initialSync,
+  leaders,
+  membership,
+  metadataStore,
+  mirrorSync,
+  mirrors,
+  quorum,
+  unreplicated,
+  vhosts,
+} from '../../checks/preflight/cluster-health.js';
+import { consumersOf } from '../../checks/preflight/consumers.js';
+import { deadLetters } from '../../checks/preflight/dead-letters.js';
+import { erlang } from '../../checks/preflight/erlang.js';
+import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
+import { khepri } from '../../checks/preflight/khepri.js';
+import { metadataFiles } from '../../checks/preflight/metadata-files.js';
+import { reach, withoutSsh } from '../../checks/preflight/reach.js';
+import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
+import type { Check, Verdict } from '../../checks/preflight/verdict.js';
+import { lastingVersions, packages, path, sharedPackages, versions } from '../../checks/preflight/versions.js';
+
+/** The checks of a rolling upgrade, in display order. */
+export const rollingUpgradeChecks: Readonly<Record<string, Check>> = {
+  ...{ reach: orAllAtOnce(reach, reachAndInstall), 'without-ssh': withoutSsh, membership, shape: orAllAtOnce(shape) },
+  ...{ versions: orAllAtOnce(versions, lastingVersions), path: orAllAtOnce(path, path), erlang, flags, khepri },
+  ...{ packages, 'shared-packages': orAllAtOnce(sharedPackages, sharedPackages), config },
+  ...{ 'boot-definitions': bootDefinitions, alarms, vhosts, leaders, quorum: orAllAtOnce(quorum) },
+  ...{ unreplicated: orAllAtOnce(unreplicated), consumers: orAllAtOnce(consumersOf()), mirrors },
+  ...{ 'mirror-sync': orAllAtOnce(mirrorSync), 'initial-sync': orAllAtOnce(initialSync) },
+  ...{ 'metadata-store': metadataStore, 'metadata-files': metadataFiles, 'deprecated-features': deprecatedFeatures },
+  ...{ 'ram-nodes': ramNodes, capacity: orAllAtOnce(capacity), disk, 'node-cleanup': nodeCleanup },
+  ...{ 'dead-letters': deadLetters, 'partition-handling': orAllAtOnce(partitionHandling), clients, declarations },
+};
+
+/** Advises --all-at-once for a lasting blocker, unless `counterpart`, the same check of a full stop, blocks too. */
+function orAllAtOnce(check: Check, counterpart?: Check): Check {
+  return async (survey, options) => {
+    const verdicts = await check(survey, options);
+    const isSolvable = (verdict: Verdict) =>
+      verdict.level === 'blocker' &&
+      verdict.lasting !== 'transient' &&
+      verdict.unchecked !== true &&
+      !options.overrides.some((override) => override === verdict.override);
+    if (!verdicts.some(isSolvable)) return verdicts;
+    const remaining = await counterpart?.(survey, { ...options, kind: 'upgrade-all-at-once' });
+    if (remaining?.some(({ level }) => level === 'blocker')) return verdicts;
+    const how =
+      options.commands === undefined
+        ? commandToType('rolling-upgrade', ['plan'], {
+            to: options.target,
+            erlang: options.erlang,
+            'all-at-once': true,
+          })
+        : 'add --all-at-once';
+    const advice = `Or upgrade with one outage of the whole cluster: ${how}`;
+    return verdicts.map((one) => (isSolvable(one) ? { ...one, message: `${one.message}\n${advice}` } : one));
+  };
+}
