@@ -1,3 +1,4 @@
+import type { Container } from './ssh/container.js';
 import { quoteWords } from './ssh/quote.js';
 
 /**
@@ -68,7 +69,34 @@ const vhostArgs = (vhost: string): readonly string[] => (vhost.startsWith('-') ?
  * or a node name: `on the machine of rabbit@mq3: systemctl status rabbitmq-server`.
  */
 export function commandOnMachine(machine: string, argv: readonly string[]): string {
+  const container = containers.get(machine);
+  if (container !== undefined) {
+    const { kind, name, inPod } = container;
+    const target = kind === 'pod' ? [...(inPod === undefined ? [] : ['-c', inPod]), name, '--'] : [name];
+    return `in its ${kind === 'pod' ? kind : 'container'}: ${commandOnEngine(container, ['exec', ...target, ...argv])}`;
+  }
   return `on ${machine.includes('@') ? `the machine of ${machine}` : machine}: ${quoteWords(argv)}`;
+}
+
+const containers = new Map<string, Container | undefined>();
+
+/** Notes whether a node runs in a container, so that all later advice about it fits. */
+export const noteContainer = (node: string, container: Container | undefined): void =>
+  void containers.set(node, container);
+
+export const containerOfNode = (node: string): Container | undefined => containers.get(node);
+
+/** Formats a command of a container's engine: `kubectl -n shop describe pod mq-0`. */
+export function commandOnEngine({ engine, machine }: Container, words: readonly string[]): string {
+  return `${machine.name === 'this machine' ? '' : `on ${machine.name}: `}${quoteWords([...engine, ...words])}`;
+}
+
+/** Returns `lead` and the command that starts a node. Only Kubernetes can start a pod. */
+export function startAdvice(node: string, lead: string, container = containers.get(node)): string {
+  if (container?.kind !== 'pod')
+    return `${lead}${lead.trim() === '' ? '' : ': '}${commandToType('start-node', [node])}`;
+  const describe = commandOnEngine(container, ['describe', 'pod', container.name]);
+  return lead.trim() === '' ? `${lead}${describe}` : `Kubernetes starts its pod. See what keeps it down: ${describe}`;
 }
 
 /** Formats a command of another program, to run on this machine. */

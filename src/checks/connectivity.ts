@@ -137,6 +137,7 @@ export async function checkPeerConnections(
 }
 
 async function checkConnection(from: Node, { node, machine }: InspectedNode): Promise<Diagnosis> {
+  if (machine.dead !== undefined) return skipped(node.name, 'not tested: its container does not run');
   const host = hostOf(node.name);
   // Where a node does not run, only its epmd can be tried.
   const port = machine.facts?.epmd.get(headOf(node.name));

@@ -4,6 +4,8 @@ import type { Finding } from './finding.js';
 /** The result of one check of a machine or connection, also if it passed. */
 export interface Diagnosis extends Finding<'ok' | 'warning' | 'failed' | 'skipped'> {
   readonly name: string;
+  /** Replaces the name in text. */
+  readonly label?: string;
 }
 
 /** A group of related checks, in dependency order. */

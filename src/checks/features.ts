@@ -2,6 +2,7 @@ import { commandToType, migrationAdvice } from '../advice.js';
 import type { Fields } from '../api/definitions.js';
 import { type FeatureFlag, listFeatureFlags, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import { CheckFailed } from '../errors.js';
+import { readContainerLog } from '../ssh/container-log.js';
 import { runAsRoot } from '../ssh/sudo.js';
 import { type CheckedKind, findRefusals } from '../versions/refusals/refusals.js';
 import { unreportedFeatures } from '../versions/version-requirements.js';
@@ -85,9 +86,17 @@ export async function loggedFeatures(
   unit: string,
   files: readonly string[],
 ): Promise<readonly LoggedFeature[]> {
-  const { code, stdout, stderr } = await runAsRoot(node.host, ['sh', '-c', logScript, 'rabbitctl', unit, ...files], {
-    deadline: 60_000,
-  });
+  const { host } = node;
+  const argv = ['sh', '-c', logScript, 'rabbitctl', unit];
+  const options = { deadline: 60_000 };
+  const printed =
+    host.container && !files.some((file) => file.startsWith('/'))
+      ? await readContainerLog(host.container, { lines: 200_000, bytes: 32 * 2 ** 20 })
+      : undefined;
+  const input = printed?.text.match(/^.*Deprecated features: .*\n/gm)?.join('') ?? '';
+  const { code, stdout, stderr } = await (host.container
+    ? host.run([...argv, ...(printed ? ['-'] : files)], { ...options, input })
+    : runAsRoot(host, [...argv, ...files], options));
   if (code !== 0) throw new CheckFailed(`the log of ${name} cannot be searched`, { node: name, hint: stderr.trim() });
   const [firstRecentDay = '', ...lines] = stdout.trim().split('\n');
   const latest = new Map<string, LoggedFeature>();
@@ -98,15 +107,16 @@ export async function loggedFeatures(
   return [...latest.values()];
 }
 
-// $1 is the unit, the rest are log files. Prints the first day that counts as recent, then lines of feature and day.
+// $1 is the unit, the rest are log files, or - for stdin. Prints the first day that counts as recent, then lines of feature and day.
 const logScript = `
 export LC_ALL=C
 unit=$1; shift
 date -d "@$(($(date +%s) - 172800))" +%F || exit
 readable=
-for log; do [ ! -f "$log" ] || readable=yes; done
+for log; do [ ! -f "$log" ] && [ "$log" != - ] || readable=yes; done
 [ -n "$readable$(journalctl -q -u "$unit" -n 1 --no-pager 2>/dev/null)" ] || { echo "it has neither a log file nor a journal" >&2; exit 1; }
 {
+  [ "$1" != - ] || cat
   journalctl -u "$unit" -o cat --since=-3d -n 200000 --no-pager 2>/dev/null
   for log; do for file in "$log" "$log.0" "$log.1"; do [ ! -f "$file" ] || tail -c 200000000 -- "$file"; done; done
 } | grep -aF 'Deprecated features: ' | awk '

@@ -3,15 +3,21 @@ import type { Node } from '../cluster/cluster.js';
 import { CliError, Interrupted } from '../errors.js';
 import type { BrokerProbe } from '../ssh/broker-service.js';
 import { nodeBroker } from '../ssh/broker-service.js';
+import type { Container } from '../ssh/container.js';
 import { script } from '../ssh/script.js';
 import { runAsOwner } from '../ssh/sudo.js';
+import { asUnknown } from './as-unknown.js';
 import { type ClockOffset, clockOffset } from './clock.js';
+import { type DeadContainer, explainContainer, readConsoleTail } from './container.js';
 import { attempt, type Diagnosis, ok, skipped } from './diagnosis.js';
 
 /** The facts about a node that could be collected from its machine. */
 export interface InspectedMachine {
   /** Results of the access checks: SSH login, then root. */
   readonly items: readonly Diagnosis[];
+  readonly container?: Container;
+  /** Set if the container could not be entered because it does not run. */
+  readonly dead?: DeadContainer;
   readonly probe?: BrokerProbe;
   readonly facts?: InspectedFacts;
   readonly clock?: ClockOffset;
@@ -49,13 +55,26 @@ export interface Layout {
   readonly logDirectory: string;
 }
 
-/** Inspects a node's machine over SSH without changing anything. */
-export async function inspectMachine({ host, name }: Node, apiOnly: boolean): Promise<InspectedMachine> {
+/** Inspects a node's machine or container without changing anything. */
+export async function inspectMachine(node: Node, apiOnly: boolean): Promise<InspectedMachine> {
+  const found = await inspectHost(node, apiOnly);
+  const { container } = node.host;
+  if (container === undefined) return found;
+  // A container that crashes may end between two probes.
+  const mayBeDead = !apiOnly && (found.probe?.service !== 'active' || found.unanswered?.length !== 0);
+  const dead = mayBeDead ? await explainContainer(node.name, container).catch(asUnknown) : undefined;
+  const items = dead === undefined ? found.items : [skipped('SSH', 'not possible while it does not run')];
+  const labelled = items.map((item) => (item.name === 'SSH' ? { ...item, label: 'exec' } : item));
+  return { ...(dead === undefined ? found : { dead }), container, items: labelled };
+}
+
+async function inspectHost({ host, name }: Node, apiOnly: boolean): Promise<InspectedMachine> {
+  const entered = host.container ? `enters ${host.name}` : `login to ${host.name}`;
   if (apiOnly) return { items: [skipped('SSH', '--api-only: nothing is run on the machines')] };
   const login = await attempt(
     'SSH',
     () => host.run(['true'], { deadline: 30_000 }),
-    () => ok('SSH', host.name === 'this machine' ? 'not needed: the node is on this machine' : `login to ${host.name}`),
+    () => ok('SSH', host.name === 'this machine' ? 'not needed: the node is on this machine' : entered),
   );
   if (login.value === undefined) return { items: [login.item] };
   const root = await attempt(
@@ -81,7 +100,7 @@ export async function inspectMachine({ host, name }: Node, apiOnly: boolean): Pr
       ),
     ),
     unlessFailed(['clock'], clockOffset(host)),
-    unlessFailed(['log'], readLogTail({ host, name })),
+    unlessFailed(['log'], readLogTail({ host, name }, true)),
   ]);
   return {
     items: [login.item, root.item],
@@ -137,8 +156,22 @@ function parsePackage({
   return { version, halfInstalled: /^(half-|unpacked)/.test(state) ? state : undefined };
 }
 
-/** Returns the tail of a broker's output: the systemd journal, its newest log files, its stdout. Throws the errors of `runAsOwner`. */
-export async function readLogTail({ host, name }: Pick<Node, 'host' | 'name'>): Promise<string> {
+/**
+ * Returns the tail of a broker's output: the systemd journal or the container's log, its newest log files, its stdout.
+ * Throws the errors of `runAsOwner`. A container needs only one of its two sources. With `needsLines`, it throws
+ * unless that source has lines.
+ */
+export async function readLogTail(node: Pick<Node, 'host' | 'name'>, needsLines = false): Promise<string> {
+  const { container } = node.host;
+  if (container === undefined) return readLogFiles(node);
+  const reads = [readConsoleTail(container), readLogFiles(node)];
+  const texts = await Promise.all(reads.map((read) => read.catch(asUnknown)));
+  const text = texts.join('');
+  if (needsLines ? text.trim() === '' : texts.every((one) => one === undefined)) await Promise.all(reads);
+  return text;
+}
+
+async function readLogFiles({ host, name }: Pick<Node, 'host' | 'name'>): Promise<string> {
   const { stdout } = await runAsOwner(host, ['sh', '-c', logScript, 'rabbitctl', name], { deadline: 30_000 });
   return stripVTControlCharacters(stdout);
 }

@@ -1,7 +1,9 @@
-import { commandOnMachine, commandToType } from '../advice.js';
+import { commandOnMachine, commandToType, startAdvice } from '../advice.js';
 import { headOf } from '../config/addresses.js';
 import { slowBootWarning } from '../ssh/boot-time.js';
+import { latestInLog } from './boot-failures.js';
 import { checkMachineClock } from './clock.js';
+import { logCommand } from './container.js';
 import { logExcerpt } from './crash-reasons.js';
 import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
 import { explainFailedBoot } from './failed-boot.js';
@@ -10,11 +12,13 @@ import { deletedMetadata } from './metadata-files.js';
 
 /** Reports from the machine's facts whether the node can run, whether it runs, and its latest logged errors. */
 export function checkMachine(node: string, machine: InspectedMachine): Branch {
-  const { probe, facts } = machine;
+  const { probe, facts, container, dead } = machine;
   return {
-    title: 'its machine, over SSH',
+    title: container === undefined ? 'its machine, over SSH' : `its ${container.kind === 'pod' ? 'pod' : 'container'}`,
     items: [
       ...machine.items,
+      ...(dead === undefined ? [] : [failure('service', dead.message, dead.advice)]),
+      ...(dead?.excerpt === undefined ? [] : [failure('log', `before it ended:\n${dead.excerpt}`)]),
       ...(facts === undefined ? [] : [installed(node, machine), cookie(node, machine), disk(machine)]),
       ...(probe === undefined ? [] : [service(node, machine), ...registration(node, machine)]),
       ...metadataFiles(node, machine),
@@ -87,11 +91,17 @@ function disk({ facts }: InspectedMachine): Diagnosis {
   return percent >= 95 ? warning('disk', message, 'Free up disk space.') : ok('disk', message);
 }
 
-function service(node: string, { probe }: InspectedMachine): Diagnosis {
+function service(node: string, { probe, container }: InspectedMachine): Diagnosis {
+  if (container !== undefined && probe !== undefined && probe.runner !== 'systemd') {
+    if (probe.service === 'active') return ok('service', 'running in its container');
+    const others = probe.others?.length ? `; other brokers there: ${probe.others.join(', ')}` : '';
+    const advice = `Check the node's name in the config file, and see the log: ${logCommand(container)}`;
+    return failure('service', `its container runs, but has no process of this node${others}`, advice);
+  }
   if (probe?.systemctlFailure !== undefined)
     return failure('service', probe.systemctlFailure, 'Repair systemd on that machine.');
   const unit = (probe?.unit ?? 'rabbitmq-server').replace(/\.service$/, '');
-  const start = `Start it: ${commandToType('start-node', [node])}`;
+  const start = startAdvice(node, 'Start it');
   const hasJournal = probe?.runner !== 'itself' && !probe?.withoutRoot;
   const advice = hasJournal
     ? `${start}\nWhy it did not start: ${commandOnMachine(node, ['journalctl', '-u', unit])}`
@@ -152,21 +162,31 @@ function registration(node: string, { probe, facts }: InspectedMachine): readonl
   ];
 }
 
-function log(node: string, { log: text, probe, facts }: InspectedMachine): readonly Diagnosis[] {
+const bootEnds = { started: /Server startup complete/, failed: /BOOT FAILED/ };
+
+function log(node: string, { log: text, probe, facts, container }: InspectedMachine): readonly Diagnosis[] {
   const { logDirectory } = facts?.layout ?? packageLayout;
   if (text === undefined) return [];
   if (text.trim() === '')
-    return [skipped('log', `not checked: the journal and ${logDirectory} have no lines of this node`)];
-  const runs = probe?.service === 'active';
+    return [
+      skipped(
+        'log',
+        `not checked: ${container ? "the container's log" : 'the journal'} and ${logDirectory} have no lines of this node`,
+      ),
+    ];
+  // In a container, the broker's process also runs during each attempt to boot.
+  const isInLoop = container !== undefined && latestInLog(text, bootEnds) === 'failed';
+  const runs = probe?.service === 'active' && !isInLoop;
   const boot = runs ? undefined : explainFailedBoot(text);
   const errors = logExcerpt(text, 5).join('\n');
   const hasFailed = probe?.bootLoop === true || probe?.result !== undefined;
   const reason = errors !== '' || hasFailed ? boot?.reason : undefined;
   if (errors === '' && reason === undefined) return [ok('log', 'no recent errors')];
   const message = `recent errors:\n${hasFailed && boot !== undefined ? boot.excerpt : errors}`;
-  const logCommand = runs
-    ? commandToType('log_tail', [], { node })
-    : commandOnMachine(node, ['tail', '-n', '100', `${logDirectory}/${node}.log`]);
-  const advice = reason === undefined ? `See more: ${logCommand}` : `The reason in the log: ${reason}.`;
+  const more =
+    runs || container
+      ? commandToType('log_tail', [], { node })
+      : commandOnMachine(node, ['tail', '-n', '100', `${logDirectory}/${node}.log`]);
+  const advice = reason === undefined ? `See more: ${more}` : `The reason in the log: ${reason}.`;
   return [runs ? warning('log', message, advice) : failure('log', message, advice)];
 }

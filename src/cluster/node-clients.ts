@@ -1,3 +1,4 @@
+import { noteContainer } from '../advice.js';
 import type { ApiSettings } from '../api/api-settings.js';
 import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
 import type { NodeSettings, NodeSshSettings } from '../config/node-settings.js';
@@ -26,6 +27,7 @@ export function createNodeHost(settings: NodeSettings, options: ProcessContext):
       hint: 'Add one, or remove port_forward: ssh = { exec = ["kubectl", "-n", "NAMESPACE", "exec", "-i", "{short_host}", "--"] }',
     });
   }
+  if (settings.name.value !== undefined) noteContainer(settings.name.value, container);
   if (prefix === undefined) return { ...machine, needsExactOutput };
   const name = container ? containerText(container) : prefix.join(' ');
   const isEvident = container !== undefined && host.value === undefined;

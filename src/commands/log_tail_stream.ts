@@ -14,6 +14,9 @@ export default class LogTailStream extends NodeToolCommand<typeof LogTailStream>
   static override examples = ['rabbitctl -n rabbit@mq2 log_tail_stream --duration 60'];
 
   override async run(): Promise<Result> {
-    return hideInLog(this.nodeTool());
+    const { node, settings, signal } = this.context;
+    const { containerWithLog, followConsole } = await import('../cluster/console-log.js');
+    const container = settings.apiOnly.value ? undefined : await containerWithLog(node);
+    return hideInLog(container ? followConsole(container, this.flags.duration, signal) : this.nodeTool());
   }
 }

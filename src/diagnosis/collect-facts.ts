@@ -3,6 +3,7 @@ import { path } from '../api/management-api.js';
 import type { ClusterNode } from '../api/nodes.js';
 import { expectList } from '../api/shapes.js';
 import { latestInLog, reasonInLog } from '../checks/boot-failures.js';
+import { explainContainer } from '../checks/container.js';
 import { explainFailedBoot } from '../checks/failed-boot.js';
 import { readLogTail } from '../checks/machine-inspection.js';
 import { readStoppedMachine } from '../checks/survey/stopped-machine.js';
@@ -86,6 +87,7 @@ async function balancerUrl(cluster: Cluster): Promise<string | undefined> {
 
 async function factsOf(node: Node, { apiOnly = false, answers }: Sources, balancer?: string): Promise<NodeFacts> {
   const { name } = node;
+  const { container } = node.host;
   const [answer, machine] = await Promise.all([
     balancer !== undefined && node.address.url === balancer
       ? ({} as HttpAnswer)
@@ -98,12 +100,15 @@ async function factsOf(node: Node, { apiOnly = false, answers }: Sources, balanc
     ...{ name, ...(view && { view }) },
     ...(answer.problem instanceof NotPermitted && { refusesLogin: true as const }),
   };
-  if (machine === undefined) return { ...overHttp, unseen: '--api-only forbids SSH' };
+  if (machine === undefined) return { ...overHttp, unseen: `--api-only forbids ${container ? 'exec' : 'SSH'}` };
   const isSound = view !== undefined && isMajority(view.running.length, view.members) && !view.partitions?.length;
   const isUnreachable = machine instanceof Unavailable || machine instanceof TimedOut;
   // sudo may allow the node tools and nothing else.
   const mayAnswer = machine instanceof CliError ? !isUnreachable : machine.hasProcess || machine.service === 'unknown';
   const runtime = mayAnswer && !isSound ? await askRuntime(node).catch(noAnswer) : undefined;
+  const mayBeDead = container !== undefined && view === undefined && runtime === undefined;
+  const dead = mayBeDead ? await explainContainer(name, container).catch(noAnswer) : undefined;
+  if (dead !== undefined) return { ...overHttp, dead, unseen: dead.message };
   return {
     ...overHttp,
     ...(machine instanceof CliError ? { unseen: machine.message } : { machine }),

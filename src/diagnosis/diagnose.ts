@@ -99,6 +99,7 @@ function diagnoseAlone(node: NodeFacts, peers: Side): Incident {
 function diagnoseSilent(scene: Scene): Incident | undefined {
   const { node, peers } = scene;
   const { machine, runtime } = node;
+  if (node.dead !== undefined) return incidents.deadContainer(node, node.dead);
   // Its HTTP API is the problem, as with a drained node.
   if (peers?.names.includes(node.name) && machine?.hasProcess !== false && runtime === undefined) return undefined;
   if (machine === undefined && runtime === undefined) return diagnoseUnseen(scene);

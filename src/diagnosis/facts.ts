@@ -1,3 +1,4 @@
+import type { DeadContainer } from '../checks/container.js';
 import type { LockRecord } from '../cluster/runs/lock-record.js';
 
 /** All that a diagnosis knows about one node. A part is absent if it could not be read. */
@@ -10,6 +11,8 @@ export interface NodeFacts {
   readonly machine?: MachineFacts;
   /** Why `machine` is absent. */
   readonly unseen?: string;
+  /** `machine` is absent because its container does not run. */
+  readonly dead?: DeadContainer;
   /** Its machine does not answer at all. One that refuses the login does. */
   readonly isSilent?: true;
   /** Asked only if the node has a process, and HTTP does not show it as part of a sound majority. */

@@ -1,5 +1,7 @@
 // The message, the evidence and the advice for each result of `diagnose`.
+
 import { commandOnMachine, commandToType } from '../advice.js';
+import type { DeadContainer } from '../checks/container.js';
 import { goneForGoodAdvice, lostMajorityMessage } from '../checks/lost-majority.js';
 import { headOf, hostOf } from '../config/addresses.js';
 import { brokerUnit } from '../ssh/broker-service.js';
@@ -225,6 +227,14 @@ export const bootFailure = ({ name }: NodeFacts, { bootFailure: reason, bootLoop
   message: `is down, and its last start failed${reason === undefined ? '' : `: ${reason}`}`,
   advice: `See its log: ${commandToType('doctor', [name])}\nCorrect the cause, then start it: ${commandToType('start-node', [name])}`,
 });
+
+export function deadContainer({ name }: NodeFacts, { phase, message, advice }: DeadContainer): Incident {
+  const incident = { node: name, message: `is down: its ${message}`, evidence: [], advice };
+  if (phase === 'failed' || phase === 'blocked') return { ...incident, cause: 'boot-failure' };
+  if (phase === 'starting') return { ...incident, cause: 'starting' };
+  // `health` keeps its own message for a stopped node.
+  return { ...incident, cause: 'stopped', message: 'is stopped', advice: `Its ${message}.\n${advice}` };
+}
 
 export function damagedData(
   { name }: NodeFacts,

@@ -145,9 +145,15 @@ async function examineOne(
     broker,
     { title: 'its clients', items: [clients] },
   ];
-  const examined = { node: node.name, branches };
+  // What else fails for a dead container is a symptom, and its advice would mislead.
+  const examined = { node: node.name, branches: target?.machine.dead ? withoutAdvice(branches) : branches };
   return target?.machine.probe?.service === 'active' && answersHttp ? withReplicas(examined, node) : examined;
 }
+
+const withoutAdvice = (branches: readonly Branch[]): readonly Branch[] =>
+  branches.map((branch, at) =>
+    at === 0 ? branch : { ...branch, items: branch.items.map(({ advice: _, ...item }) => item) },
+  );
 
 /** Returns the nodes of the config file plus, if any node answers, the members. */
 export async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
@@ -182,15 +188,15 @@ function treeOf(examined: NodeDiagnosis, paint: Paint): string {
   const verdict =
     first === undefined
       ? [passed]
-      : [paint(`  Fix first: ${visible(`${first.name}: ${first.message.split('\n')[0]}`)}`, 'bad')];
+      : [paint(`  Fix first: ${visible(`${first.label ?? first.name}: ${first.message.split('\n')[0]}`)}`, 'bad')];
   return [visible(examined.node), ...lines, ...verdict].join('\n');
 }
 
-function itemLines({ name, level, message, advice }: Diagnosis, paint: Paint): readonly string[] {
+function itemLines({ name, label = name, level, message, advice }: Diagnosis, paint: Paint): readonly string[] {
   const [first = '', ...more] = message.split('\n');
   const adviceLines = level === 'failed' || level === 'warning' ? (advice?.split('\n') ?? []) : [];
   return [
-    `    ${paint(marks[level], tones[level])} ${visible(`${name}: ${first}`)}`,
+    `    ${paint(marks[level], tones[level])} ${visible(`${label}: ${first}`)}`,
     ...more.map((line) => `        ${visible(line)}`),
     ...adviceLines.map((line) => `        ${visible(line)}`),
   ];

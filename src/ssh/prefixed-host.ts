@@ -1,7 +1,10 @@
 import { once } from 'node:events';
 import type { Duplex, Writable } from 'node:stream';
+import { commandToType } from '../advice.js';
+import { Unavailable } from '../errors.js';
 import { CommandOutputFilter } from './command-output.js';
-import { containerOf } from './container.js';
+import { type Container, containerOf, containerText } from './container.js';
+import { lastWords, missingRight } from './container-state.js';
 import { follow } from './follow.js';
 import type { ExecOptions, Host, Output } from './host.js';
 import { type KillSignal, killArgv } from './kill.js';
@@ -83,6 +86,8 @@ class PrefixedHost implements Host {
     const streams = { stdin: null, stdout: filter.stdout, stderr: filter.stderr };
     try {
       const output = await follow({ streams, exited, end, abandon: () => detach.abort() }, options, limits);
+      const container = containerOf(this.#prefix, this.#host);
+      if (container !== undefined && filter.stderr.ids === undefined) throw notEntered(container, filter.noiseBefore);
       filter.assertStarted(this.name, `Is ${engine} responding on the host?`);
       return output;
     } finally {
@@ -95,6 +100,13 @@ class PrefixedHost implements Host {
     const verb = this.#prefix.indexOf('exec');
     return containerOf(this.#prefix, this.#host) ? this.#prefix.toSpliced(verb + 1, 0, '-t') : this.#prefix;
   }
+}
+
+function notEntered(container: Container, output: string): Unavailable {
+  const right = missingRight(output);
+  return new Unavailable(`the command was not started in ${containerText(container)}: ${right ?? lastWords(output)}`, {
+    ...(right === undefined && { hint: `To find out why: ${commandToType('doctor')}` }),
+  });
 }
 
 /** Applies the directory and variables inside the container, not to the prefix. */

@@ -7,6 +7,9 @@ import { askNodeToolOrThrow } from '../checks/node-queries.js';
 import type { Node } from '../cluster/cluster.js';
 import { CheckFailed, CliError, Interrupted } from '../errors.js';
 import { hideInErlangConfig, hideInSettings } from '../hide-secrets.js';
+import { type Container, containerText } from '../ssh/container.js';
+import { readContainerLog, readPreviousLog } from '../ssh/container-log.js';
+import { readContainerState } from '../ssh/container-state.js';
 import { script } from '../ssh/script.js';
 import { runAsOwner } from '../ssh/sudo.js';
 import { hideInEnvFile } from './env-file.js';
@@ -55,10 +58,37 @@ export async function collectNode(node: Node, since: number, apiOnly: boolean): 
     reportedFiles = [answer.log_files, answer.config_files].flat().filter((file) => typeof file === 'string');
     return { files: [{ path: `${folder}/status.json`, text: `${printJson(answer)}\n` }] };
   });
-  const machine = await orMissing({ node: node.name, item: 'versions, configuration and log' }, () =>
-    readMachine(node, folder, since, reportedFiles),
-  );
-  return [status, machine];
+  const { container } = node.host;
+  const item = container ? 'versions and configuration' : 'versions, configuration and log';
+  const machine = await orMissing({ node: node.name, item }, () => readMachine(node, folder, since, reportedFiles));
+  if (container === undefined || apiOnly) return [status, machine];
+  const hasLogFile = reportedFiles.some((file) => file.endsWith('.log'));
+  const missing = (machine.missing ?? []).filter((one) => hasLogFile || !one.item.endsWith('.log'));
+  return [status, { ...machine, missing }, ...(await readContainer(node.name, container, folder, since))];
+}
+
+/** Collects a container's state and what it has printed, also if it does not run. */
+async function readContainer(node: string, container: Container, folder: string, since: number) {
+  let source = container;
+  const state = await orMissing({ node, item: 'state of the container' }, async () => {
+    const { text, init, environment = [] } = await readContainerState(container);
+    if (init !== undefined) source = { ...container, inPod: init };
+    const file: BundleFile = {
+      path: `${folder}/container.txt`,
+      text: `${containerText(container)} ${text}\n`,
+      isLog: true,
+    };
+    return { files: [file], secrets: hideInSettings(environment.join('\n')).secrets };
+  });
+  const logs = await orMissing({ node, item: 'log of the container' }, async () => {
+    const window = { lines: 200_000, bytes: sizeLimits.log, since: Math.ceil(since / 1000) };
+    const [current, previous] = await Promise.all([readContainerLog(source, window), readPreviousLog(source, window)]);
+    const files: BundleFile[] = [{ path: `${folder}/console.txt`, ...current, isLog: true }];
+    if (previous?.text && previous.text !== current.text)
+      files.push({ path: `${folder}/console-previous.txt`, ...previous, isLog: true });
+    return { files };
+  });
+  return [state, logs];
 }
 
 /** A node that boots or has lost its users still answers its node tool. */

@@ -125,7 +125,7 @@ describe('a container', () => {
     };
     const host = prefixedHost(recorder, prefix.split(' '));
     await host.run(['sh'], { terminal: true });
-    await expect(host.run(['sh'])).rejects.toThrow('the command was not started on rabbitmq1 on x');
+    await expect(host.run(['sh'])).rejects.toThrow(/^the command was not started (on|in pod|in container) rabbitmq1/);
     expect(seen).toEqual([`${withTerminal} sh`, expect.stringMatching(new RegExp(`^${prefix} sh -c .* sh$`))]);
     expect(host.name).toBe('rabbitmq1 on x');
   });

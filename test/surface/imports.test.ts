@@ -105,7 +105,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'file-error.ts': ['errors.ts'],
   'text-input.ts': ['errors.ts'],
   'text-lines.ts': ['errors.ts'],
-  'advice.ts': ['ssh/quote.ts'],
+  'advice.ts': ['ssh/quote.ts', 'ssh/container.ts'],
 };
 
 /** The files that every folder may import. advice.ts uses the quoting code of SSH. */

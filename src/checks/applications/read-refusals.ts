@@ -2,6 +2,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { listNodes } from '../../api/nodes.js';
 import type { Node } from '../../cluster/cluster.js';
 import { CheckFailed } from '../../errors.js';
+import { readContainerLog } from '../../ssh/container-log.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 import { parseRefusal, type Refusal } from './refusal.js';
@@ -16,7 +17,17 @@ export async function readRefusals(
   now: number,
 ): Promise<readonly Refusal[]> {
   const argv = ['sh', '-c', refusalsScript, 'rabbitctl', name, ...logFiles];
-  const { code, stdout, stderr } = await runAsOwner(host, argv, { deadline: 30_000 });
+  const { container } = host;
+  const hasNoFile = container !== undefined && logFiles.length > 0 && !logFiles.some((file) => file.startsWith('/'));
+  let output = hasNoFile ? undefined : await runAsOwner(host, argv, { deadline: 30_000 });
+  if (container !== undefined && output?.code !== 0) {
+    const { text } = await readContainerLog(container, { lines: 20_000 });
+    // A broker that logs elsewhere prints only its banner.
+    if (!/\d{4}-\d\d-\d\d[ T][\d:]{8}.*<\d+\.\d+\.\d+>/.test(text))
+      throw new CheckFailed(`${name} logs neither to a file that rabbitctl can read nor to its console`);
+    output = await host.run(['sh', '-c', consoleScript], { input: text, deadline: 30_000 });
+  }
+  const { code, stdout = '', stderr = '' } = output ?? {};
   const [clock = '', ...lines] = stdout.trim().split('\n');
   const [seconds = '', zone = ''] = clock.split(' ');
   const ahead = Number.parseFloat(seconds) * 1000 - now;
@@ -27,6 +38,8 @@ export async function readRefusals(
     .map((refusal) => ({ ...refusal, times: refusal.times.map((time) => time - ahead) }))
     .filter(({ times }) => times.some((time) => time > now - 3_600_000));
 }
+
+const consoleScript = `date '+%s.%N %z'; export LC_ALL=C${script('checks/applications/scripts/select-refusals.sh')}select_refusals`;
 
 export const refusalsScript = script('checks/applications/scripts/logged-refusals.sh');
 
