@@ -145,3 +145,9 @@ export class Interrupted extends CliError {
 export class NotOverHttp extends CliError {
   readonly defaultExitCode = 69;
 }
+
+/** Turns a failed read into missing data, which the caller reports as unknown. An interruption or a defect is thrown. */
+export function asUnknown(error: unknown): undefined {
+  if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+  return undefined;
+}

@@ -3,7 +3,7 @@
 import { listConnections } from '../api/connections.js';
 import { getCurrentUser } from '../api/users.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { orUnknown } from '../definitions/import-preview.js';
+import { asUnknown } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { hasFeature } from '../versions/capabilities.js';
 import type { Message } from './message.js';
@@ -42,8 +42,8 @@ export async function findAmqp10Use(
 ): Promise<Amqp10Use | undefined> {
   if (!convertsAmqp10((await cluster.version()).rabbitmq)) return undefined;
   const [all, user] = await Promise.all([
-    orUnknown(listConnections(cluster.api, ['vhost', 'protocol'])),
-    orUnknown(getCurrentUser(cluster.api)),
+    listConnections(cluster.api, ['vhost', 'protocol']).catch(asUnknown),
+    getCurrentUser(cluster.api).catch(asUnknown),
   ]);
   const connections = all?.filter(({ vhost = '' }) => vhosts.includes(vhost));
   const found = connections?.filter(({ protocol = '' }) => /AMQP 1[.-]0/.test(protocol)) ?? [];

@@ -4,8 +4,7 @@ import { getNodeWithMemory, listNodes } from '../api/nodes.js';
 import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { stopwatch } from '../clock.js';
-import { orUnknown } from '../definitions/import-preview.js';
-import { CheckFailed } from '../errors.js';
+import { asUnknown, CheckFailed } from '../errors.js';
 import { counted } from '../format/prose.js';
 
 /** Holding further messages would raise a memory alarm, or prolong one. The caller adds the advice. */
@@ -54,7 +53,7 @@ export class MemoryGuard {
   /** `queue` needs its name and type. */
   static async open(api: ManagementApi, vhost: string, queue: Queue): Promise<MemoryGuard> {
     const query = { columns: 'node,members,slave_nodes,messages,message_bytes' };
-    const sample = await orUnknown(api.request('GET', path`queues/${vhost}/${queue.name ?? ''}`, { query }));
+    const sample = await api.request('GET', path`queues/${vhost}/${queue.name ?? ''}`, { query }).catch(asUnknown);
     return new MemoryGuard(api, { ...queue, ...asRecord(sample) });
   }
 
@@ -95,7 +94,7 @@ export class MemoryGuard {
     this.#sinceMeasuring = stopwatch();
     if (room === undefined) {
       this.#measureAt = held + negligible;
-      const alarm = (await orUnknown(checkAlarms(this.#api)))?.find(({ resource }) => resource === 'memory');
+      const alarm = (await checkAlarms(this.#api).catch(asUnknown))?.find(({ resource }) => resource === 'memory');
       if (alarm !== undefined) throw this.#stopped({ node: String(alarm.node), bytes: 0 });
       return;
     }
@@ -113,12 +112,12 @@ export class MemoryGuard {
   async #measure(): Promise<Headroom | undefined> {
     const { node, members, slave_nodes: mirrors } = this.#queue;
     const homes = [node, members, mirrors].flat();
-    const nodes = (await orUnknown(listNodes(this.#api, ['name', 'running', 'mem_limit']))) ?? [];
+    const nodes = (await listNodes(this.#api, ['name', 'running', 'mem_limit']).catch(asUnknown)) ?? [];
     let least: Headroom | undefined;
     for (const { name = '', running, mem_limit: limit } of nodes) {
       if (!running || (node !== undefined && !homes.includes(name))) continue;
       if (limit === undefined) return undefined;
-      const { strategy, total } = asRecord((await orUnknown(getNodeWithMemory(this.#api, name)))?.memory);
+      const { strategy, total } = asRecord((await getNodeWithMemory(this.#api, name).catch(asUnknown))?.memory);
       const used = asRecord(total)[strategy === 'legacy' ? 'erlang' : String(strategy)];
       if (typeof used !== 'number') return undefined;
       if (least === undefined || limit - used < least.bytes) least = { node: name, bytes: limit - used };

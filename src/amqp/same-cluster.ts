@@ -4,7 +4,7 @@ import { listNodes } from '../api/nodes.js';
 import type { Overview } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
 import { systemClock } from '../clock.js';
-import { orUnknown } from '../definitions/import-preview.js';
+import { asUnknown } from '../errors.js';
 
 /** In ms. The statistics list a new connection within about 5 s. */
 const [pause, patience] = [1000, 12_000];
@@ -23,7 +23,7 @@ export async function isSameCluster(
   if (!overHttp.includes('@') || !overAmqp?.includes('@')) return false;
   if (`${overHttp}.`.startsWith(`${node}.`)) {
     const domain = overHttp.slice(node.length);
-    const members = await orUnknown(listNodes(api, ['name']));
+    const members = await listNodes(api, ['name']).catch(asUnknown);
     if (members?.some(({ name }) => `${name}${domain}` === overAmqp)) return true;
   }
   // A node's name may differ from its machine's, and not every user sees the members. But users see their connections.

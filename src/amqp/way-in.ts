@@ -2,7 +2,7 @@ import { AccessRefused } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { publish } from '../api/messages.js';
 import { whoAmI } from '../api/users.js';
-import { orUnknown } from '../definitions/import-preview.js';
+import { asUnknown } from '../errors.js';
 import { permits, visiblePermissions } from '../queues/rules/entrance.js';
 import type { Message } from './message.js';
 
@@ -57,7 +57,7 @@ export class WayIn {
     if (listed !== undefined) return listed;
     // No queue has an empty name, so this message reaches nobody.
     const probe = { exchange: '', routing_key: '', properties: {}, payload: Buffer.of() };
-    return (await orUnknown(publish(api, vhost, probe))) !== undefined;
+    return (await publish(api, vhost, probe).catch(asUnknown)) !== undefined;
   }
 }
 

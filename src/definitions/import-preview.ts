@@ -4,7 +4,7 @@ import { listNodes } from '../api/nodes.js';
 import { getOverview } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
 import { exchangeItems } from '../api/topology.js';
-import { CliError, Interrupted } from '../errors.js';
+import { asUnknown } from '../errors.js';
 import type { Broker } from '../versions/refusals/refusals.js';
 import type { DefinedObject, DefinedObjects } from './defined-objects.js';
 import {
@@ -138,10 +138,10 @@ export async function fetchImportTarget(
 /** Fetches the facts for the table of refusals. A fact stays unknown if the server does not show it to this user. */
 export async function fetchBroker(api: ManagementApi, version: string): Promise<Broker> {
   const [overview, nodes, features, flags] = await Promise.all([
-    orUnknown(getOverview(api, ['exchange_types'])),
-    orUnknown(listNodes(api, ['name', 'enabled_plugins'])),
-    orUnknown(listDeprecatedFeatures(api)),
-    orUnknown(listFeatureFlags(api)),
+    getOverview(api, ['exchange_types']).catch(asUnknown),
+    listNodes(api, ['name', 'enabled_plugins']).catch(asUnknown),
+    listDeprecatedFeatures(api).catch(asUnknown),
+    listFeatureFlags(api).catch(asUnknown),
   ]);
   const types = asRecord(overview).exchange_types;
   const plugins = nodes?.flatMap((node) => node.enabled_plugins ?? []);
@@ -157,9 +157,3 @@ export async function fetchBroker(api: ManagementApi, version: string): Promise<
     ),
   };
 }
-
-export const orUnknown = <Fact>(request: Promise<Fact>): Promise<Fact | undefined> =>
-  request.catch((error: unknown) => {
-    if (error instanceof CliError && !(error instanceof Interrupted)) return undefined;
-    throw error;
-  });

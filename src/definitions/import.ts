@@ -10,13 +10,12 @@ import { asRecord } from '../api/shapes.js';
 import { whoAmI } from '../api/users.js';
 import { listVhosts } from '../api/vhosts.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { CliError, DataError, NotPermitted } from '../errors.js';
+import { asUnknown, CliError, DataError, NotPermitted } from '../errors.js';
 import { visible } from '../format/visible.js';
 import { utf8Chunks } from '../text-input.js';
 import { hasFeature } from '../versions/capabilities.js';
 import type { DefinedObjects } from './defined-objects.js';
 import { isOperatorPolicy, operatorPolicyOf } from './document.js';
-import { orUnknown } from './import-preview.js';
 import type { DefinitionsSource } from './read-definitions.js';
 
 export interface ImportOptions extends Pick<RequestOptions, 'signal' | 'deadline'> {
@@ -137,8 +136,8 @@ export async function checkBodyLimit(
   const isLarge = bytes > bytesPerRead;
   // The version does not tell: Debian has added the limit to 3.8.9 and 3.10.8, which show no settings over HTTP.
   const environment =
-    (await orUnknown(getEffectiveConfiguration(cluster.api))) ??
-    (isLarge ? await orUnknown(environmentViaTool(cluster)) : '');
+    (await getEffectiveConfiguration(cluster.api).catch(asUnknown)) ??
+    (isLarge ? await environmentViaTool(cluster).catch(asUnknown) : '');
   if (environment === undefined)
     return warn(
       `Warning: the definitions have ${bytes} bytes, and the server's size limit could not be read. The import may fail.`,

@@ -2,13 +2,13 @@ import { type ManagementApi, path, type RequestOptions } from '../api/management
 import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
 import { listQueues, type Queue } from '../api/queues.js';
 import { expectList } from '../api/shapes.js';
+import { asUnknown } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { duration } from '../format/time-text.js';
 import type { Settings } from '../queues/quorum/settings.js';
 import { policyDefinitionOf } from '../queues/rules/policy.js';
 import { lengthLimitsOf } from '../queues/rules/room.js';
 import { isServing } from '../queues/shards.js';
-import { orUnknown } from './import-preview.js';
 
 /** All policies of one kind in a virtual host. */
 export interface PolicyChange {
@@ -80,7 +80,7 @@ export function describeLosses(losses: readonly Loss[], shown: number): readonly
 
 /** Returns the queues by name, or none after 10 s: one hung queue blocks the list, and must not block the change. */
 async function listInTime(api: ManagementApi, vhost: string, query: NonNullable<RequestOptions['query']>) {
-  const answer = await orUnknown(api.request('GET', path`queues/${vhost}`, { query, deadline: 10_000 }));
+  const answer = await api.request('GET', path`queues/${vhost}`, { query, deadline: 10_000 }).catch(asUnknown);
   return new Map(expectList<Queue>(api, answer ?? []).map((queue) => [queue.name, queue]));
 }
 

@@ -2,9 +2,9 @@ import { commandToType } from '../advice.js';
 import { listLogFiles, readRefusals } from '../checks/applications/read-refusals.js';
 import { continuesAfter, lastTime, mergeRefusals, type Refusal, refusalsText } from '../checks/applications/refusal.js';
 import { refusalAdvice } from '../checks/applications/refusal-advice.js';
-import { asUnknown } from '../checks/as-unknown.js';
 import { attempt, type Diagnosis, failure, ok, skipped, warning } from '../checks/diagnosis.js';
 import type { Node } from '../cluster/cluster.js';
+import { asUnknown } from '../errors.js';
 
 /** Searches a node's log for clients that it refuses. Over HTTP, the node says where its log is. */
 export async function checkRefusedClients(node: Node, answersHttp: boolean): Promise<Diagnosis> {

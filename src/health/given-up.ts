@@ -7,7 +7,7 @@ import { hasBroker, type NodeFacts } from '../diagnosis/facts.js';
 import { givenUpBy, mayHaveOldData } from '../diagnosis/given-up.js';
 import { explanation } from '../diagnosis/incident.js';
 import { givenUp } from '../diagnosis/incident-texts.js';
-import { CliError, Interrupted } from '../errors.js';
+import { asUnknown } from '../errors.js';
 import { type RunUnderWay, runLines } from './current-run.js';
 
 /** Asks one node of each member list, because the nodes that were given up may run again and lack the record. */
@@ -20,11 +20,8 @@ export async function findGivenUp(nodes: readonly NodeAnswers[]): Promise<GivenU
   const records = await Promise.all(
     [...sides.values()].map(async (one) => {
       const members = membersOf([one]);
-      const record = await readGivenUp(one.node.api, members).catch((error: unknown) => {
-        // The check lock-out reads the same list, and reports that it could not.
-        if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-        return undefined;
-      });
+      // The check lock-out reads the same list, and reports that it could not.
+      const record = await readGivenUp(one.node.api, members).catch(asUnknown);
       return (
         record && { ...record, nodes: record.nodes.filter((name) => record.areMembers || !members.includes(name)) }
       );

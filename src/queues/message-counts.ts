@@ -1,6 +1,6 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { listEveryQueue, listQueues, type Queue } from '../api/queues.js';
-import { CliError, Interrupted } from '../errors.js';
+import { asUnknown } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { askQueues, type ToolNode } from './ask-queues.js';
 import { isServing } from './shards.js';
@@ -40,7 +40,7 @@ export async function countMessages(api: ManagementApi, request: CountRequest): 
   const queues = isComplete ? answering : await list();
   const toAsk = queues.filter(({ type }) => withConsumers || type !== 'classic');
   const via = toAsk.length > 0 && (typeof node === 'function' ? await node() : node);
-  const answers = via ? await askQueues(via, toAsk, countQuestion).catch(withoutTool) : undefined;
+  const answers = via ? await askQueues(via, toAsk, countQuestion).catch(asUnknown) : undefined;
   if (answers === undefined && sleep && queues.some(({ type, state }) => type === 'quorum' && isServing(state))) {
     await sleep(quorumCountLagMs);
     return (await list()).map((queue) => fromTotals(queue, ['classic', 'quorum']));
@@ -73,12 +73,6 @@ function fromTotals(queue: Queue, freshTypes: readonly unknown[]): CountedQueue 
   const { name = '', vhost = '', type, state, messages } = queue;
   const isFresh = freshTypes.includes(type) && isServing(state) && typeof messages === 'number';
   return { ...queue, name, vhost, messages: isFresh ? messages : undefined, consumers: undefined };
-}
-
-/** The counts then come from HTTP or stay unknown. */
-function withoutTool(error: unknown): undefined {
-  if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-  return undefined;
 }
 
 /**

@@ -1,8 +1,8 @@
 import { open, rm } from 'node:fs/promises';
-import { asUnknown } from '../checks/as-unknown.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import { doctorJson, everyNode, examine, treeText } from '../doctor/run-doctor.js';
+import { asUnknown } from '../errors.js';
 import { writingFile } from '../file-error.js';
 import { counted, folded } from '../format/prose.js';
 import type { Result } from '../format/result.js';

@@ -1,7 +1,7 @@
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
 import { asRecord, columnList, expectList } from '../api/shapes.js';
-import { CliError, Interrupted } from '../errors.js';
+import { asUnknown } from '../errors.js';
 import { getAlarms } from '../status/node-check.js';
 import {
   type AlarmRecord,
@@ -57,8 +57,7 @@ async function fetchAlarms(api: ManagementApi, rows: readonly ClusterNode[]): Pr
   try {
     return await getAlarms(api);
   } catch (error) {
-    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    return undefined;
+    return asUnknown(error);
   }
 }
 

@@ -3,7 +3,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { getFullOverview } from '../../api/overview.js';
 import { listQueues } from '../../api/queues.js';
 import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
-import { asUnknown } from '../as-unknown.js';
+import { asUnknown } from '../../errors.js';
 
 /** How applications use a cluster. A part is undefined if the cluster does not report it. */
 export interface Usage {

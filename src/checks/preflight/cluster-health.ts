@@ -1,9 +1,9 @@
 import { commandToType } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
+import { asUnknown } from '../../errors.js';
 import { messagesText } from '../../queues/message-counts.js';
 import { hasKhepri } from '../../versions/khepri.js';
-import { asUnknown } from '../as-unknown.js';
 import { checkDeadReplicas, withDeadReplicas } from '../dead-replicas.js';
 import { type HealthFinding, joinNames, queueName, queueNames } from '../finding.js';
 import { goneForGoodAdvice, hasLostMajority, lostMajorityMessage } from '../lost-majority.js';

@@ -1,4 +1,4 @@
-import { asUnknown } from '../as-unknown.js';
+import { asUnknown } from '../../errors.js';
 import { joinNames, queueName } from '../finding.js';
 import {
   clientText,

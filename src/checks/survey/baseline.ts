@@ -4,9 +4,9 @@ import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
+import { asUnknown } from '../../errors.js';
 import { countMessages, totalMessages } from '../../queues/message-counts.js';
 import { listQueuesWithPolicies } from '../../queues/queue-policies.js';
-import { asUnknown } from '../as-unknown.js';
 import { hasStaleMirror, syncsAutomatically } from '../mirrors.js';
 import { isLeaderless } from '../queues.js';
 

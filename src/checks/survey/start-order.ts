@@ -1,5 +1,5 @@
 import type { Member } from '../../cluster/runs/member.js';
-import { CliError } from '../../errors.js';
+import { asUnknown, CliError } from '../../errors.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { isApplicationRunning } from '../views.js';
 import { readStoppedMachine, type StoppedMachine, type StopRecord } from './stopped-machine.js';
@@ -100,7 +100,8 @@ export async function surveyStartingNode(member: Member): Promise<StartingNode> 
     const [probe, machine, installed] = await Promise.all([
       member.service.probe(),
       readStoppedMachine(member),
-      member.packages.installed().catch(ignoreCliError),
+      // Other kinds of packages need no version.
+      member.packages.installed().catch(asUnknown),
     ]);
     const isUp = probe.service === 'active';
     const runs = isUp && (await isApplicationRunning(member));
@@ -118,9 +119,4 @@ export async function surveyStartingNode(member: Member): Promise<StartingNode> 
     if (!(error instanceof CliError)) throw error;
     return { name, member, runs: false, probe: undefined, machine: undefined, version: '', problem: error };
   }
-}
-
-/** Ignores a CliError: with other kinds of packages the version is not needed. */
-function ignoreCliError(error: unknown): undefined {
-  if (!(error instanceof CliError)) throw error;
 }

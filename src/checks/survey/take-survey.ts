@@ -7,7 +7,7 @@ import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { isErlangOnly, type RunOptions } from '../../cluster/runs/run-options.js';
-import { CheckFailed, CliError, NotPermitted } from '../../errors.js';
+import { asUnknown, CheckFailed, CliError, NotPermitted } from '../../errors.js';
 import { withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { incomingErlang } from '../../ssh/packages/erlang-packages.js';
 import type { InstalledPackages } from '../../ssh/packages/package-manager.js';
@@ -98,15 +98,11 @@ export async function planPackages(
 /** The node tool supplies what the statistics lack. If it fails, the checks report these fields as unknown. */
 async function readView(member: Member, { drainQueues }: RunOptions): Promise<readonly ClusterNode[]> {
   const rows = await listNodes(member.node.api, nodeColumns);
-  const ifToolFails = (error: unknown) => {
-    if (!(error instanceof CliError)) throw error;
-    return undefined;
-  };
   // --drain-queues restores disk_free_limit, and an old sample may still show the limit of an aborted run.
   const asksTool = drainQueues === true || ownRow(member.name, rows)?.mem_used === undefined;
   const [view = rows, figures] = await Promise.all([
-    withPartitions(member, rows).catch(ifToolFails),
-    asksTool ? figuresByTool(member.node).catch(ifToolFails) : undefined,
+    withPartitions(member, rows).catch(asUnknown),
+    asksTool ? figuresByTool(member.node).catch(asUnknown) : undefined,
   ]);
   return view.map((row) => (row.name === member.name ? { ...row, ...figures } : row));
 }

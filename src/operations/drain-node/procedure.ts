@@ -16,7 +16,7 @@ import type { Check } from '../../checks/preflight/verdict.js';
 import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
 import { drainedNodes, isDrained } from '../../checks/views.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { CliError } from '../../errors.js';
+import { asUnknown, CliError } from '../../errors.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import {
   checkPeersHealthy,
@@ -97,7 +97,7 @@ export const drainNode: Procedure = {
     await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
   },
   nodeStatus: async ({ node, member, drained }) => {
-    const overview = await getOverview(member.node.api, identityColumns).catch(ignoreCliError);
+    const overview = await getOverview(member.node.api, identityColumns).catch(asUnknown);
     const inMaintenance = drained?.has(node.name);
     return {
       ...{ name: node.name, standing: inMaintenance ? 'half-way' : 'to-do' },
@@ -145,10 +145,6 @@ async function drainProgress({ member }: MemberSurvey, _: unknown, { members }: 
     peers.map((peer) => peer.member),
   );
   return drained ? 'done' : 'to-do';
-}
-
-function ignoreCliError(error: unknown): undefined {
-  if (!(error instanceof CliError)) throw error;
 }
 
 /** Waits until every other node reports the node as drained. */

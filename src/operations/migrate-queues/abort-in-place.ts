@@ -1,9 +1,8 @@
 import { commandToType } from '../../advice.js';
 import { deletePolicy, listPolicies } from '../../api/policies.js';
 import { isFound } from '../../api/refusals.js';
-import { asUnknown } from '../../checks/as-unknown.js';
 import { joinNames } from '../../checks/finding.js';
-import { CliError, Interrupted, Locked } from '../../errors.js';
+import { asUnknown, CliError, Interrupted, Locked } from '../../errors.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { restoreAccess, setConnectionLimit } from './access.js';

@@ -1,5 +1,5 @@
-import { asUnknown } from '../../checks/as-unknown.js';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
+import { asUnknown } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { saveNotes } from '../../runs/steps/application-notes.js';
 import { noteApplications, watchApplications } from '../../runs/steps/watch-applications.js';

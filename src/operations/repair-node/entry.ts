@@ -1,6 +1,5 @@
 import { commandToType } from '../../advice.js';
 import { getGlobalParameter } from '../../api/parameters.js';
-import { asUnknown } from '../../checks/as-unknown.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { lockParameter } from '../../cluster/runs/lock-record.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -12,7 +11,7 @@ import { type NodeFacts, runs } from '../../diagnosis/facts.js';
 import { isGivenUp } from '../../diagnosis/given-up.js';
 import { explanation } from '../../diagnosis/incident.js';
 import { compareData, largestSide, sideOf } from '../../diagnosis/sides.js';
-import { CheckFailed, CliError, Interrupted, UsageError } from '../../errors.js';
+import { asUnknown, CheckFailed, CliError, Interrupted, UsageError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
 import { readOutageLock } from '../../runs/lock/outage-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';

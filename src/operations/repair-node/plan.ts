@@ -1,7 +1,6 @@
 import { posix } from 'node:path';
 import { commandOnMachine, commandToType } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
-import { asUnknown } from '../../checks/as-unknown.js';
 import { listDeadReplicas } from '../../checks/dead-replicas.js';
 import { joinNames } from '../../checks/finding.js';
 import { membership } from '../../checks/preflight/cluster-health.js';
@@ -27,7 +26,7 @@ import { runParameters } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import { compareDefinitions, objectText } from '../../definitions/differences.js';
 import { fetchDefinitions } from '../../definitions/read-definitions.js';
-import { Defect } from '../../errors.js';
+import { asUnknown, Defect } from '../../errors.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { withoutNodes } from '../../runs/membership/agreement.js';
 import { preflight } from '../../runs/preflight/preflight.js';

@@ -1,12 +1,11 @@
 import { listNodes } from '../../api/nodes.js';
-import { asUnknown } from '../../checks/as-unknown.js';
 import { joinNames } from '../../checks/finding.js';
 import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import { listAllCopies, type QueueCopies, queueTitle } from '../../checks/survey/queue-copies.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import { type NodeFacts, ownMembers } from '../../diagnosis/facts.js';
-import { Defect } from '../../errors.js';
+import { asUnknown, Defect } from '../../errors.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { preflight } from '../../runs/preflight/preflight.js';
 import { hasFeature } from '../../versions/capabilities.js';

@@ -1,8 +1,8 @@
-import { asUnknown } from '../../checks/as-unknown.js';
 import { joinNames } from '../../checks/finding.js';
 import { consumerTexts, listSubscriptions, readExposure, stillMissing } from '../../checks/survey/exposed-consumers.js';
 import { systemClock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import { asUnknown } from '../../errors.js';
 import {
   awaitCancelled,
   awaitConsumers,

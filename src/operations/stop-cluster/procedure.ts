@@ -6,7 +6,7 @@ import type { StopRecord } from '../../checks/survey/stopped-machine.js';
 import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
 import { viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { thisOwner } from '../../cluster/runs/lock-record.js';
-import { CliError } from '../../errors.js';
+import { asUnknown } from '../../errors.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
 import { runJob } from '../../runs/engine/job.js';
 import { type NodeContext, nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
@@ -51,7 +51,7 @@ async function gate(context: NodeContext): Promise<void> {
 async function checkNoPartition({ engine }: NodeContext): Promise<true | string> {
   const seenAsDown = new Map<string, readonly string[]>();
   for (const member of engine.members) {
-    const views = await viewWithPartitions(member).catch(ignoreCliError);
+    const views = await viewWithPartitions(member).catch(asUnknown);
     if (views !== undefined)
       seenAsDown.set(
         member.name,
@@ -87,18 +87,13 @@ async function checkNodeDown({ member, engine, warn }: NodeContext): Promise<tru
   const status = checkBrokerDown(probe);
   if (status !== true) return status;
   for (const peer of engine.members.filter((other) => other !== member)) {
-    const views = await viewFrom(peer).catch(ignoreCliError);
+    const views = await viewFrom(peer).catch(asUnknown);
     if (views?.some(({ name, running }) => name === member.name && running))
       return `${peer.name} still sees it running`;
   }
   const warning = uncleanStop(probe);
   if (warning !== undefined) warn(warning);
   return true;
-}
-
-/** Ignores a CliError: a stopped node does not answer. */
-function ignoreCliError(error: unknown): undefined {
-  if (!(error instanceof CliError)) throw error;
 }
 
 /** Stops all nodes one at a time and records the order on each machine. */

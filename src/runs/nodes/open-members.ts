@@ -5,7 +5,7 @@ import type { Cluster, Node } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { hostOf, isThisMachine, thisMachine } from '../../config/addresses.js';
-import { CliError, Defect, Interrupted, Unavailable } from '../../errors.js';
+import { asUnknown, Defect, Unavailable } from '../../errors.js';
 import { type BrokerProbe, type BrokerService, nodeBroker } from '../../ssh/broker-service.js';
 import { directLauncher, machineLauncher } from '../../ssh/launcher.js';
 import { localHost } from '../../ssh/local.js';
@@ -68,9 +68,10 @@ function machineProbedService(node: Node, cluster: Cluster, templates: CommandTe
       const seen = await nodeBroker(host, name).probe();
       if (seen.service !== 'unknown') return seen;
       const witnesses = new Set([node.address, ...cluster.nodes.map(({ address }) => address), cluster.api]);
-      const answers = await Promise.all([...witnesses].map((api) => runsByApi(api, name).catch(noAnswer)));
+      // A refused login, a stopped cluster and a missing tool say nothing about the broker.
+      const answers = await Promise.all([...witnesses].map((api) => runsByApi(api, name).catch(asUnknown)));
       // HTTP also reports a node as down if only its application is stopped, or if a partition hides it.
-      const runs = answers.includes(true) || (await runsByTool(node).catch(noAnswer));
+      const runs = answers.includes(true) || (await runsByTool(node).catch(asUnknown));
       if (runs === true) return { ...seen, service: 'active', processes: 1 };
       const unverified = runs === undefined && !answers.includes(false);
       return { ...seen, service: 'inactive', ...(unverified && { unverified }) };
@@ -93,11 +94,6 @@ async function runsByTool(node: Node): Promise<boolean | undefined> {
   return stderr.includes('not running at all') ? false : undefined;
 }
 
-/** A refused login, a stopped cluster and a missing tool say nothing about the broker. */
-function noAnswer(error: unknown): undefined {
-  if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-}
-
 function packageMember(node: Node, { packages }: RunOptions): Member {
   const { name, host } = node;
   const broker = nodeBroker(host, name);
@@ -113,7 +109,7 @@ function packageMember(node: Node, { packages }: RunOptions): Member {
   const anyProbe = () => latest ?? probe();
   const find = async () => {
     // A package manager reports its packages without root, which the probe of another user's broker needs.
-    const archive = packages === 'auto' ? (await anyProbe().catch(noAnswer))?.archiveVersion : undefined;
+    const archive = packages === 'auto' ? (await anyProbe().catch(asUnknown))?.archiveVersion : undefined;
     if (archive !== undefined) return archivePackages(name, archive);
     const manager = packages === 'apt' || packages === 'dnf' ? packages : await detectPackageManager(host);
     return manager === 'apt' ? aptPackages(host) : dnfPackages(host);

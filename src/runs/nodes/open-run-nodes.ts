@@ -4,7 +4,7 @@ import { memberNames } from '../../cluster/discovery.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { headOf, hostOf, isFullName, matchingNode } from '../../config/addresses.js';
-import { CheckFailed, CliError, UsageError } from '../../errors.js';
+import { asUnknown, CheckFailed, UsageError } from '../../errors.js';
 import { openMembers, openOutsiders } from './open-members.js';
 import { mayBeUnreachable } from './unreachable.js';
 
@@ -115,11 +115,5 @@ const namesOf = (machine: StoppedMachine | undefined): readonly string[] => [
 ];
 
 /** Returns undefined for an unreachable machine, which the preflight reports. */
-async function tryReadMachine(node: Node): Promise<StoppedMachine | undefined> {
-  try {
-    return await readStoppedMachine({ name: node.name, node });
-  } catch (error) {
-    if (!(error instanceof CliError)) throw error;
-    return undefined;
-  }
-}
+const tryReadMachine = (node: Node): Promise<StoppedMachine | undefined> =>
+  readStoppedMachine({ name: node.name, node }).catch(asUnknown);

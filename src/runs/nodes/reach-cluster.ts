@@ -4,7 +4,7 @@ import type { Cluster, Node } from '../../cluster/cluster.js';
 import { memberNames, sortedMembersViaTool } from '../../cluster/discovery.js';
 import { type LockRecord, lockParameter, lockRecordOf } from '../../cluster/runs/lock-record.js';
 import { isFullName } from '../../config/addresses.js';
-import { CliError, Interrupted } from '../../errors.js';
+import { asUnknown } from '../../errors.js';
 import { isUnreachable } from './unreachable.js';
 
 /** An unfinished run in this machine's journal. */
@@ -23,7 +23,7 @@ export async function reachThroughAnyMember(cluster: Cluster, openRuns: () => re
   try {
     await cluster.failOverTo(await memberNames(cluster.api));
   } catch (error) {
-    if (!isUnreachable(error)) return noAnswer(error);
+    if (!isUnreachable(error)) return asUnknown(error);
     const peer = await findPeer(cluster, openRuns());
     if (peer !== undefined) await cluster.failOverTo(peer.members, peer.node);
   }
@@ -47,7 +47,7 @@ async function findPeer(cluster: Cluster, runs: readonly OpenRun[]): Promise<Pee
   const peers = await askPeers(cluster, known);
   if (peers.some(isSameCluster) || cluster.nodes.length > 1) return peers.find(isSameCluster);
 
-  const node = await cluster.target().catch(noAnswer);
+  const node = await cluster.target().catch(asUnknown);
   if (node === undefined) return undefined;
   const others = (await membersOnMachine(node)).filter((name) => name !== node.name && !known.includes(name));
   // The name behind a silent URL is a guess. It counts only if a run is at that node.
@@ -62,18 +62,14 @@ async function askPeers(cluster: Cluster, names: readonly string[]): Promise<rea
     return { node, members, lock: lockRecordOf(lock, members) };
   };
   const nodes = await cluster.named(names.filter(isFullName));
-  return (await Promise.all(nodes.map((node) => ask(node).catch(noAnswer)))).filter((peer) => peer !== undefined);
+  return (await Promise.all(nodes.map((node) => ask(node).catch(asUnknown)))).filter((peer) => peer !== undefined);
 }
 
 /** A drained node answers its node tool. A stopped node has its members in a file, unless it uses Khepri. */
 async function membersOnMachine(node: Node): Promise<readonly string[]> {
   const [running, stopped] = await Promise.all([
-    sortedMembersViaTool(node).catch(noAnswer),
-    readStoppedMachine({ name: node.name, node }).catch(noAnswer),
+    sortedMembersViaTool(node).catch(asUnknown),
+    readStoppedMachine({ name: node.name, node }).catch(asUnknown),
   ]);
   return running ?? stopped?.members ?? [];
-}
-
-function noAnswer(error: unknown): undefined {
-  if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
 }

@@ -1,12 +1,11 @@
 import { commandToType } from '../../advice.js';
-import { asUnknown } from '../../checks/as-unknown.js';
 import { mirrorCritical } from '../../checks/mirrors.js';
 import { listLeaderlessQueues } from '../../checks/queues.js';
 import { type CriticalQueue, findUnderReplicated, initialSyncPending, quorumCritical } from '../../checks/quorum.js';
 import { raisedAlarms } from '../../checks/resources.js';
 import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { memberNamed } from '../../cluster/runs/member.js';
-import { CheckFailed, CliError, TimedOut } from '../../errors.js';
+import { asUnknown, CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { isSameInstance } from '../../ssh/broker-service.js';
 import { erlangRuntime } from '../../ssh/packages/erlang-packages.js';
 import { comparePackageVersions, rabbitVersion } from '../../ssh/packages/package-manager.js';

@@ -1,12 +1,11 @@
 import { commandToType } from '../../advice.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
-import { asUnknown } from '../../checks/as-unknown.js';
 import { explainFailedBoot } from '../../checks/failed-boot.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
 import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/views.js';
 import { hasBooted } from '../../cluster/booted.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';
+import { asUnknown, CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';
 import { slowBootWarning } from '../../ssh/boot-time.js';
 import { type BrokerProbe, brokerUnit, uncleanStop } from '../../ssh/broker-service.js';
 import { runAsRoot } from '../../ssh/sudo.js';

@@ -1,5 +1,4 @@
 import { commandToType } from '../../advice.js';
-import { asUnknown } from '../../checks/as-unknown.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import { notChecked, type Verdict } from '../../checks/preflight/verdict.js';
 import {
@@ -11,7 +10,7 @@ import {
   withoutQueues,
 } from '../../checks/survey/baseline.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
-import { Interrupted, TimedOut } from '../../errors.js';
+import { asUnknown, Interrupted, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { type Engine, Paused } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';

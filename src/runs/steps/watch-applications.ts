@@ -10,11 +10,10 @@ import {
 import { refusalAdvice } from '../../checks/applications/refusal-advice.js';
 import { readLastingUsage, readUsage, type Usage } from '../../checks/applications/usage.js';
 import { missingConsumers, usageWarnings } from '../../checks/applications/usage-changes.js';
-import { asUnknown } from '../../checks/as-unknown.js';
 import { joinNames } from '../../checks/finding.js';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
 import { commandOfRun } from '../../cluster/runs/lock-record.js';
-import { CliError, Interrupted } from '../../errors.js';
+import { asUnknown, CliError, Interrupted } from '../../errors.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { type ApplicationNotes, loadNotes, saveNotes } from './application-notes.js';
 import { isInClosedVhost, isRepeated, overAt, withoutLockOuts } from './new-refusals.js';

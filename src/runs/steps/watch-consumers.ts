@@ -3,7 +3,6 @@
 import { rmSync } from 'node:fs';
 import { commandToType } from '../../advice.js';
 import { listQueueRecords } from '../../api/queues.js';
-import { asUnknown } from '../../checks/as-unknown.js';
 import { queueName } from '../../checks/finding.js';
 import {
   clientText,
@@ -16,6 +15,7 @@ import {
 } from '../../checks/survey/exposed-consumers.js';
 import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import type { Member } from '../../cluster/runs/member.js';
+import { asUnknown } from '../../errors.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { readNotes, writeNotes } from './application-notes.js';
