@@ -42,6 +42,9 @@ export function parseSize(text: string, unitBytes = 1): number | undefined {
   return rounded(Math.round(Number(amount) * (binary ? 1024 : 1000) ** ' kmgt'.indexOf(prefix)) / unitBytes);
 }
 
+/** `12 MB`, in millions of bytes. Rounds up; round free space down, so that a shortage shows. */
+export const megabytes = (bytes: number, round = Math.ceil): string => `${round(bytes / 1e6)} MB`;
+
 /** Parses `80%` or `80` to 80. */
 export const parsePercentage = (text: string): number | undefined => parseNumber(text.replace(/ ?%$/, ''));
 

@@ -1,6 +1,7 @@
 import type { Queue } from '../api/queues.js';
 import { isWorse, type Threshold, type ThresholdName, thresholds } from '../config/health-thresholds.js';
 import type { CliError } from '../errors.js';
+import { joinFirst } from '../first-few.js';
 
 /** In the order in which passed checks are listed. */
 export const checkNames = [
@@ -79,8 +80,7 @@ export function worstOf(findings: readonly Pick<HealthFinding, 'level'>[]): Leve
 }
 
 /** Lists the first five names and counts the rest. */
-export const joinNames = (names: readonly string[]): string =>
-  names.slice(0, 5).join(', ') + (names.length > 5 ? ` and ${names.length - 5} more` : '');
+export const joinNames = (names: readonly string[]): string => joinFirst(names, 5);
 
 /** Returns `orders in /shop`, or just the name if the virtual host is the default or absent. */
 export const queueName = (vhost: string | undefined, name: string | undefined): string =>

@@ -1,5 +1,6 @@
 import { commandOnMachine, commandToType, startAdvice } from '../advice.js';
 import { headOf } from '../config/addresses.js';
+import { megabytes } from '../quantities.js';
 import { slowBootWarning } from '../ssh/boot-time.js';
 import { latestInLog } from './boot-failures.js';
 import { checkMachineClock } from './clock.js';
@@ -85,7 +86,7 @@ function cookie(node: string, { facts }: InspectedMachine): Diagnosis {
 function disk({ facts }: InspectedMachine): Diagnosis {
   const { diskFree: free, diskPercent: percent } = facts ?? {};
   if (free === undefined || percent === undefined) return skipped('disk', 'df reports nothing for the data directory');
-  const message = `${Math.floor(free / 1e6)} MB free on the data disk, ${percent} % in use`;
+  const message = `${megabytes(free, Math.floor)} free on the data disk, ${percent} % in use`;
   if (free < 50e6)
     return failure('disk', message, 'Free up disk space: RabbitMQ needs it to boot and to accept messages.');
   return percent >= 95 ? warning('disk', message, 'Free up disk space.') : ok('disk', message);

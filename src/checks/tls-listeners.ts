@@ -4,6 +4,7 @@ import { path } from '../api/management-api.js';
 import type { Listener } from '../api/overview.js';
 import type { ServedCertificate } from '../api/served-certificates.js';
 import { listenersViaTool } from '../cluster/discovery.js';
+import { isLoopback } from '../config/addresses.js';
 import { CheckFailed, Defect } from '../errors.js';
 import { askEach } from './node-queries.js';
 import type { AnsweringNode } from './snapshot.js';
@@ -43,7 +44,6 @@ export async function reachTlsListeners(member: AnsweringNode): Promise<Handshak
 const isAlert = (cause: unknown): boolean =>
   cause instanceof Error && 'code' in cause && /_ALERT_/.test(String(cause.code));
 const isTls = (protocol: unknown): boolean => /^https|\/ssl$/.test(String(protocol));
-const isLoopback = (host = ''): boolean => /^(localhost|127\.[\d.]+|::1)$/.test(host);
 const labelOf = ({ port, protocol }: Listener): string => `${port} (${protocol})`;
 
 async function listenersOf({ name, node, overview }: AnsweringNode): Promise<readonly Listener[]> {

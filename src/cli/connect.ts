@@ -1,7 +1,7 @@
 import type { AdviceRoute } from '../advice.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { openCluster } from '../cluster/open.js';
-import { isLoopback, type LocalMachine, splitUrl, thisMachine } from '../config/addresses.js';
+import { isLocalhost, type LocalMachine, splitUrl, thisMachine } from '../config/addresses.js';
 import { emptyConfig, readConfig } from '../config/config-file.js';
 import { type Environment, readVariable, type SettingsFlags } from '../config/flags-and-env.js';
 import { findLocalBroker } from '../config/local-broker.js';
@@ -150,5 +150,5 @@ const toArgv = (options: Readonly<Record<string, string | undefined>>): readonly
 /** Returns the URL for other nodes: their own host with the same port. A loopback URL stays unchanged. */
 function urlForOtherNodes(url: string): string {
   const { hostname } = new URL(url.replace('{host}', 'localhost'));
-  return isLoopback(hostname) ? url : url.replace(hostname, '{host}');
+  return isLocalhost(hostname) ? url : url.replace(hostname, '{host}');
 }

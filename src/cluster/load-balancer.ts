@@ -1,6 +1,6 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { getOverview, identityColumns, type Overview } from '../api/overview.js';
-import { hostOf, isLoopback, shortHost } from '../config/addresses.js';
+import { hostOf, isLocalhost, shortHost } from '../config/addresses.js';
 import { TimedOut, Unavailable } from '../errors.js';
 import type { Cluster } from './cluster.js';
 
@@ -29,7 +29,7 @@ export function addressOfCluster({ nodes }: Cluster): ManagementApi | undefined 
   const [first] = nodes;
   if (first === undefined || !first.name.includes('@')) return first?.address;
   // Nodes on this machine and tunnels share a URL without any balancer.
-  if (isLoopback(new URL(first.address.url).hostname)) return undefined;
+  if (isLocalhost(new URL(first.address.url).hostname)) return undefined;
   const isShared = nodes.every(({ name, address }) => address.url === first.address.url && !isAddressOf(address, name));
   return nodes.length > 1 && isShared ? first.address : undefined;
 }

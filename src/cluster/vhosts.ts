@@ -3,6 +3,7 @@ import type { ManagementApi } from '../api/management-api.js';
 import { noSuchVhost } from '../api/refusals.js';
 import { getVhost, listVhosts, putVhost, type VhostDefinition } from '../api/vhosts.js';
 import { CliError } from '../errors.js';
+import { mapSideBySide } from '../side-by-side.js';
 import { hasFeature } from '../versions/capabilities.js';
 import type { Cluster } from './cluster.js';
 import { warnIfFiltered } from './visibility.js';
@@ -23,22 +24,17 @@ export async function askEachVhost<T>(
   { parallel, note }: { readonly parallel: number; readonly note: Note },
   ask: (vhost: string) => Promise<T>,
 ): Promise<readonly (readonly [vhost: string, answer: T])[]> {
-  const waiting = [...vhosts];
   const answers: (readonly [string, T])[] = [];
   const skipped: (readonly [string, CliError])[] = [];
-  const failures: unknown[] = [];
-  const work = async () => {
-    for (let vhost = waiting.shift(); vhost !== undefined && failures.length === 0; vhost = waiting.shift()) {
-      try {
-        answers.push([vhost, await ask(vhost)]);
-      } catch (error) {
-        if (concernsOnly(vhost, error)) skipped.push([vhost, error]);
-        else failures.push(error);
-      }
+  const askOne = async (vhost: string) => {
+    try {
+      answers.push([vhost, await ask(vhost)]);
+    } catch (error) {
+      if (!concernsOnly(vhost, error)) throw error;
+      skipped.push([vhost, error]);
     }
   };
-  await Promise.all(Array.from({ length: parallel }, work));
-  if (failures.length > 0) throw failures[0];
+  await mapSideBySide(vhosts, askOne, parallel);
   if (answers.length === 0 && skipped[0] !== undefined) throw skipped[0][1];
   for (const [vhost, { message }] of skipped) note(`Virtual host "${vhost}" is not listed: ${message}`);
   return answers.toSorted(([one], [other]) => (one < other ? -1 : 1));

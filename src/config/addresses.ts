@@ -99,7 +99,7 @@ export const shortHost = (host: string): string => (isAddress(host) ? host : (ho
 /** True if `host` is a name or address of this machine. */
 export function isThisMachine(host: string, machine: LocalMachine): boolean {
   const name = host.toLowerCase();
-  if (isLoopback(name) || name === machine.broker?.nodeName?.split('@')[1]?.toLowerCase()) return true;
+  if (isLocalhost(name) || name === machine.broker?.nodeName?.split('@')[1]?.toLowerCase()) return true;
   const localName = machine.hostname.toLowerCase();
   // A dotted name must match in full: mq1.staging and mq1.production share the short name mq1.
   return (
@@ -107,8 +107,12 @@ export function isThisMachine(host: string, machine: LocalMachine): boolean {
   );
 }
 
-/** True for a loopback name or address. */
-export const isLoopback = (host: string): boolean => ['localhost', '127.0.0.1', '::1', '[::1]'].includes(host);
+/** True for any loopback name or address. */
+export const isLoopback = (host = ''): boolean =>
+  /^((.*\.)?localhost|(::ffff:)?127(\.\d+){3}|::1|\[::1\])$/i.test(host);
+
+/** Narrower than `isLoopback`: 127.0.0.2 or mq.localhost is often a tunnel or a proxy to another machine. */
+export const isLocalhost = (host: string): boolean => ['localhost', '127.0.0.1', '::1', '[::1]'].includes(host);
 
 const fullHost = (machine: LocalMachine): string => machine.fqdn ?? machine.hostname;
 const isAddress = (host: string): boolean => /^[\d.]+$/.test(host) || host.includes(':');

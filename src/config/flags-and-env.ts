@@ -2,7 +2,7 @@ import { type TlsVersion, tlsVersions } from '../api/api-settings.js';
 import { ConfigError, UsageError } from '../errors.js';
 import { parseDuration } from '../quantities.js';
 import { variableText } from '../text-lines.js';
-import { parseSshTarget, passwordIn, splitUrl, suggestUrl } from './addresses.js';
+import { isLoopback, parseSshTarget, passwordIn, splitUrl, suggestUrl } from './addresses.js';
 import {
   type Layer,
   maxTimeoutSeconds,
@@ -231,13 +231,6 @@ function inNetwork(host: string, address: string, bits: number): boolean {
   list.addSubnet(address, bits, family(address));
   return list.check(host, family(host));
 }
-
-const isLoopback = (host: string): boolean =>
-  host === 'localhost' ||
-  host.endsWith('.localhost') ||
-  host === '::1' ||
-  // URL parsing has already normalised an IPv4 address.
-  /^127(\.\d+){3}$/.test(host);
 
 /** Loaded lazily: only users with a proxy need it. */
 const net = (): typeof import('node:net') => process.getBuiltinModule('node:net');

@@ -4,6 +4,7 @@ import { commandToType } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { isServerError } from '../cluster/fallback.js';
 import { CheckFailed, CliError, DataError, Interrupted, TimedOut, Unavailable } from '../errors.js';
+import { andMore } from '../first-few.js';
 import { visible } from '../format/visible.js';
 import { hideInBrokerOutput } from '../hide-secrets.js';
 import type { DefinedObjects } from './defined-objects.js';
@@ -42,7 +43,7 @@ export async function verifyImport(
   const { skipped } = findObstacles(current, run.objects, await fetchBroker(run.api, run.version));
   const lines = [
     ...problems.first(20).map(visible),
-    ...(problems.length > 20 ? [`and ${problems.length - 20} more. To list all: ${dryRunCommand(run)}`] : []),
+    ...andMore(problems.length - 20, '', `. To list all: ${dryRunCommand(run)}`),
     ...skipped.first(10).map((obstacle) => obstacleText(obstacle, 'was skipped')),
   ];
   if (required) {

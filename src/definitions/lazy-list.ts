@@ -1,4 +1,5 @@
 import { printJson } from '../api/json.js';
+import { andMore } from '../first-few.js';
 import type { Sink } from '../format/result.js';
 import { visibleJson } from '../format/visible.js';
 
@@ -36,7 +37,7 @@ export class LazyList<Item> implements Iterable<Item> {
 /** Returns the first lines of a list, and a line that counts the rest. */
 export const firstLines = (lines: LazyList<string>, count: number): readonly string[] => [
   ...lines.first(count),
-  ...(lines.length > count ? [`and ${lines.length - count} more`] : []),
+  ...andMore(lines.length - count),
 ];
 
 /** Yields one line of JSON for an object whose members may be lazy lists. */

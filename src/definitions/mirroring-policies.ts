@@ -6,6 +6,7 @@ import { printJson } from '../api/json.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.js';
 import { listQueues, type Queue } from '../api/queues.js';
+import { joinFirst } from '../first-few.js';
 import { patternMatches } from '../queues/policies.js';
 import { lackingFeature, reasonToStay } from '../queues/quorum/convert.js';
 import { candidatesFor, type FullPolicy, freeName, noLimit, withDefaults } from '../queues/quorum/policies.js';
@@ -133,11 +134,11 @@ export function leftoverPolicyAdvice(found: readonly MirroringPolicy[], version:
       }
       const effects = [
         ...(one.staying.length > 0
-          ? [`These queues stay classic and will have no mirror: ${someOf(one.staying)}.`]
+          ? [`These queues stay classic and will have no mirror: ${joinFirst(one.staying, 10)}.`]
           : []),
         ...lackWarnings(one).map((text) => `${text}.`),
         ...(one.hidden.length > 0
-          ? [`Its exchanges may then get a lower policy that changes their routing: ${someOf(one.hidden)}.`]
+          ? [`Its exchanges may then get a lower policy that changes their routing: ${joinFirst(one.hidden, 10)}.`]
           : []),
         one.replacements.length > 0 ? 'To end mirroring and keep its other effects:' : 'To remove it:',
       ];
@@ -148,7 +149,10 @@ export function leftoverPolicyAdvice(found: readonly MirroringPolicy[], version:
 /** Returns a sentence for each feature that keeps durable queues of a policy classic. Plans and `check-upgrade` share it. */
 export function lackWarnings({ vhost, lacking }: MirroringPolicy): readonly string[] {
   return [...new Set(lacking.map(({ reason }) => reason))].map((reason) => {
-    const names = someOf(lacking.filter((one) => one.reason === reason).map(({ name }) => name));
+    const names = joinFirst(
+      lacking.filter((one) => one.reason === reason).map(({ name }) => name),
+      10,
+    );
     const later = reason.includes('priorities') ? '. On 4.x, migrate-queues can convert them' : '';
     return `${names} in ${vhost} will have no replica, because ${reason}${later}`;
   });
@@ -160,7 +164,7 @@ export const gainWarnings = (found: readonly MirroringPolicy[]): readonly string
     .filter(({ gaining }) => gaining.length > 0)
     .map(
       (one) =>
-        `If only its ha-* keys are removed, the ${policyName(one)} can apply ${printJson(withoutKeys(one.policy.definition, /^ha-/))} to these quorum queues or streams, and a new limit deletes messages: ${someOf(one.gaining)}`,
+        `If only its ha-* keys are removed, the ${policyName(one)} can apply ${printJson(withoutKeys(one.policy.definition, /^ha-/))} to these quorum queues or streams, and a new limit deletes messages: ${joinFirst(one.gaining, 10)}`,
     );
 
 /** Does what the commands of `commandsFor` do. Throws API errors. */
@@ -195,6 +199,3 @@ function commandsFor({ kind, vhost, policy, replacements }: MirroringPolicy): re
 /** `policy ha in shop`. */
 export const policyName = ({ kind, vhost, policy }: MirroringPolicy): string =>
   `${kind === 'policies' ? 'policy' : 'operator policy'} ${policy.name} in ${vhost}`;
-
-const someOf = (names: readonly string[]): string =>
-  names.slice(0, 10).join(', ') + (names.length > 10 ? ` and ${names.length - 10} more` : '');

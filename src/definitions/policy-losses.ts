@@ -3,6 +3,7 @@ import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
 import { listQueues, type Queue } from '../api/queues.js';
 import { expectList } from '../api/shapes.js';
 import { asUnknown } from '../errors.js';
+import { andMore } from '../first-few.js';
 import { counted } from '../format/prose.js';
 import { duration } from '../format/time-text.js';
 import type { Settings } from '../queues/quorum/settings.js';
@@ -74,7 +75,7 @@ export function describeLosses(losses: readonly Loss[], shown: number): readonly
   return [
     `Warning: this change can remove ${amount} from ${counted(losses.length, 'queue')}:`,
     ...sorted.slice(0, shown).map(({ text }) => `  ${text}`),
-    ...(losses.length > shown ? [`  and ${losses.length - shown} more (--dry-run lists all)`] : []),
+    ...andMore(losses.length - shown, '  ', ' (--dry-run lists all)'),
   ];
 }
 

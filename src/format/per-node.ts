@@ -48,7 +48,7 @@ async function printLines(
   });
 }
 
-/** Runs `work` for at most `parallel` nodes at a time. Returns the results in the order of `nodes`. */
+/** Like `mapSideBySide`, but a failure does not wait for the other nodes: their streams may never end. */
 export async function mapConcurrently<T>(
   nodes: NodeTask[],
   { parallel = nodes.length }: Pick<PerNode, 'parallel'>,

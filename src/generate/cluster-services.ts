@@ -2,7 +2,7 @@ import { getListeners, hasStatisticsDisabled, type Listener } from '../api/overv
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { memberNames } from '../cluster/discovery.js';
 import { type BalancerProtocol, listenerProtocols, protocolNames } from '../cluster/load-balancer.js';
-import { hostOf } from '../config/addresses.js';
+import { hostOf, isLoopback } from '../config/addresses.js';
 import { CheckFailed, CliError, DataError, Interrupted } from '../errors.js';
 import { clusterListenersByTool } from '../status/node-figures.js';
 
@@ -123,9 +123,6 @@ function addressesOf(nodes: readonly Node[]): ReadonlyMap<string, string> {
       .map(({ name, host }) => [name, host]),
   );
 }
-
-const isLoopback = (address: string): boolean =>
-  address === 'localhost' || address === '::1' || /^(::ffff:)?127\./.test(address);
 
 function mostFrequent(ports: readonly number[]): number {
   const count = (port: number) => ports.filter((other) => other === port).length;

@@ -112,6 +112,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
 const forAll = [
   'account.ts',
   'advice.ts',
+  'first-few.ts',
   'hide-secrets.ts',
   'on-abort.ts',
   'quantities.ts',

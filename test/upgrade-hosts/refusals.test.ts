@@ -137,7 +137,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     undo.push(() => hosts.two.run(['umount', '/var/cache/apt/archives']));
     await hosts.two.run(['mount', '-t', 'tmpfs', '-o', 'size=50m', 'tmpfs', '/var/cache/apt/archives']);
     expect(fromCheck('disk', await refused())).toMatchObject([
-      { node: hosts.two.node, message: expect.stringContaining('50 MB'), override: 'small-disk' },
+      { node: hosts.two.node, message: expect.stringMatching(/\b5[12] MB are free/), override: 'small-disk' },
     ]);
   });
 

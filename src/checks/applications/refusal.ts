@@ -1,4 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
+import { andMore } from '../../first-few.js';
 import { hideSecrets } from '../../hide-secrets.js';
 
 /** A request of a client that the broker has refused, once or several times. */
@@ -120,5 +121,5 @@ export function refusalsText(refusals: readonly Refusal[]): string {
     const who = user === undefined ? 'a client' : user === 'none' ? 'a shovel or federation link' : `user ${user}`;
     return `${who} ${/^\d/.test(code) ? `gets error ${code}` : `is refused over ${code}`}: ${cause}`;
   });
-  return [...lines, ...(refusals.length > 5 ? [`and ${refusals.length - 5} more`] : [])].join('\n');
+  return [...lines, ...andMore(refusals.length - 5)].join('\n');
 }

@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { commandToType } from '../../advice.js';
 import type { ClusterNode } from '../../api/nodes.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { megabytes } from '../../quantities.js';
 import { hasFeature, seriesOf } from '../../versions/capabilities.js';
 import { customDataBase, type MemberSurvey, pendingMembers, targetVersion } from '../survey/survey.js';
 import { type Check, missingDataBlockers, notChecked, type RunFinding, toVerdicts } from './verdict.js';
@@ -106,11 +107,11 @@ export const disk: Check = async (survey, options) => {
 };
 
 /** Bytes needed to download and unpack the RabbitMQ and Erlang packages, plus a margin. */
-const packageBytes = 300 * 1024 ** 2;
+const packageBytes = 300e6;
 
 function roomForPackages({ name, disk, candidate }: MemberSurvey): readonly RunFinding[] {
   if (disk === undefined || candidate === undefined || disk.freeForPackages >= packageBytes) return [];
-  const message = `${megabytes(disk.freeForPackages)} are free for packages, ${megabytes(packageBytes)} are needed: free up space in /usr and /var`;
+  const message = `${megabytes(disk.freeForPackages, Math.floor)} are free for packages, ${megabytes(packageBytes)} are needed: free up space in /usr and /var`;
   return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
 }
 
@@ -127,7 +128,7 @@ function roomForCopy(
   if (free - data > freeLimit)
     return disk.freeLimit === undefined ? [notChecked('its disk_free_limit is unknown', name)] : [];
   const blocks = `. With less than ${megabytes(freeLimit)} free (disk_free_limit) RabbitMQ blocks publishers on every node`;
-  const message = `its data takes ${megabytes(data)}, the upgrade keeps a copy on the same disk, and only ${megabytes(free)} are free: free up space${free > data ? blocks : ''}`;
+  const message = `its data takes ${megabytes(data)}, the upgrade keeps a copy on the same disk, and only ${megabytes(free, Math.floor)} are free: free up space${free > data ? blocks : ''}`;
   return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
 }
 
@@ -173,7 +174,7 @@ async function backupRoom(
   const data = turns.reduce((sum, { disk }) => sum + (disk?.data ?? 0), 0);
   const free = await freeAt(backupDir);
   if (free >= data) return uncounted;
-  const message = `${backupDir} has ${megabytes(free)} free, and the data directories are ${megabytes(data)}: choose another --backup-dir`;
+  const message = `${backupDir} has ${megabytes(free, Math.floor)} free, and the data directories are ${megabytes(data)}: choose another --backup-dir`;
   return [...uncounted, { level: 'blocker', message, override: 'small-disk' }];
 }
 
@@ -188,5 +189,3 @@ async function freeAt(directory: string): Promise<number> {
     return freeAt(parent);
   }
 }
-
-const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1024 ** 2)} MB`;

@@ -4,6 +4,7 @@ import { type Connection, consumerItems, listConnections } from '../../api/conne
 import type { ManagementApi } from '../../api/management-api.js';
 import { listQueues, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
+import { joinFirst } from '../../first-few.js';
 import { collectItems } from '../../items.js';
 import { queueName } from '../finding.js';
 
@@ -194,7 +195,7 @@ export function consumerTexts(consumers: readonly Subscription[]): readonly stri
   for (const one of consumers)
     queuesOf.set(clientText(one), (queuesOf.get(clientText(one)) ?? new Set()).add(queueName(one.vhost, one.queue)));
   return [...queuesOf].map(([client, queues]) => {
-    const [first] = [...queues].toSorted((one, other) => one.length - other.length);
-    return `${client} (${first}${queues.size > 1 ? ` and ${queues.size - 1} more` : ''})`;
+    const names = [...queues].toSorted((one, other) => one.length - other.length);
+    return `${client} (${joinFirst(names, 1)})`;
   });
 }

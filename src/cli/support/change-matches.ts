@@ -1,5 +1,6 @@
 import { stopwatch } from '../../clock.js';
 import { NotFound, UsageError } from '../../errors.js';
+import { andMore } from '../../first-few.js';
 import type { Term } from '../../format/erlang/term.js';
 import type { Result } from '../../format/result.js';
 import { visible } from '../../format/visible.js';
@@ -63,7 +64,7 @@ export async function changeMatches(
   const done = `${verb.toLowerCase()}d`;
   const count = `${matches.length} ${matches.length === 1 ? kind[0] : kind[1]}`;
   const first = matches.slice(0, 20).map(({ shown, detail }) => visible(`  ${shown}${detail ? `: ${detail}` : ''}`));
-  if (matches.length > first.length) first.push(`  and ${matches.length - first.length} more (--dry-run lists all)`);
+  first.push(...andMore(matches.length - first.length, '  ', ' (--dry-run lists all)'));
   if (!(await confirm(`${first.join('\n')}\n${verb} ${matches.length === 1 ? 'this' : 'these'} ${count}?`))) {
     note(`Nothing was ${done}.`);
     return rows([]);

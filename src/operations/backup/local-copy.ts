@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { CheckFailed, DataError } from '../../errors.js';
+import { megabytes } from '../../quantities.js';
 import { readDataPlaces } from '../../runs/backup-files/data-places.js';
 import { dataHome } from '../../runs/backup-files/node-data-scripts.js';
 import { runCopy } from '../../runs/backup-files/run-copy.js';
@@ -63,7 +64,7 @@ async function findLackOfRoom(context: NodeContext): Promise<string | undefined>
   const dataBytes = moved.reduce((sum, { bytes }) => sum + bytes, Number(size) * 1024);
   const [neededBytes, freeBytes] = [2 * dataBytes + diskFreeLimit, Number(free) * 1024];
   if (neededBytes < freeBytes) return undefined;
-  return `a local copy needs ${Math.ceil(neededBytes / 1e6)} MB of free space, and its disk has ${Math.floor(freeBytes / 1e6)} MB`;
+  return `a local copy needs ${megabytes(neededBytes)} of free space, and its disk has ${megabytes(freeBytes, Math.floor)}`;
 }
 
 /** Resolves to the reason if the copy fails, for example at a quota. */

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
+import { megabytes } from '../../quantities.js';
 import {
   assertEmptyDirectory,
   definitionsFile,
@@ -82,5 +83,4 @@ function backupText(directory: string, { definitions, nodes }: Manifest): string
   return [`Backup in ${directory}`, `  definitions: ${formatSize(definitions.bytes)}`, ...rows, ''].join('\n');
 }
 
-const formatSize = (bytes: number): string =>
-  bytes < 1024 ** 2 ? `${Math.ceil(bytes / 1024)} kB` : `${Math.ceil(bytes / 1024 ** 2)} MB`;
+const formatSize = (bytes: number): string => (bytes < 1e6 ? `${Math.ceil(bytes / 1000)} kB` : megabytes(bytes));

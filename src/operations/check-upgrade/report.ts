@@ -1,3 +1,4 @@
+import { andMore } from '../../first-few.js';
 import { type Paint, painter, type StreamColours } from '../../format/colours.js';
 import { counted, folded } from '../../format/prose.js';
 import type { Result } from '../../format/result.js';
@@ -106,5 +107,5 @@ const objectLines = (objects: readonly Subject[]): readonly string[] => [
   ...objects
     .slice(0, shown)
     .map(({ kind, vhost, name }) => visible(`- ${kind.replace('_', ' ')} ${name}${vhost ? ` in ${vhost}` : ''}`)),
-  ...(objects.length > shown ? [`- and ${objects.length - shown} more, which -o json lists`] : []),
+  ...andMore(objects.length - shown, '- ', ', which -o json lists'),
 ];

@@ -4,6 +4,7 @@ import { listVhostPermissions } from '../../api/permissions.js';
 import { listEveryQueue } from '../../api/queues.js';
 import { emptyIfNotFound } from '../../api/refusals.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import { andMore } from '../../first-few.js';
 import { counted } from '../../format/prose.js';
 import { localTime } from '../../format/time-text.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
@@ -108,8 +109,10 @@ export async function connectedClientLines(cluster: Cluster, vhost: string): Pro
   return [
     `${counted(clients.length, 'client')} still connected to ${vhost}:`,
     ...clients.slice(0, namedClients).map((client) => `  ${connectionText(client)}`),
-    ...(clients.length > namedClients
-      ? [`  and ${clients.length - namedClients} more: ${commandToType('list_connections', ['vhost', 'user', 'name'])}`]
-      : []),
+    ...andMore(
+      clients.length - namedClients,
+      '  ',
+      `: ${commandToType('list_connections', ['vhost', 'user', 'name'])}`,
+    ),
   ];
 }

@@ -1,3 +1,4 @@
+import { andMore, joinFirst } from '../../first-few.js';
 import { counted } from '../../format/prose.js';
 import { type LeaderMove, leadersByNode, type MovePrediction, type QueueWithLeader } from './leader-moves.js';
 
@@ -44,9 +45,7 @@ export function outcomeText({ before, after, nodes, moved }: RebalanceOutcome): 
 
 const moveLines = (moves: readonly LeaderMove[]): readonly string[] => {
   const shown = moves.slice(0, 50).map(({ queue, from, to }) => `  ${describeQueue(queue)}: ${from} → ${to}`);
-  return moves.length > shown.length
-    ? [...shown, `  and ${moves.length - shown.length} more (-o json lists all)`]
-    : shown;
+  return [...shown, ...andMore(moves.length - shown.length, '  ', ' (-o json lists all)')];
 };
 
 /** `quorum queue orders in shop`, `stream events in /`. */
@@ -54,8 +53,7 @@ const describeQueue = ({ type, name, vhost }: QueueWithLeader): string =>
   `${type === 'stream' ? 'stream' : `${type} queue`} ${name} in ${vhost}`;
 
 /** Lists the first ten queues and counts the rest. */
-export const describeQueues = (queues: readonly QueueWithLeader[]): string =>
-  queues.slice(0, 10).map(describeQueue).join(', ') + (queues.length > 10 ? ` and ${queues.length - 10} more` : '');
+export const describeQueues = (queues: readonly QueueWithLeader[]): string => joinFirst(queues.map(describeQueue), 10);
 
 function leaderTable(
   beforeHeading: string,

@@ -27,6 +27,7 @@ import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import { compareDefinitions, objectText } from '../../definitions/differences.js';
 import { fetchDefinitions } from '../../definitions/read-definitions.js';
 import { asUnknown, Defect } from '../../errors.js';
+import { megabytes } from '../../quantities.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { withoutNodes } from '../../runs/membership/agreement.js';
 import { preflight } from '../../runs/preflight/preflight.js';
@@ -194,9 +195,8 @@ export const canBeManaged =
 
 /** For a copy, `limit` bytes must stay free. A move needs no space, but all data in one directory. */
 export function obstacles(data: DataContents, limit?: number): readonly RunFinding[] {
-  const megabytes = (bytes: number) => `${Math.ceil(bytes / 1e6)} MB`;
   const hasSpace = limit === undefined || data.size + limit < data.free;
-  const space = `a copy needs ${megabytes(data.size)}, ${megabytes(data.free)} are free, and ${megabytes(limit ?? 0)} must stay free`;
+  const space = `a copy needs ${megabytes(data.size)}, ${megabytes(data.free, Math.floor)} are free, and ${megabytes(limit ?? 0)} must stay free`;
   const moved = limit === undefined ? data.moved.map((directory) => `a part of the data is in ${directory}`) : [];
   return [...data.obstacles, ...moved, ...(hasSpace ? [] : [space])].map((reason) => ({
     level: 'blocker',

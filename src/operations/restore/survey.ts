@@ -23,6 +23,7 @@ import {
   requireDefinitions,
 } from '../../definitions/read-definitions.js';
 import { CliError } from '../../errors.js';
+import { andMore } from '../../first-few.js';
 import type { BackedUpNode, Manifest } from '../../runs/backup-files/backup-directory.js';
 import { listConfigurationFiles } from '../../runs/backup-files/configuration.js';
 import { verifyBackupParts } from '../../runs/backup-files/verify.js';
@@ -227,8 +228,7 @@ export function importPreviewLines(outlook: ImportPreview): readonly string[] {
     ...added.first(30).map((object) => `  + ${objectText(object)}`),
     ...changed.first(30).map(({ object, fields }) => `  ~ ${objectText(object)}: ${fieldsText(fields)}`),
   ];
-  const total = added.length + changed.length;
-  const more = total > 30 ? [`  and ${total - 30} more`] : [];
+  const more = andMore(added.length + changed.length - 30, '  ');
   const counts = `${added.length} to add, ${changed.length} to change, ${same + kept.length} already present`;
   return [`Definitions: ${counts}.`, ...all.slice(0, 30), ...more, ...keptObjectLines(outlook)];
 }
@@ -237,6 +237,6 @@ export function importPreviewLines(outlook: ImportPreview): readonly string[] {
 export function keptObjectLines(preview: Pick<ImportPreview, 'stays'>): readonly string[] {
   const stays = preview.stays.filter(({ kind, record }) => !belongsToLink(kind, record));
   if (stays.length === 0) return [];
-  const more = stays.length > 20 ? ` and ${stays.length - 20} more (diff-definitions lists all)` : '';
+  const more = andMore(stays.length - 20, ' ', ' (diff-definitions lists all)').join('');
   return [`Not in the backup, but kept in the cluster: ${stays.first(20).map(objectText).join(', ')}${more}.`];
 }

@@ -5,11 +5,12 @@ import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.j
 import { nodeConditions, type Step, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
 import type { NodeStatusInput, Procedure } from '../../runs/engine/procedure.js';
 import type { NodeStatus } from '../../runs/progress/status-text.js';
+import type { NodePlan } from '../../runs/records/plan.js';
 import { awaitCatchup, awaitRejoin, soak } from '../../runs/rolling/health-gates.js';
 import { endStoppedTurn, halfWayFirst, rolling, rollingStatus, rollingTurn } from '../../runs/rolling/procedure.js';
 import { awaitBoot, start } from '../../runs/rolling/stop-and-start.js';
 import { clearJobs } from '../../runs/steps/after-nodes.js';
-import { forEachLimited } from '../../runs/steps/before-nodes.js';
+import { mapSideBySide } from '../../side-by-side.js';
 import { changesMachines, type RestartOptions, type RestartPlan } from './options.js';
 import { hookStopped, reboot } from './patch-and-reboot.js';
 import { planRestart } from './plan.js';
@@ -48,12 +49,13 @@ const hasWork = ({ plan }: Pick<Engine, 'plan'>): boolean => changesMachines(pla
 
 /** A machine that cannot hold its packages or take the file stops the run before the first node stops. */
 export const prepareMachines = (engine: Engine): Promise<void> =>
-  runClusterState(engine, 'prepare-machines', (timeout) =>
-    forEachLimited(engine.plan.nodes, engine.plan.options.parallelStage, async (node) => {
+  runClusterState(engine, 'prepare-machines', async (timeout) => {
+    const prepare = async (node: NodePlan) => {
       const member = memberNamed(engine, node.name);
       if (member !== undefined && node.standing !== 'done') await prepareMachine(engine, member, node, timeout);
-    }),
-  );
+    };
+    await mapSideBySide(engine.plan.nodes, prepare, engine.plan.options.parallelStage);
+  });
 
 /** The turn of a restart, with the work on the machine before `start`. The reboot comes last, because it starts the broker. */
 function turnWithWork(options: RestartOptions): Turn<RestartFacts> {

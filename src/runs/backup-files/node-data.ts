@@ -3,6 +3,7 @@ import type { Clock } from '../../clock.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
+import { megabytes } from '../../quantities.js';
 import { runAsKeeper, withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 import {
@@ -148,7 +149,7 @@ async function upload(
       signal.throwIfAborted();
       if (Math.floor((sent / size) * 10) > tenth) {
         tenth = Math.floor((sent / size) * 10);
-        report(`sent ${megabytes(sent)} of ${megabytes(size)} MB`);
+        report(`sent ${Math.floor(sent / 1e6)} of ${megabytes(size)}`);
       }
       const chunk = Buffer.alloc(Math.min(chunkSize, size - sent));
       await readingFile(file, () => source.read(chunk, 0, chunk.length, sent));
@@ -179,8 +180,6 @@ async function uploadedBytes(member: Member, home: string, sha256: string, size:
 
 /** Short checksum for file names on the data disk. Backups skip names there that start with `rabbitctl-`. */
 const shortHash = (sha256: string): string => sha256.slice(0, 16);
-
-const megabytes = (bytes: number): number => Math.round(bytes / 1e6);
 
 const runDataScript = ({ node }: Member, script: string, args: readonly string[], input?: Uint8Array) =>
   runAsOwner(node.host, ['sh', '-c', script, 'rabbitctl', ...args], {

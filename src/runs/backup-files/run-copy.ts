@@ -1,4 +1,5 @@
 import { CheckFailed } from '../../errors.js';
+import { megabytes } from '../../quantities.js';
 import { runPastSudo } from '../../ssh/sudo/run-past-sudo.js';
 import { asOwnerArgv } from '../../ssh/sudo.js';
 import type { NodeContext } from '../engine/node-turn.js';
@@ -47,7 +48,7 @@ export function byteProgress({ engine, report }: NodeContext, verb: string): Sho
     if (engine.clock.now() - shownAt < 1000) return;
     shownAt = engine.clock.now();
     // The total is an estimate, which lacks tar's headers.
-    report(`${verb} ${Math.floor(bytes / 1e6)} of ${Math.ceil(Math.max(bytes, total) / 1e6)} MB`);
+    report(`${verb} ${Math.floor(bytes / 1e6)} of ${megabytes(Math.max(bytes, total))}`);
   };
 }
 

@@ -1,7 +1,7 @@
 import { BlockList, isIP } from 'node:net';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
-import { hostOf } from '../../config/addresses.js';
+import { hostOf, isLoopback } from '../../config/addresses.js';
 import { CheckFailed } from '../../errors.js';
 import { brokerUnit } from '../../ssh/broker-service.js';
 import type { ExecOptions } from '../../ssh/host.js';
@@ -211,8 +211,6 @@ function isInNetwork(address: string, network: string): boolean {
 
 export const withoutPrefix = (address: string): string => address.replace(/\/.*/, '');
 const familyOf = (address: string) => (address.includes(':') ? 'ipv6' : 'ipv4');
-const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
-
 /** $1 is the address, $2 the host. */
 export const addHostScript = `
 line="$1 $2 # added by rabbitctl"

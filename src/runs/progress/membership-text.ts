@@ -7,6 +7,7 @@ import {
   majorityOf,
 } from '../../checks/survey/queue-copies.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { joinFirst } from '../../first-few.js';
 import { counted } from '../../format/prose.js';
 import type { NodePlan, Plan } from '../records/plan.js';
 
@@ -33,13 +34,10 @@ function faultToleranceText({ membersAfter, needsMajority, mayFail, noMajorityTo
     ...(count === 0
       ? []
       : [
-          `${count === 1 ? '1 quorum queue or stream has' : `${count} quorum queues and streams have`} no replica to spare: ${shortened(names, count)}.`,
+          `${count === 1 ? '1 quorum queue or stream has' : `${count} quorum queues and streams have`} no replica to spare: ${joinFirst(names, 5, count)}.`,
         ]),
   ];
 }
-
-const shortened = (names: readonly string[], count: number): string =>
-  names.slice(0, 5).join(', ') + (count > 5 ? ` and ${count - 5} more` : '');
 
 /** Describes how a node joins. `source` has the cookie and the settings. */
 export function joinStepsText({ install, syncCookie }: RunOptions, source: string, joined: string): string {

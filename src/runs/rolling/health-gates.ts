@@ -6,6 +6,7 @@ import { raisedAlarms } from '../../checks/resources.js';
 import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { asUnknown, CheckFailed, CliError, TimedOut } from '../../errors.js';
+import { joinFirst } from '../../first-few.js';
 import { isSameInstance } from '../../ssh/broker-service.js';
 import { erlangRuntime } from '../../ssh/packages/erlang-packages.js';
 import { comparePackageVersions, rabbitVersion } from '../../ssh/packages/package-manager.js';
@@ -248,7 +249,7 @@ async function hasCaughtUp(
   // Last, because it reads the statistics of all queues.
   const withoutLeader = await listLeaderlessQueues(member);
   const { length: left } = withoutLeader;
-  const reason = `${abbreviateNames(withoutLeader)} ${left === 1 ? 'has' : 'have'} no leader`;
+  const reason = `${joinFirst(withoutLeader, 3)} ${left === 1 ? 'has' : 'have'} no leader`;
   return left === 0 || { reason, left, unit: 'leaders' };
 }
 
@@ -268,7 +269,7 @@ function replicasBehind(
     stream === undefined
       ? `Check again: ${commandToType('check_if_node_is_quorum_critical', [], { node: reporter })}`
       : `Check its replicas: ${commandToType('stream_status', [stream.name], { vhost: stream.vhost })}\nIf they are all running and ${reporter} still reports this: ${commandToType('restart_stream', [stream.name], { vhost: stream.vhost })}`;
-  const reason = `replicas of ${abbreviateNames(names)} are not back yet, according to ${reporter}`;
+  const reason = `replicas of ${joinFirst(names, 3)} are not back yet, according to ${reporter}`;
   return { reason, left: critical.flat().length, unit: 'replicas', hint };
 }
 
@@ -283,7 +284,3 @@ async function laggingQueues({
   const structural = new Set(await findUnderReplicated(critical.flat(), reporter, names));
   return critical.map((queues) => queues.filter((queue) => !structural.has(queue)));
 }
-
-/** Lists the first three names and counts the rest. */
-const abbreviateNames = (names: readonly string[]): string =>
-  names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '');

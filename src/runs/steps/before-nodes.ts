@@ -11,6 +11,7 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CliError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
+import { mapSideBySide } from '../../side-by-side.js';
 import { verifyDefinitionsText } from '../backup-files/verify.js';
 import { type Engine, runClusterState } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
@@ -20,13 +21,11 @@ import type { NodePlan } from '../records/plan.js';
 export async function stagePackages(engine: Engine): Promise<void> {
   const nodes = nodesToUpgrade(engine);
   if (nodes.length === 0) return;
-  await runClusterState(engine, 'stage', (timeout) =>
-    engine.stopwatch.waiting(() =>
-      forEachLimited(nodes, engine.plan.options.parallelStage, async ({ member, node }) => {
-        await member.packages.stage(node.candidate ?? '', timeout * 1000, node.erlang);
-      }),
-    ),
-  );
+  await runClusterState(engine, 'stage', async (timeout) => {
+    const stage = ({ member, node }: (typeof nodes)[number]) =>
+      member.packages.stage(node.candidate ?? '', timeout * 1000, node.erlang);
+    await engine.stopwatch.waiting(() => mapSideBySide(nodes, stage, engine.plan.options.parallelStage));
+  });
 }
 
 /**
@@ -44,8 +43,10 @@ export async function stageAgain({ member, plan, engine, warn }: NodeContext): P
 
 /** Holds the packages so that a system-wide upgrade cannot interfere. The end of the run restores the original holds. */
 export async function holdPackages(engine: Engine): Promise<void> {
-  await forEachLimited(nodesToUpgrade(engine), engine.plan.options.parallelStage, ({ member }) =>
-    member.packages.hold(true),
+  await mapSideBySide(
+    nodesToUpgrade(engine),
+    ({ member }) => member.packages.hold(true),
+    engine.plan.options.parallelStage,
   );
 }
 
@@ -99,21 +100,6 @@ function nodesToUpgrade({ plan, members }: Engine): readonly { readonly member: 
     const sharesPackages = node.machineOf !== undefined && plan.options.packages !== 'command';
     return member === undefined || sharesPackages || node.standing === 'done' ? [] : [{ member, node }];
   });
-}
-
-/** Runs `work` with limited concurrency. Throws the first failure after all workers have ended. */
-export async function forEachLimited<T>(
-  items: readonly T[],
-  concurrency: number,
-  work: (item: T) => Promise<void>,
-): Promise<void> {
-  const waiting = [...items];
-  const worker = async () => {
-    for (let item = waiting.shift(); item !== undefined; item = waiting.shift()) await work(item);
-  };
-  const outcomes = await Promise.allSettled(Array.from({ length: Math.max(1, concurrency) }, worker));
-  const failure = outcomes.find((outcome) => outcome.status === 'rejected');
-  if (failure) throw failure.reason;
 }
 
 /** Exported definitions without the lock, the plan and the temporary objects of a run: an import would revive it. */

@@ -16,6 +16,7 @@ import {
 import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown } from '../../errors.js';
+import { andMore } from '../../first-few.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { readNotes, writeNotes } from './application-notes.js';
@@ -106,5 +107,5 @@ async function lostText({ cluster }: Engine, lost: readonly ExposedConsumer[]): 
       return `  ${clientText(one)}: queue ${queueName(one.vhost, one.queue)} ${state}`;
     }),
   );
-  return [...[...lines].slice(0, 20), ...(lines.size > 20 ? [`  and ${lines.size - 20} more`] : [])].join('\n');
+  return [...[...lines].slice(0, 20), ...andMore(lines.size - 20, '  ')].join('\n');
 }

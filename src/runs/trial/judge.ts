@@ -3,6 +3,7 @@ import { reasonInLog } from '../../checks/boot-failures.js';
 import { crashReasons } from '../../checks/crash-reasons.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { andMore } from '../../first-few.js';
 import { counted } from '../../format/prose.js';
 import { hideSecrets, isSecretSetting } from '../../hide-secrets.js';
 import { applyOverrides } from '../preflight/preflight.js';
@@ -158,8 +159,7 @@ function refusals(record: TrialRecord, broker: string, hide: Hide): readonly Run
 }
 
 function firstObjects(names: readonly string[]): string {
-  const shown = names.slice(0, 20);
-  if (names.length > shown.length) shown.push(`and ${names.length - shown.length} more (-o json lists all)`);
+  const shown = [...names.slice(0, 20), ...andMore(names.length - 20, '', ' (-o json lists all)')];
   return shown.map((name) => `  ${name}`).join('\n');
 }
 

@@ -36,13 +36,13 @@ const judge = async (facts: object, target: string, more = {}) =>
 
 test('checks disk space for packages', async () => {
   expect(await judge({}, '4.0.9')).toBe('ok: every disk has enough free space');
-  expect(await judge({ freeForPackages: 50 * 1024 ** 2 }, '4.0.9')).toMatch(
+  expect(await judge({ freeForPackages: 50.9e6 }, '4.0.9')).toMatch(
     /^blocker rabbit@mq1: 50 MB are free for packages, 300 MB are needed.* \[small-disk\]$/,
   );
 });
 
 test('checks disk space for the data copy before a new series', async () => {
-  expect(await judge({ free: 400e6 }, '4.1.8')).toMatch(/^blocker rabbit@mq1: its data takes 477 MB.*\[small-disk\]$/);
+  expect(await judge({ free: 400e6 }, '4.1.8')).toMatch(/^blocker rabbit@mq1: its data takes 500 MB.*\[small-disk\]$/);
   expect(await judge({ free: 400e6 }, '4.0.9')).toMatch(/^ok/);
   expect(await judge({ free: 400e6 }, '4.1.8', { packages: 'command' })).toMatch(/^ok/);
 });
@@ -50,7 +50,7 @@ test('checks disk space for the data copy before a new series', async () => {
 test('the copy must leave the free space below which RabbitMQ blocks publishers', async () => {
   expect(await judge({ free: 900e6, freeLimit: 300e6 }, '4.1.8')).toMatch(/^ok/);
   expect(await judge({ free: 900e6, freeLimit: 500e6 }, '4.1.8')).toMatch(
-    /^blocker rabbit@mq1: .*With less than 477 MB free \(disk_free_limit\) RabbitMQ blocks publishers.*\[small-disk\]$/,
+    /^blocker rabbit@mq1: .*With less than 500 MB free \(disk_free_limit\) RabbitMQ blocks publishers.*\[small-disk\]$/,
   );
 });
 

@@ -2,6 +2,7 @@
 
 import { joinNames } from '../../../checks/finding.js';
 import type { Verdict } from '../../../checks/preflight/verdict.js';
+import { andMore } from '../../../first-few.js';
 import { counted } from '../../../format/prose.js';
 import type { Backlog } from './speed.js';
 
@@ -14,10 +15,7 @@ export function firstLines<T>(
   linesOf: (item: T) => string | readonly string[],
   most = mostListed,
 ): readonly string[] {
-  return [
-    ...items.slice(0, most).flatMap(linesOf),
-    ...(items.length > most ? [`and ${items.length - most} more`] : []),
-  ];
+  return [...items.slice(0, most).flatMap(linesOf), ...andMore(items.length - most)];
 }
 
 /** An unknown backlog may be the largest. */
