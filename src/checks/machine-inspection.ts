@@ -1,12 +1,11 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Node } from '../cluster/cluster.js';
-import { CliError, Interrupted } from '../errors.js';
+import { asUnknown, CliError, Interrupted } from '../errors.js';
 import type { BrokerProbe } from '../ssh/broker-service.js';
 import { nodeBroker } from '../ssh/broker-service.js';
 import type { Container } from '../ssh/container.js';
 import { script } from '../ssh/script.js';
 import { runAsOwner } from '../ssh/sudo.js';
-import { asUnknown } from './as-unknown.js';
 import { type ClockOffset, clockOffset } from './clock.js';
 import { type DeadContainer, explainContainer, readConsoleTail } from './container.js';
 import { attempt, type Diagnosis, ok, skipped } from './diagnosis.js';
