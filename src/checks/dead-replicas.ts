@@ -13,6 +13,10 @@ export interface DeadReplica {
   readonly folder: string;
 }
 
+/** The Raft group that manages all streams. It is listed like a queue, as in RabbitMQ's own checks. */
+export const streamCoordinator = { vhost: '', name: 'rabbit_stream_coordinator' };
+export const isStreamCoordinator = ({ vhost }: DeadReplica): boolean => vhost === streamCoordinator.vhost;
+
 const question = script('checks/scripts/dead-replicas.erl').replace(/\n\s*/g, ' ').trim();
 
 /** Asks a node in one call of its node tool. Throws CheckFailed and the errors of `Node.tool`. */
@@ -40,10 +44,13 @@ export function decodeQueue(key: string): Pick<DeadReplica, 'vhost' | 'name'> {
 
 /** Returns at most one finding. Throws like `listDeadReplicas`. */
 export async function checkDeadReplicas({ name, node }: NamedNode): Promise<readonly HealthFinding[]> {
-  const names = queueNames(await listDeadReplicas(node));
+  const dead = await listDeadReplicas(node);
+  const names = queueNames(dead);
   if (names.length === 0) return [];
-  const message = `runs, but its replicas of these quorum queues do not: ${joinNames(names)}`;
-  const advice = `Their files may be damaged. Stop no other node.\nTo rebuild them from the other replicas: ${commandToType('repair-node', [name])}`;
+  const [message, reason] = dead.some(isStreamCoordinator)
+    ? [`runs, but these replicas on it do not: ${joinNames(names)}`, 'It has probably lost its data.']
+    : [`runs, but its replicas of these quorum queues do not: ${joinNames(names)}`, 'Their files may be damaged.'];
+  const advice = `${reason} Stop no other node.\nTo rebuild them from the other replicas: ${commandToType('repair-node', [name])}`;
   return [{ check: 'quorum', level: 'warning', node: name, cause: 'dead-replicas', names, message, advice }];
 }
 
@@ -55,12 +62,12 @@ export async function withDeadReplicas(
   found: readonly HealthFinding[],
   nodes: readonly NamedNode[],
 ): Promise<readonly HealthFinding[]> {
-  const symptoms = found.filter(({ check, lasting }) => check === 'quorum' && lasting === 'transient');
+  // A node that lacks its replica of the stream coordinator answers this check with an error.
+  const symptoms = found.filter(({ check, lasting }) => check === 'quorum' && lasting !== 'structural');
   if (symptoms.length === 0) return found;
   const { found: dead } = await askEach(nodes, checkDeadReplicas);
   const located = new Set(dead.flatMap(({ names = [] }) => names));
-  return [
-    ...dead,
-    ...found.filter((one) => !(symptoms.includes(one) && one.names?.every((name) => located.has(name)))),
-  ];
+  const isExplained = ({ node, names }: HealthFinding) =>
+    names?.every((name) => located.has(name)) ?? dead.some((one) => one.node === node);
+  return [...dead, ...found.filter((one) => !(symptoms.includes(one) && isExplained(one)))];
 }

@@ -4,9 +4,11 @@ import { isReplicated, type QueueCopies } from '../../checks/survey/queue-copies
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';
+import { runCtlOrThrow } from '../../runs/steps/node-tool.js';
+import { runAsKeeper } from '../../ssh/broker-scripts.js';
 import { quoteWord } from '../../ssh/quote.js';
 import { script } from '../../ssh/script.js';
-import { runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
+import { runAsOwner, runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
 
 /** A node's data directory, read while the node runs or not. */
 export interface DataContents {
@@ -37,10 +39,16 @@ const findScript = script('operations/repair-node/scripts/find-kept-data.sh');
 const keepReplicasScript = script('operations/repair-node/scripts/keep-replicas.sh');
 const setAsideScript = script('operations/repair-node/scripts/set-aside.sh');
 
+/** A pod has no root, and runs as the user of its broker. */
+const readData: typeof runAsRoot = (host, ...rest) => (host.container ? runAsOwner : runAsRoot)(host, ...rest);
+
+const changeData: typeof runAsKeeper = (node, ...rest) =>
+  node.host.container ? runAsKeeper(node, ...rest) : runAsRabbitmq(node.host, ...rest);
+
 /** Throws CheckFailed if the directory cannot be read, and the errors of `runAsRoot`. */
 export async function readDataContents({ name, node }: QueryableMember): Promise<DataContents> {
   const argv = ['sh', '-c', contentsScript, 'rabbitctl', name];
-  const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 300_000 });
+  const { stdout, stderr, code } = await readData(node.host, argv, { deadline: 300_000 });
   if (code !== 0) throw new CheckFailed(`the data of ${name} cannot be read`, { node: name, hint: stderr.trim() });
   return parseDataContents(stdout);
 }
@@ -71,6 +79,19 @@ export function parseDataContents(text: string): DataContents {
 
 /** True if the queues of a node with this incident may share only their names with those of the cluster. */
 export const hasOwnHistory = (cause: string | undefined): boolean => cause === 'empty' || cause === 'given-up';
+
+/**
+ * Omits the streams that the cluster itself has put on an empty node, as it does if the node has its cookie. The name of
+ * a stream's folder is unique. Throws the errors of `runCtlOrThrow`.
+ */
+export async function withoutStreamsOf(peer: QueryableMember, stored: readonly StoredQueue[]) {
+  if (!stored.some(({ type }) => type === 'stream')) return stored;
+  const folders = (await runCtlOrThrow(peer, ['eval', listStreamFolders])).stdout.split('\n');
+  return stored.filter(({ type, name }) => type !== 'stream' || !folders.includes(name));
+}
+
+const listStreamFolders =
+  '[io:format("~ts~n", [Id]) || Q <- rabbit_amqqueue:list(), amqqueue:get_type(Q) =:= rabbit_stream_queue, #{name := Id} <- [amqqueue:get_type_state(Q)]], ok.';
 
 /** Names the stored queues of which the cluster has no replica on another node. A name that cannot be read counts too. */
 export function queuesOnlyInData(
@@ -116,7 +137,7 @@ export const asideText = (directory: string): string =>
 /** Finds the data directory, and whether this run has set the data aside. Throws if the machine cannot say. */
 export async function findData({ name, node }: QueryableMember, run: string) {
   const argv = ['sh', '-c', findScript, 'rabbitctl', name, folderName(run)];
-  const { code, stdout, stderr } = await runAsRoot(node.host, argv, { deadline: 60_000 });
+  const { code, stdout, stderr } = await readData(node.host, argv, { deadline: 60_000 });
   const [directory = '', kept, shutOut] = stdout.split('\n');
   const movedParts = /^parts(.*)$/m.exec(stdout)?.[1] ?? '';
   if (code !== 0 || directory === '')
@@ -137,11 +158,19 @@ export async function setDataAside(context: NodeContext, how: 'move' | 'copy', p
   const text = `node=${quoteWord(member.name)} moved_parts=${quoteWord(movedParts)}${setAsideScript}`;
   const argv = ['sh', '-c', text, 'rabbitctl', how, posix.join(directory, part), aside];
   const { code, stderr } = await engine.stopwatch.waiting(() =>
-    runAsRabbitmq(member.node.host, argv, { deadline: timeout * 1000 }),
+    changeData(member.node, argv, { deadline: timeout * 1000 }),
   );
   if (code !== 0)
     throw new CheckFailed(`the data of ${member.name} cannot be set aside`, { node: member.name, hint: stderr.trim() });
   context.note(`its data is kept in ${aside}: remove that folder once you no longer need it`);
+}
+
+/** Notes in the run's folder that the cluster has forgotten the node. Throws CheckFailed. */
+export async function markShutOut({ member, engine }: NodeContext): Promise<void> {
+  const { aside } = await findData(member, engine.run);
+  const argv = ['sh', '-c', 'touch -- "$1/shut-out" && sync', 'rabbitctl', aside];
+  const { code, stderr } = await changeData(member.node, argv, { deadline: 60_000 });
+  if (code !== 0) throw new CheckFailed(`${aside} cannot be written`, { node: member.name, hint: stderr.trim() });
 }
 
 /** Keeps the files of these replicas of a running node in the run's folder. Throws CheckFailed. */
@@ -152,7 +181,7 @@ export async function keepReplicaFiles(
   const { name, node } = member;
   const { directory, aside } = await findData(member, engine.run);
   const argv = ['sh', '-c', keepReplicasScript, 'rabbitctl', posix.join(directory, 'quorum', name), aside];
-  const { code, stderr } = await runAsRabbitmq(node.host, argv, {
+  const { code, stderr } = await changeData(node, argv, {
     deadline: timeout * 1000,
     input: `${folders.join('\n')}\n`,
   });
@@ -166,7 +195,7 @@ export async function setForcedBoot(member: QueryableMember, run: string, isForc
   const { name, node } = member;
   const { directory } = await findData(member, run);
   const argv = ['sh', '-c', isForced ? 'touch -- "$1/force_load"' : 'rm -f -- "$1/force_load"', 'rabbitctl', directory];
-  const { code, stderr } = await runAsRabbitmq(node.host, argv, { deadline: 60_000 });
+  const { code, stderr } = await changeData(node, argv, { deadline: 60_000 });
   if (code !== 0)
     throw new CheckFailed(`${directory}/force_load cannot be changed on ${name}`, { node: name, hint: stderr.trim() });
 }

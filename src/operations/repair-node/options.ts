@@ -21,4 +21,6 @@ export interface RepairOptions {
   readonly remedy: Exclude<Remedy, 'start-cluster'>;
   readonly message: string;
   readonly evidence: readonly string[];
+  /** The node joins again while its broker's process keeps running, as in a container. */
+  readonly inPlace?: true;
 }

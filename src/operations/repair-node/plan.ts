@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { commandOnMachine, commandToType } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
-import { listDeadReplicas } from '../../checks/dead-replicas.js';
+import { isStreamCoordinator, listDeadReplicas } from '../../checks/dead-replicas.js';
 import { joinNames } from '../../checks/finding.js';
 import { membership } from '../../checks/preflight/cluster-health.js';
 import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
@@ -35,6 +35,7 @@ import type { NodePlan, Plan } from '../../runs/records/plan.js';
 import { isDown } from '../../ssh/broker-service.js';
 import { quoteWord } from '../../ssh/quote.js';
 import { withoutLostQueues } from '../remove-node/procedure.js';
+import { cookieOfContainer, fitToContainer } from './in-container.js';
 import {
   asideText,
   type DataContents,
@@ -42,6 +43,7 @@ import {
   queuesNotAmong,
   queuesOnlyInData,
   readDataContents,
+  withoutStreamsOf,
 } from './node-data.js';
 import type { RepairOptions, RepairPlan, RepairRunOptions } from './options.js';
 import { rebuildBlockers } from './rebuild-replicas.js';
@@ -57,11 +59,14 @@ export async function planRepair(
   const { members, outsiders } = runNodes;
   const [member] = outsiders;
   if (member === undefined) throw new Defect('repair-node has no node');
-  const { repair } = options;
-  const node = nodePlan(member.name, repair === undefined);
-  const plan: Plan = { cluster: cluster.name, options, nodes: [node], members: members.map(({ name }) => name) };
-  if (repair === undefined) return { plan, verdicts: [] };
-  const evidence = [`${member.name} ${repair.message}.`, ...repair.evidence.map((line) => `  ${line}`)];
+  const node = nodePlan(member.name, options.repair === undefined);
+  const bare: Plan = { cluster: cluster.name, options, nodes: [node], members: members.map(({ name }) => name) };
+  if (options.repair === undefined) return { plan: bare, verdicts: [] };
+  const evidence = [`${member.name} ${options.repair.message}.`, ...options.repair.evidence.map((line) => `  ${line}`)];
+  const repair = await fitToContainer(member, options.repair);
+  if (typeof repair === 'function')
+    return { plan: { ...bare, details: evidence }, verdicts: await preflight(noSurvey, options, { broker: repair }) };
+  const plan: RepairPlan = { ...bare, options: { ...options, repair } };
   if (repair.remedy === 'start') {
     const verdicts = await preflight(noSurvey, options, { broker: canBeManaged(member) });
     return { plan: { ...plan, details: evidence }, verdicts };
@@ -76,16 +81,17 @@ export async function planRepair(
   ]);
   const freeLimit = Math.max(0, ...survey.members.map(({ disk }) => disk?.freeLimit ?? 0));
   const leaving = repair.remedy === 'rejoin' ? await surveyLeavingNode(member, survey.members) : undefined;
+  const isMoved = leaving !== undefined && !repair.inPlace;
   const verdicts = await preflight(survey, options, {
     reach,
     // The other members must be sound. What they say about this node is the incident.
     membership: async () =>
       (await membership(withoutNodes(survey, [member.name]), options)).filter(({ node }) => node !== member.name),
-    broker: canBeManaged(member),
+    ...(!repair.inPlace && { broker: canBeManaged(member) }),
     'data-directory': () =>
       toVerdicts(
         'data-directory',
-        leaving ? rejoinObstacles(data, member.name, leaving.listed) : obstacles(data, freeLimit),
+        isMoved ? rejoinObstacles(data, member.name, leaving.listed) : obstacles(data, freeLimit),
         'the data can be set aside',
       ),
     ...(leaving === undefined
@@ -96,7 +102,7 @@ export async function planRepair(
     leaving && replicasToRestore(copiesIn(survey.queues ?? []), member.name, plan.members, leaving.listed);
   const details = [
     ...evidence,
-    `Its data in ${data.directory} is ${leaving ? 'moved' : 'copied'} to ${asideText(data.directory)}.`,
+    `Its data in ${data.directory} is ${isMoved ? 'moved' : 'copied'} to ${asideText(data.directory)}.`,
     ...(replicas === undefined ? [] : [`Quorum queues and streams that get a replica on it: ${replicas.length}.`]),
   ];
   return {
@@ -141,6 +147,7 @@ async function planRebuild(
     listLiveCopiesOn(member.name, peers[0] ?? member),
     isAll ? [] : listDeadReplicas(member.node),
   ]);
+  const coordinator = dead.filter(isStreamCoordinator);
   const deadKeys = new Set(dead.map(queueKey));
   const queues = copies.filter((queue) => queue.type === 'quorum' && (isAll || deadKeys.has(queueKey(queue))));
   const verdicts = await preflight(survey, options, {
@@ -150,7 +157,9 @@ async function planRebuild(
         ({ node }) => node !== member.name,
       ),
     ...(isAll && { broker: canBeManaged(member) }),
-    'data-directory': () => toVerdicts('data-directory', obstacles(data), 'the data can be set aside'),
+    ...((isAll || queues.length > 0) && {
+      'data-directory': () => toVerdicts('data-directory', obstacles(data), 'the data can be set aside'),
+    }),
     majority: () =>
       toVerdicts(
         'majority',
@@ -161,9 +170,11 @@ async function planRebuild(
   const details = [
     ...(plan.details ?? []),
     `Quorum queues that get a new replica on it: ${queues.length}.`,
-    `The old files go to ${asideText(data.directory)}.`,
+    ...(coordinator.length > 0 ? ['The stream coordinator gets a new replica on it.'] : []),
+    ...(queues.length > 0 || isAll ? [`The old files go to ${asideText(data.directory)}.`] : []),
   ];
-  return { verdicts, plan: { ...plan, details, replicas: queues.map(queueKey), ...(baseline && { baseline }) } };
+  const replicas = [...queues, ...coordinator].map(queueKey);
+  return { verdicts, plan: { ...plan, details, replicas, ...(baseline && { baseline }) } };
 }
 
 /**
@@ -276,7 +287,7 @@ async function rejoinChecks(
   leaving: LeavingNode,
   members: readonly Member[],
   data: DataContents,
-  { cause }: RepairOptions,
+  { cause, inPlace }: RepairOptions,
 ): Promise<Checks> {
   const { member } = leaving;
   const joining = await surveyJoiningNodes([member], members);
@@ -286,10 +297,12 @@ async function rejoinChecks(
     Object.fromEntries(Object.entries(checks).filter(([name]) => names.includes(name)));
   return {
     ...only(joiningNodeChecks(joining), usable),
+    ...(inPlace && joining[0] && { cookie: cookieOfContainer(joining[0]) }),
     ...only(leavingNodeChecks(leaving), ['majority']),
     'only-copy': () => toVerdicts('only-copy', soleCopies(leaving), 'the cluster has no queue only on this node'),
-    'own-queues': ({ queues = [] }) => {
-      const names = queuesOnlyInData(data.queues, hasOwnHistory(cause) ? [] : copiesIn(queues), member.name);
+    'own-queues': async ({ queues = [] }) => {
+      const own = cause === 'empty' && members[0] ? await withoutStreamsOf(members[0], data.queues) : data.queues;
+      const names = queuesOnlyInData(own, hasOwnHistory(cause) ? [] : copiesIn(queues), member.name);
       const message =
         cause === 'given-up'
           ? `its copies of these queues may hold confirmed messages that the survivor never had, and the cluster will not get them: ${joinNames(names)}`

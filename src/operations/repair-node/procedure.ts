@@ -11,7 +11,7 @@ import { verify } from '../../runs/steps/verify.js';
 import { findData } from './node-data.js';
 import type { RepairPlan } from './options.js';
 import { planRepair } from './plan.js';
-import { type RepairFacts, repairSteps } from './steps.js';
+import { inPlaceSteps, type RepairFacts, repairSteps } from './steps.js';
 
 /** Brings one node back into a running cluster, with the remedy that its diagnosis names. */
 export const repairNode: Procedure = {
@@ -55,6 +55,7 @@ const rejoinWarning =
 const rebuildWarning = 'If this run has removed replicas, resume it instead: a new repair would not add them again.';
 
 const remedyOf = ({ plan }: Engine<RepairPlan>) => plan.options.repair?.remedy ?? 'start';
+const isInPlace = ({ plan }: Engine<RepairPlan>): boolean => plan.options.repair?.inPlace === true;
 const onlyStarts = (engine: Engine): boolean => remedyOf(engine) === 'start';
 
 const rebuilds = (engine: Engine): boolean => remedyOf(engine).startsWith('rebuild');
@@ -68,14 +69,21 @@ const conditions = {
   'await-sync': 'the node runs, and its replicas are synchronising in the background',
 };
 
+const withoutApplication = 'RabbitMQ may be stopped on the node, whose container keeps running';
+const inPlaceConditions = {
+  ...conditions,
+  ...{ 'stop-app': withoutApplication, 'set-aside': withoutApplication, leave: withoutApplication },
+};
+
 function repairTurn(engine: Engine): Turn<RepairFacts> {
   const keepsRunning = remedyOf(engine) === 'rebuild-dead';
+  const inPlace = isInPlace(engine);
   return {
-    steps: repairSteps[remedyOf(engine)],
+    steps: inPlace ? inPlaceSteps : repairSteps[remedyOf(engine)],
     look: ({ member }) => findData(member, engine.run),
     isBegun: ({ isSetAside }) => isSetAside,
-    touchesIn: onlyStarts(engine) ? 'start' : keepsRunning ? 'shrink' : 'stop',
+    touchesIn: onlyStarts(engine) ? 'start' : keepsRunning ? 'shrink' : inPlace ? 'stop-app' : 'stop',
     stopped: async ({ context: { state } }) =>
-      (keepsRunning && state === 'shrink' ? nodeConditions : conditions)[state],
+      (keepsRunning && state === 'shrink' ? nodeConditions : inPlace ? inPlaceConditions : conditions)[state],
   };
 }

@@ -1,7 +1,7 @@
 // Replaces a node's replicas of quorum queues. A replica leaves its queue before it loses its files: a voter that has
 // forgotten its log could elect a leader that lacks confirmed messages.
 import { commandToType } from '../../advice.js';
-import { listDeadReplicas } from '../../checks/dead-replicas.js';
+import { isStreamCoordinator, listDeadReplicas, streamCoordinator } from '../../checks/dead-replicas.js';
 import { joinNames } from '../../checks/finding.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import {
@@ -17,6 +17,7 @@ import { Paused } from '../../runs/engine/engine.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';
 import { changeReplicas } from '../../runs/membership/change-replicas.js';
 import { needsNodeForMajority } from '../../runs/membership/leave-steps.js';
+import { runCtl, runStepTool } from '../../runs/steps/node-tool.js';
 import { keepReplicaFiles } from './node-data.js';
 import type { RepairPlan } from './options.js';
 
@@ -44,13 +45,30 @@ export async function removeReplicas(context: Context, only?: ReadonlySet<string
 /** Leaves the replicas alone that run by now, such as those that an earlier attempt has added. */
 export async function removeDeadReplicas(context: Context): Promise<void> {
   const planned = new Set(context.engine.plan.replicas);
-  const dead = (await listDeadReplicas(context.member.node)).filter((queue) => planned.has(queueKey(queue)));
+  const all = (await listDeadReplicas(context.member.node)).filter((queue) => planned.has(queueKey(queue)));
+  if (all.some(isStreamCoordinator))
+    await runStepTool(context, context.member, 'rabbitmqctl', 'eval', leaveCoordinator);
+  const dead = all.filter((queue) => !isStreamCoordinator(queue));
   if (dead.length === 0) return;
   await keepReplicaFiles(
     context,
     dead.map(({ folder }) => folder),
   );
   await removeReplicas(context, new Set(dead.map(queueKey)));
+}
+
+export const coordinatorKey = queueKey(streamCoordinator);
+
+const leaveCoordinator =
+  '{ok, _, _} = ra:remove_member([{rabbit_stream_coordinator, N} || N <- rabbit_nodes:list_running(), N =/= node()], {rabbit_stream_coordinator, node()}, 30000), ok.';
+
+/** The stream coordinator adds a node that it lacks within 30 s. */
+export function awaitCoordinator({ member, wait }: Context): Promise<void> {
+  const question =
+    '{ok, Members, _} = ra:members({rabbit_stream_coordinator, node()}), true = lists:keymember(node(), 2, Members).';
+  const poll = async () =>
+    (await runCtl(member, ['eval', question])).code === 0 || 'the stream coordinator has not added the node yet';
+  return wait(poll, { every: 3000 });
 }
 
 /** A queue whose only replica was set aside starts empty, and older versions then hold no election. */

@@ -8,7 +8,7 @@ import { oneNode } from '../../runs/options/node-arguments.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
 import type { RepairPlan } from './options.js';
 import { repairNode } from './procedure.js';
-import { repairSteps } from './steps.js';
+import { inPlaceSteps, repairSteps } from './steps.js';
 import { survivorLock } from './survivor-lock.js';
 import { recoverSurvivor } from './survivor-procedure.js';
 import { repairTexts, survivorTexts } from './texts.js';
@@ -18,7 +18,7 @@ export const repairNodeSpec: NodeOperationSpec<RepairPlan> = {
   options: (flags, nodes) => runOptionsOf('repair-node', { ...flags, nodes }),
   states: [
     'export',
-    ...Object.values(repairSteps).flatMap((steps) => steps.map(({ state }) => state)),
+    ...[...Object.values(repairSteps), inPlaceSteps].flatMap((steps) => steps.map(({ state }) => state)),
     'stand-alone',
     'watch-clients',
     'verify',

@@ -15,11 +15,26 @@ import { awaitSync, growSteps } from '../../runs/membership/grow-steps.js';
 import { joinSteps, readJoinFacts } from '../../runs/membership/join-steps.js';
 import { leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.js';
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
+import { runStepTool } from '../../runs/steps/node-tool.js';
 import { noteConsumers } from '../../runs/steps/watch-consumers.js';
 import { checkBrokerDown, isDown } from '../../ssh/broker-service.js';
-import { hasOwnHistory, queuesOnlyInData, readDataContents, setDataAside } from './node-data.js';
+import {
+  findData,
+  hasOwnHistory,
+  markShutOut,
+  queuesOnlyInData,
+  readDataContents,
+  setDataAside,
+  withoutStreamsOf,
+} from './node-data.js';
 import type { RepairOptions, RepairPlan } from './options.js';
-import { electEmptiedQueues, removeDeadReplicas, removeReplicas } from './rebuild-replicas.js';
+import {
+  awaitCoordinator,
+  coordinatorKey,
+  electEmptiedQueues,
+  removeDeadReplicas,
+  removeReplicas,
+} from './rebuild-replicas.js';
 
 /**
  * Setting the data aside is the last step on the broken node, and the machine shows whether it has happened. Before it,
@@ -27,6 +42,8 @@ import { electEmptiedQueues, removeDeadReplicas, removeReplicas } from './rebuil
  */
 export interface RepairFacts {
   readonly isSetAside: boolean;
+  /** A repair in place copies the data first. This mark then follows when the cluster has forgotten the node. */
+  readonly isShutOut: boolean;
 }
 
 type RepairStep = Step<RepairFacts>;
@@ -106,7 +123,10 @@ async function assertNoOwnQueues({ engine, member }: NodeContext<RepairPlan>): P
   const { overrides, repair } = engine.plan.options;
   if (overrides.includes('data-loss')) return;
   const cluster = hasOwnHistory(repair?.cause) ? [] : await engine.fromPeers(member, listAllCopies);
-  const names = queuesOnlyInData((await readDataContents(member)).queues, cluster, member.name);
+  const { queues } = await readDataContents(member);
+  const own =
+    repair?.cause === 'empty' ? await engine.fromPeers(member, (peer) => withoutStreamsOf(peer, queues)) : queues;
+  const names = queuesOnlyInData(own, cluster, member.name);
   if (names.length === 0) return;
   throw new Paused('set-aside', `the data of ${member.name} has queues of its own: ${names.join(', ')}`, {
     node: member.name,
@@ -170,6 +190,38 @@ const setQuorumDataAside = beforeAside('set-aside', async (context) => {
   await setDataAside(context, 'move', 'quorum');
 });
 
+const coordinatorReturns: RepairStep = {
+  ...always('await-rejoin', awaitCoordinator),
+  applies: ({ engine }: NodeContext<RepairPlan>) => engine.plan.replicas?.includes(coordinatorKey) === true,
+};
+
+const beforeShutOut = (step: RepairStep): RepairStep => ({ ...step, isDone: ({ isShutOut }) => isShutOut });
+
+/** The copy comes before the cluster forgets the node, because Khepri then resets a node that it can reach. */
+export const inPlaceSteps: readonly RepairStep[] = [
+  beforeShutOut({
+    ...gate,
+    applies: async ({ member, engine }) =>
+      (await isApplicationRunning(member)) || !(await findData(member, engine.run)).isSetAside,
+  }),
+  beforeShutOut(always('stop-app', (context) => runStepTool(context, context.member, 'rabbitmqctl', 'stop_app'))),
+  beforeShutOut(
+    always('set-aside', async (context) => {
+      await assertNoOwnQueues(context);
+      await setDataAside(context, 'copy');
+    }),
+  ),
+  ...forgetSteps.map(beforeShutOut),
+  beforeShutOut(
+    always('leave', async (context) => {
+      await awaitForgotten(context);
+      await markShutOut(context);
+    }),
+  ),
+  ...joinAgainSteps.filter(({ state }) => state !== 'sync-cookie'),
+  ...growAgainSteps,
+];
+
 /** The steps of each remedy. */
 export const repairSteps: Readonly<Record<RepairOptions['remedy'], readonly RepairStep[]>> = {
   start: [start, awaitRunning],
@@ -197,5 +249,5 @@ export const repairSteps: Readonly<Record<RepairOptions['remedy'], readonly Repa
     }),
     ...growAgainSteps,
   ],
-  'rebuild-dead': [always('shrink', removeDeadReplicas), ...growAgainSteps],
+  'rebuild-dead': [always('shrink', removeDeadReplicas), ...growAgainSteps, coordinatorReturns],
 };

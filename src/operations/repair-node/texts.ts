@@ -4,7 +4,7 @@ import type { RepairPlan } from './options.js';
 
 export const repairTexts: RunTexts<RepairPlan> = {
   subject: nodeNames,
-  course: ({ repair }) => repairCourses[repair?.remedy ?? 'start'],
+  course: ({ repair }) => repairCourses[repair?.inPlace ? 'in-place' : (repair?.remedy ?? 'start')],
   question: (plan) => `Repair ${nodeNames(plan)} of ${plan.cluster}?`,
   nothing: (plan) => `${nodeNames(plan)} is a running member, and shows no incident`,
   done: (plan) => ({
@@ -18,6 +18,8 @@ const repairCourses = {
     'The definitions of each side that runs are saved. The node is stopped, and its data is copied. Its clients are disconnected, and queues that need it are unavailable meanwhile. It then starts with the database of the other side.',
   rejoin:
     'The node is stopped, and the others forget it if they still list it. Its data is moved aside. It then starts empty, joins the cluster and gets its replicas.',
+  'in-place':
+    'RabbitMQ is stopped on the node, and its container keeps running. Its data is copied, and the others forget it. It is then reset, joins the cluster and gets its replicas.',
   'rebuild-all':
     'The node is stopped, and its quorum queues remove their replicas on it. Only the data of these queues is moved aside: its classic queues and streams stay. It then starts, and gets new replicas from the others.',
   'rebuild-dead':

@@ -108,7 +108,7 @@ const options = object({
     conditional: boolean,
     shards: integer,
   }),
-  repair: object({ ...each(text, 'cause remedy message'), evidence: texts }),
+  repair: object({ ...each(text, 'cause remedy message'), evidence: texts, in_place: boolean }),
   gone: texts,
   commands: object({ ...each(texts, 'install stop start version stage'), where: text }),
 });

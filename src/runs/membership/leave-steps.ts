@@ -212,11 +212,22 @@ const forget: Step<LeaveFacts> = {
     if ((await readMembership(context)).runs) {
       throw new Paused('forget', `${context.member.name} is running again`, { node: context.member.name });
     }
-    await stop.perform(context);
-    await forgetIfListed(context);
+    if ((await probeIfReachable(context.member))?.runner === 'container') await removeFromKhepri(context);
+    else {
+      await stop.perform(context);
+      await forgetIfListed(context);
+    }
     await context.wait(() => checkForgotten(context));
   },
 };
+
+/** A container cannot be made unreachable. This is all that the tool has left undone (rabbit_khepri:remove_down_member/1). */
+async function removeFromKhepri(context: NodeContext): Promise<void> {
+  const { engine, member } = context;
+  const node = `binary_to_atom(base64:decode("${Buffer.from(member.name).toString('base64')}"))`;
+  const expression = `{ok, _, _} = ra:remove_member({rabbitmq_metadata, node()}, {rabbitmq_metadata, ${node}}, 30000), ok.`;
+  await engine.fromPeers(member, (peer) => runStepTool(context, peer, 'rabbitmqctl', 'eval', expression));
+}
 
 async function forgetIfListed(context: NodeContext): Promise<void> {
   const { engine, member } = context;

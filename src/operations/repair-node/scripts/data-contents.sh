@@ -10,7 +10,9 @@ cd -- "$data" || exit
 base=$(dirname -- "$data")
 [ ! -L "$data" ] || echo 'obstacle it is a symbolic link'
 [ "$(stat -Lc %d .)" = "$(stat -Lc %d -- "$base")" ] && ! mountpoint -q . 2>/dev/null || echo 'obstacle it is a file system of its own'
-[ "$(stat -Lc %U . "$base" | sort -u)" = rabbitmq ] || echo 'obstacle it, or the directory above it, does not belong to the user rabbitmq'
+# The volume of a pod belongs to root, and its group may write.
+[ "$(stat -Lc %U . "$base" | sort -u)" = rabbitmq ] || { [ -n "$RABBITCTL_NO_ROOT" ] && [ -w "$base" ]; } ||
+  echo 'obstacle it, or the directory above it, does not belong to the user rabbitmq'
 set -- .
 for part in $moved_parts; do
   echo "moved ${part#*:}"

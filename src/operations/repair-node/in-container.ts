@@ -1,0 +1,31 @@
+// A container ends with its broker, and nothing can be run in it then. So a repair there stops only the application.
+import type { Check } from '../../checks/preflight/verdict.js';
+import { toVerdicts } from '../../checks/preflight/verdict.js';
+import type { JoiningNode } from '../../checks/survey/joining-and-leaving.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { nodeBroker } from '../../ssh/broker-service.js';
+import type { RepairOptions } from './options.js';
+
+/** Returns the repair as it can be done on this node, or why it cannot. Throws if the node's container does not answer. */
+export async function fitToContainer({ name, node }: Member, repair: RepairOptions): Promise<RepairOptions | Check> {
+  const { cause, remedy } = repair;
+  if (node.host.container === undefined || remedy === 'start' || remedy === 'rebuild-dead') return repair;
+  if ((await nodeBroker(node.host, name).probe()).runner !== 'container') return repair;
+  if (cause === 'empty') return { ...repair, inPlace: true };
+  const advice =
+    remedy === 'restart'
+      ? 'If the changes on its side may be lost, restart it yourself. It then takes the database of the other side.'
+      : 'Copy its volume if you need its data. Then start it with an empty volume, and repair it again.';
+  const message = `its data cannot be set aside, because ${node.host.name} ends with the broker\n${advice}`;
+  return () => toVerdicts('broker', [{ level: 'blocker', node: name, message }], '');
+}
+
+/** --sync-cookie would have to restart the broker. */
+export const cookieOfContainer =
+  ({ member, machine, memberMachines }: JoiningNode): Check =>
+  () => {
+    const differs = machine !== undefined && memberMachines.some(({ cookie }) => cookie !== machine.cookie);
+    const message = `its Erlang cookie differs from that of the members\nStart ${member.node.host.name} with their cookie, for example in RABBITMQ_ERLANG_COOKIE, and try again.`;
+    const found = differs ? [{ level: 'blocker', node: member.name, message } as const] : [];
+    return toVerdicts('cookie', found, 'the same Erlang cookie everywhere', machine !== undefined);
+  };
