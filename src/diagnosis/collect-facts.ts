@@ -3,6 +3,7 @@ import { path } from '../api/management-api.js';
 import type { ClusterNode } from '../api/nodes.js';
 import { expectList } from '../api/shapes.js';
 import { latestInLog, reasonInLog } from '../checks/boot-failures.js';
+import { readClusterId } from '../checks/cluster-id.js';
 import { explainContainer } from '../checks/container.js';
 import { explainFailedBoot } from '../checks/failed-boot.js';
 import { readLogTail } from '../checks/machine-inspection.js';
@@ -109,8 +110,11 @@ async function factsOf(node: Node, { apiOnly = false, answers }: Sources, balanc
   const mayBeDead = container !== undefined && view === undefined && runtime === undefined;
   const dead = mayBeDead ? await explainContainer(name, container).catch(noAnswer) : undefined;
   if (dead !== undefined) return { ...overHttp, dead, unseen: dead.message };
+  const mayStray = view !== undefined && !(machine instanceof CliError) && machine.data?.khepri === true;
+  const clusterId = mayStray ? await readClusterId(node.api) : undefined;
   return {
     ...overHttp,
+    ...(clusterId !== undefined && { clusterId }),
     ...(machine instanceof CliError ? { unseen: machine.message } : { machine }),
     ...(machine instanceof SilentMachine && { isSilent: true }),
     ...(runtime && { runtime }),

@@ -1,3 +1,4 @@
+import { isStrayId } from '../checks/cluster-id.js';
 import { goneForGoodAdvice, hasLostMajority } from '../checks/lost-majority.js';
 import { headOf, hostOf, shortHost } from '../config/addresses.js';
 import { brokerUnit } from '../ssh/broker-service.js';
@@ -64,6 +65,8 @@ function survivedMembers(node: NodeFacts, all: readonly NodeFacts[]): readonly s
 
 function diagnoseRunning(scene: Scene, own: Side): Incident | undefined {
   const { node, peers } = scene;
+  const idOf = (name: string) => own.nodes.find((one) => one.name === name)?.clusterId;
+  if (isStrayId(node.clusterId, own.members.map(idOf))) return incidents.stray(node);
   const isOnlySide = peers === undefined || peers.nodes.every((other) => compareData(other, [node]) === 'different');
   if (isOnlySide && lacksMajority(own)) return incidents.lostMajority(node, own);
   if (peers === undefined || !peers.members.includes(node.name)) return undefined;

@@ -6,6 +6,8 @@ export interface NodeFacts {
   readonly name: string;
   /** The node's own answer over HTTP. */
   readonly view?: ClusterView;
+  /** The cluster id that the node gives over HTTP. Asked only with Khepri. */
+  readonly clusterId?: string;
   /** Its HTTP API answers, but refuses the login. */
   readonly refusesLogin?: true;
   readonly machine?: MachineFacts;

@@ -1,3 +1,4 @@
+import { strayAdvice, strayMessage } from '../checks/cluster-id.js';
 // The message, the evidence and the advice for each result of `diagnose`.
 
 import { commandOnMachine, commandToType } from '../advice.js';
@@ -182,6 +183,11 @@ export const empty = (node: NodeFacts, peers: Names): Incident => ({
     `Its data in ${node.machine?.directory} has another cluster id than theirs.`,
   ],
   advice: `If the old data still exists, as on a disk that is not mounted, stop the node and put the data back.\nOtherwise, join it again: ${commandToType('repair-node', [node.name])}`,
+});
+
+export const stray = ({ name }: NodeFacts): Incident => ({
+  ...{ node: name, cause: 'empty', remedy: 'rejoin', message: strayMessage, advice: strayAdvice(name) },
+  evidence: ['Its metadata store has another cluster id than that of the majority.'],
 });
 
 export const alone = ({ name, unseen }: NodeFacts, peers: Names, isSameData: boolean): Incident => ({

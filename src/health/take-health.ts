@@ -2,6 +2,7 @@ import { ProxyFailed } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { checkCertificates } from '../checks/certificates.js';
 import { checkClocks } from '../checks/clock.js';
+import { checkClusterIds } from '../checks/cluster-id.js';
 import { withDiskUse } from '../checks/disk-use.js';
 import { checkDeprecatedFeatures, checkFeatureFlags } from '../checks/features.js';
 import { type CheckName, mergeOutcomes, type Outcome, type Thresholds } from '../checks/finding.js';
@@ -44,6 +45,7 @@ const groups: readonly (readonly [readonly CheckName[], (snapshot: Snapshot) => 
   [['leaders', 'mirrors', 'queue-length', 'unacknowledged'], checkQueues],
   [['quorum'], checkQuorumOfNodes],
   [['metadata-store'], (snapshot) => eachNode(askedDirectly(snapshot), 'metadata-store', checkMetadataStore)],
+  [['metadata-store'], (snapshot) => checkClusterIds(askedDirectly(snapshot))],
   [['connection-churn', 'channel-churn'], checkChurn],
   [['feature-flags'], checkFeatureFlags],
   [['deprecated-features'], checkDeprecatedFeatures],

@@ -19,7 +19,6 @@ import { runStepTool } from '../../runs/steps/node-tool.js';
 import { noteConsumers } from '../../runs/steps/watch-consumers.js';
 import { checkBrokerDown, isDown } from '../../ssh/broker-service.js';
 import {
-  findData,
   hasOwnHistory,
   markShutOut,
   queuesOnlyInData,
@@ -195,29 +194,26 @@ const coordinatorReturns: RepairStep = {
   applies: ({ engine }: NodeContext<RepairPlan>) => engine.plan.replicas?.includes(coordinatorKey) === true,
 };
 
-const beforeShutOut = (step: RepairStep): RepairStep => ({ ...step, isDone: ({ isShutOut }) => isShutOut });
-
-/** The copy comes before the cluster forgets the node, because Khepri then resets a node that it can reach. */
-export const inPlaceSteps: readonly RepairStep[] = [
-  beforeShutOut({
-    ...gate,
-    applies: async ({ member, engine }) =>
-      (await isApplicationRunning(member)) || !(await findData(member, engine.run)).isSetAside,
+const leaveInPlace: readonly RepairStep[] = [
+  // An earlier attempt has stopped the application, and the diagnosis would name only that.
+  { ...gate, applies: ({ member }) => isApplicationRunning(member) },
+  always('stop-app', (context) => runStepTool(context, context.member, 'rabbitmqctl', 'stop_app')),
+  // The copy comes first, because Khepri resets a node that it can reach when it forgets it.
+  always('set-aside', async (context) => {
+    await assertNoOwnQueues(context);
+    await setDataAside(context, 'copy');
   }),
-  beforeShutOut(always('stop-app', (context) => runStepTool(context, context.member, 'rabbitmqctl', 'stop_app'))),
-  beforeShutOut(
-    always('set-aside', async (context) => {
-      await assertNoOwnQueues(context);
-      await setDataAside(context, 'copy');
-    }),
-  ),
-  ...forgetSteps.map(beforeShutOut),
-  beforeShutOut(
-    always('leave', async (context) => {
-      await awaitForgotten(context);
-      await markShutOut(context);
-    }),
-  ),
+  ...forgetSteps.filter(({ state }) => state === 'shrink'),
+  always('forget', async (context) => {
+    await forgetSteps.at(-1)?.perform(context);
+    await awaitForgotten(context);
+    await markShutOut(context);
+  }),
+];
+
+/** The remedy `rejoin` for a broker that cannot be stopped. */
+export const inPlaceSteps: readonly RepairStep[] = [
+  ...leaveInPlace.map((step): RepairStep => ({ ...step, isDone: ({ isShutOut }) => isShutOut })),
   ...joinAgainSteps.filter(({ state }) => state !== 'sync-cookie'),
   ...growAgainSteps,
 ];
