@@ -56,7 +56,7 @@ export const sweepFiles = [
   'hosts/migrate-queues-crash.test.ts',
   'hosts/migrate-queues-scale.test.ts',
   'hosts/moved-messages.test.ts',
-  'hosts/operator-pods.test.ts',
+
   'hosts/plugin-clients.test.ts',
   'hosts/reverse-proxy.test.ts',
   'hosts/second-broker.test.ts',
@@ -68,6 +68,7 @@ export const sweepFiles = [
   'upgrade-hosts/apt.test.ts',
   'upgrade-hosts/check-upgrade.test.ts',
   'upgrade-hosts/company.test.ts',
+  'upgrade-hosts/containers-',
   'upgrade-hosts/install.test.ts',
   'upgrade-hosts/khepri-release.test.ts',
   'upgrade-hosts/kill.test.ts',

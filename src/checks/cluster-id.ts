@@ -3,8 +3,8 @@
 import { commandToType } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { getGlobalParameter } from '../api/parameters.js';
+import { asUnknown } from '../errors.js';
 import { hasFeature } from '../versions/capabilities.js';
-import { asUnknown } from './as-unknown.js';
 import { type Outcome, outcome } from './finding.js';
 import { answering, membersOf, type Snapshot } from './snapshot.js';
 

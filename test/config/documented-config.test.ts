@@ -35,7 +35,7 @@ it.each(configs)('$page, line $line: the config file is accepted without a warni
 
 describe('docs/containers.md', () => {
   const [compose, set] = blocksOf('docs/containers.md', 'yaml').map(({ text }) => text) as [string, string];
-  const [forCompose, , forSet] = blocksOf('docs/containers.md', 'toml').filter(({ text }) => /^default/m.test(text));
+  const [forCompose, forSet] = blocksOf('docs/containers.md', 'toml').filter(({ text }) => /^default/m.test(text));
   const nodeOf = async (block: Block | undefined, node: string) => {
     const machine = { hostname: 'lap', user: 'ops' };
     const config = await read(block as Block);
@@ -57,12 +57,12 @@ describe('docs/containers.md', () => {
 
   it.each([0, 1, 2])('StatefulSet and config agree on pod %i', async (index) => {
     expect(set).toContain('replicas: 3\n');
-    const pod = `rabbitmq-${index}`;
+    const pod = `mq-server-${index}`;
     const { name, exec } = await nodeOf(forSet, pod);
     // The node name that the pod derives from its own name must match the config.
     const [, pattern = ''] = /RABBITMQ_NODENAME, value: "([^"]+)"/.exec(set) ?? [];
     expect(name).toBe(pattern.replace('$(POD)', pod));
-    expect(exec).toEqual(['kubectl', '-n', 'default', 'exec', '-i', pod, '--']);
+    expect(exec).toEqual(['kubectl', '-n', 'shop', 'exec', '-i', '-c', 'rabbitmq', pod, '--']);
   });
 
   it.each([compose, set])(

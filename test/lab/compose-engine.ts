@@ -125,7 +125,7 @@ DOCKER_HOST='unix://${path('socket')}' exec '${compose}' "$@"`,
 }
 
 /** Installs a package of conda-forge once, and returns the path of one of its programs. */
-export async function condaProgram(name: string, program: string, report: Report): Promise<string> {
+async function condaProgram(name: string, program: string, report: Report): Promise<string> {
   const directory = join(labRoot, 'conda', name);
   await makeOnce(directory, async (unfinished) => {
     report(`installing ${name}`);

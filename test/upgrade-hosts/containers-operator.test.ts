@@ -1,0 +1,54 @@
+// Pods like those of the Cluster Operator have no root and a read-only file system. No operator runs.
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { imageVersions, withContainerLab } from '../lab/container-lab.js';
+import { until } from '../lab/until.js';
+import { awaitHealthy, block, expectReplicas, labFile, loseVolume, repairAdvice, typed, underTraffic } from './pods.js';
+
+withContainerLab('kubernetes', "pods like the operator's", (lab) => {
+  const type = (lines: string) => typed(lab(), lines);
+  const first = 'rabbit@mq-server-0.mq-nodes.shop';
+
+  test('the documented commands work', async () => {
+    const manifest = readFileSync(labFile('operator-stand-in.yaml'), 'utf8');
+    lab().write('pods.yaml', manifest.replaceAll(imageVersions.old, imageVersions.new));
+    lab().write('config.toml', block('port_forward'));
+    await type('kubectl apply -f pods.yaml; kubectl -n shop rollout status statefulset/mq-server');
+    await awaitHealthy(lab());
+    const printed = await type(block('rabbitctl backup'));
+    expect(printed.match(/No check failed/g)).toHaveLength(3);
+    expect(printed).not.toContain('lab-password');
+    await type('rabbitctl declare_queue events --queue-type stream');
+  });
+
+  test('with Khepri, a pod that got the metadata back gets the stream coordinator too', () =>
+    underTraffic(lab(), 'pod/mq-server-1', async () => {
+      await loseVolume(lab(), 'mq-server-0');
+      await type(`${await repairAdvice(lab())} --yes`);
+      await awaitHealthy(lab());
+      await expectReplicas(lab(), 'orders');
+      expect(await type('rabbitctl -n mq-server-0 stream_status events')).toContain(first);
+    }));
+
+  test('a pod that the others reach only after its boot joins again, also after a kill', async () => {
+    const setCookie = (cookie: string) =>
+      type(`for n in 1 2; do rabbitctl -n mq-server-$n eval "erlang:set_cookie('${first}', ${cookie})."; done`);
+    await setCookie('wrong');
+    await loseVolume(lab(), 'mq-server-0');
+    await setCookie('erlang:get_cookie()');
+    await type('rabbitctl -n mq-server-1 add_vhost later');
+    const isStray = async () =>
+      (await lab().type('rabbitctl health')).stdout.includes('runs as a member with metadata');
+    await until('the first pod to follow the others', isStray, { every: 3000 });
+    await type(`${await repairAdvice(lab())} --yes >run.log 2>&1 &
+until grep -q 'forget: ' run.log || ! kill -0 $!; do sleep 0.2; done; kill -9 $! || cat run.log >&2`);
+    await type('rabbitctl repair-node resume --yes');
+    await awaitHealthy(lab());
+    await expectReplicas(lab(), 'orders');
+    expect(await type('rabbitctl -n mq-server-0 list_vhosts')).toContain('later');
+  });
+
+  test('drain-node warns of the stop hook', async () => {
+    expect(await type('rabbitctl drain-node plan mq-server-1')).toContain('stop hook');
+  });
+});
