@@ -39,7 +39,7 @@ it('shares one process among the connections, starts another after its end, and 
   const sockets = await Promise.all([ports.connect(15672), ports.connect(15672)]);
   expect(pids()).toHaveLength(1);
   for (const socket of sockets) socket.destroy();
-  process.kill(pids()[0]);
+  process.kill(Number(pids()[0]));
   await until('a second process', async () => (await ports.connect(15672)).destroy() && pids().length === 2);
   await ports.close();
   expect(pids().filter(isAlive)).toEqual([]);
