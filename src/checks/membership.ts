@@ -19,7 +19,7 @@ export async function checkMembership(snapshot: Snapshot): Promise<Outcome> {
     // Nodes that still list a reset node cannot see it, but that is not a network partition.
     return disagreement.kind !== 'apart' || !(dissenting.has(disagreement.node) || dissenting.has(disagreement.from));
   });
-  const drained = await firstNode(snapshot, 'maintenance', (via) => checkMaintenance(via, via.view));
+  const drained = await firstNode(snapshot, 'maintenance', (via) => checkMaintenance(via, via.view, booting));
   const isOut = new Set([...booting, ...[...found, ...drained.found].flatMap(({ node }) => node ?? [])]);
   const hanging = new Set(snapshot.nodes.filter(hangs).map(({ name }) => name));
   return mergeOutcomes([
@@ -102,16 +102,22 @@ const configuredNonMembers = ({ nodes }: Snapshot, members: readonly string[]): 
       advice: `Start it: ${commandToType('start-node', [name])}\nThen make it a member: ${commandToType('add-node', [name], { node: majorityOf(nodes, members)[0] })}\nOr remove it from the config file.`,
     }));
 
-/** Finds drained nodes. One node's view is enough: all nodes share the maintenance status. */
+/**
+ * Finds drained nodes. One node's view is enough: all nodes share the maintenance status. A node that is down or
+ * booting keeps the mark of its drain, but the end of its boot removes it.
+ */
 export const checkMaintenance = async (
   via: NamedNode,
   view: readonly ClusterNode[],
+  booting: readonly string[] = [],
 ): Promise<readonly HealthFinding[]> =>
-  [...(await drainedNodes(via, viewsOf(view)))].map((drained) => ({
-    ...{ check: 'maintenance', level: 'warning', node: drained },
-    message: 'is under maintenance: it accepts no clients and leads no queues',
-    advice: `Continue the run that drained it, or end the maintenance: ${commandToType('revive', [], { node: drained })}`,
-  }));
+  [...(await drainedNodes(via, viewsOf(view)))]
+    .filter((node) => !booting.includes(node) && !view.some(({ name, running }) => name === node && running === false))
+    .map((drained) => ({
+      ...{ check: 'maintenance', level: 'warning', node: drained },
+      message: 'is under maintenance: it accepts no clients and leads no queues',
+      advice: `Continue the run that drained it, or end the maintenance: ${commandToType('revive', [], { node: drained })}`,
+    }));
 
 /** A node and its responses. Either response proves that it runs. */
 interface Observer {

@@ -117,7 +117,7 @@ export async function readLocalView(member: Member): Promise<LocalClusterView> {
 }
 
 /** True if the RabbitMQ application is running, not just the Erlang runtime. Throws the node tool's errors. */
-export const isApplicationRunning = async (member: Member): Promise<boolean> =>
+export const isApplicationRunning = async (member: Pick<Member, 'name' | 'node'>): Promise<boolean> =>
   (await askNodeTool(member, 'rabbitmq-diagnostics', 'check_running')).code === 0;
 
 const namesIn = (list: unknown): readonly string[] => (Array.isArray(list) ? list.map(String) : []);

@@ -1,6 +1,6 @@
 import { CheckFailed, type CliError, NotPermitted, Unavailable } from '../errors.js';
 import { hideSecrets } from '../hide-secrets.js';
-import { type Container, containerText } from './container.js';
+import { type Container, containerText, engineOf } from './container.js';
 
 /** A container as its engine or Kubernetes reports it. */
 export interface ContainerState {
@@ -43,10 +43,7 @@ export async function withoutCompose(container: Container): Promise<Container | 
   const { code, stdout, stderr } = await machine.run([...engine, 'ps', '-a', '-q', name], { deadline: 30_000 });
   if (code !== 0) throw engineError(container, 'state', stderr);
   const [id = ''] = stdout.trim().split('\n');
-  const at = engine.findIndex((word) => /(^|(docker|podman)-)compose$/.test(word));
-  const program = engine[at] === 'compose' ? [] : (/(docker|podman)(?=-compose$)/.exec(engine[at] ?? '') ?? []);
-  const words = [...engine.slice(0, at), ...program.slice(0, 1)];
-  return id === '' ? undefined : { kind: 'container', name: id, engine: words, machine };
+  return id === '' ? undefined : { kind: 'container', name: id, engine: engineOf(container), machine };
 }
 
 /** Explains a failed command of the engine. `subject` is `state` or `log`. */

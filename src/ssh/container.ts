@@ -55,3 +55,12 @@ function splitArguments(words: readonly string[], takesValue: RegExp) {
 
 /** `pod mq-server-0` or `container mq1`, for messages. */
 export const containerText = ({ kind, name }: Container): string => `${kind === 'pod' ? 'pod' : 'container'} ${name}`;
+
+/** The engine's command line without Compose: `docker` for `docker compose -f mq.yaml`. */
+export function engineOf({ kind, engine }: Container): readonly string[] {
+  if (kind !== 'service') return engine;
+  const at = engine.findIndex((word) => /(^|(docker|podman)-)compose$/.test(word));
+  return engine[at] === 'compose'
+    ? engine.slice(0, at)
+    : [...engine.slice(0, at), ...(/docker|podman/.exec(engine[at] ?? '') ?? [])];
+}

@@ -12,6 +12,8 @@ import { type Check, type RunFinding, toVerdicts } from './verdict.js';
  * An unsupported version that already runs is the operator's responsibility, unless the broker cannot start on it.
  */
 export const erlang: Check = (survey, options) => {
+  // An image brings its own Erlang.
+  if (options.byEngine) return [];
   const to = isUpgrade(options.kind) ? targetVersion(survey, options) : sourceVersion(survey);
   // The check `packages` reports a wanted Erlang that is unavailable.
   const all = pendingMembers(survey, options).filter((member) => options.erlang === undefined || member.erlang);

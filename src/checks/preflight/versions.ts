@@ -91,7 +91,8 @@ export const path: Check = (survey, options) => {
     const label = isBeyondTables(to) ? 'the path, whose last hop is unknown' : 'the supported path';
     const way = judged.chain.length > 0 ? `; ${label}: ${judged.chain.join(' → ')}` : '';
     const inHops = commandToType('rolling-upgrade', ['plan'], { to: options.target, via: 'auto' });
-    const advice = way === '' || options.via === 'auto' ? '' : `\nTo take these hops with one command: ${inHops}`;
+    const how = options.byEngine ? 'Run one upgrade for each hop' : `To take these hops with one command: ${inHops}`;
+    const advice = way === '' || options.via === 'auto' ? '' : `\n${how}`;
     const message = `${from} → ${to} is not supported: ${judged.reason}${way}${advice}`;
     return toVerdicts('path', [{ level: 'blocker', message, override: 'unsupported-path' }, ...warnings], '');
   }
@@ -133,6 +134,7 @@ export const packages: Check = (survey, options) => {
   }
   const held = turns.filter(({ installed }) => installed?.held === true).map(({ name }) => name);
   const note = held.length === 0 ? '' : `; it is held on ${held.join(', ')}, and the hold will be restored`;
+  if (options.byEngine) return toVerdicts('packages', found, '');
   const subject = isErlangOnly(options) ? `Erlang ${options.erlang}` : candidates.join('') || 'it';
   return toVerdicts(
     'packages',

@@ -96,6 +96,8 @@ export interface RunOptions {
   readonly timeouts: Readonly<Partial<Record<StateName, number>>>;
   readonly packages: 'auto' | 'apt' | 'dnf' | 'command';
   readonly commands?: CommandTemplates;
+  /** The commands are those of the containers' engine and of Compose: `packages` is `command`, without `commands`. */
+  readonly byEngine?: true;
   /** Leave the package on hold after the run. */
   readonly hold: boolean;
   /** Local directory for the definitions exported before the run and, with `coldBackup`, each node's data directory. */

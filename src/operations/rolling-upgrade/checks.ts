@@ -15,6 +15,7 @@ import {
   unreplicated,
   vhosts,
 } from '../../checks/preflight/cluster-health.js';
+import { compose } from '../../checks/preflight/compose.js';
 import { consumersOf } from '../../checks/preflight/consumers.js';
 import { deadLetters } from '../../checks/preflight/dead-letters.js';
 import { erlang } from '../../checks/preflight/erlang.js';
@@ -30,7 +31,7 @@ import { lastingVersions, packages, path, sharedPackages, versions } from '../..
 export const rollingUpgradeChecks: Readonly<Record<string, Check>> = {
   ...{ reach: orAllAtOnce(reach, reachAndInstall), 'without-ssh': withoutSsh, membership, shape: orAllAtOnce(shape) },
   ...{ versions: orAllAtOnce(versions, lastingVersions), path: orAllAtOnce(path, path), erlang, flags, khepri },
-  ...{ packages, 'shared-packages': orAllAtOnce(sharedPackages, sharedPackages), config },
+  ...{ packages, 'shared-packages': orAllAtOnce(sharedPackages, sharedPackages), compose, config },
   ...{ 'boot-definitions': bootDefinitions, alarms, vhosts, leaders, quorum: orAllAtOnce(quorum) },
   ...{ unreplicated: orAllAtOnce(unreplicated), consumers: orAllAtOnce(consumersOf()), mirrors },
   ...{ 'mirror-sync': orAllAtOnce(mirrorSync), 'initial-sync': orAllAtOnce(initialSync) },
@@ -48,7 +49,7 @@ function orAllAtOnce(check: Check, counterpart?: Check): Check {
       verdict.lasting !== 'transient' &&
       verdict.unchecked !== true &&
       !options.overrides.some((override) => override === verdict.override);
-    if (!verdicts.some(isSolvable)) return verdicts;
+    if (options.byEngine || !verdicts.some(isSolvable)) return verdicts;
     const remaining = await counterpart?.(survey, { ...options, kind: 'upgrade-all-at-once' });
     if (remaining?.some(({ level }) => level === 'blocker')) return verdicts;
     const how =

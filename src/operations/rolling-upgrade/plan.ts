@@ -57,7 +57,7 @@ export async function planWithFile(
 /** Advises the same upgrade with `--put`, if it can take that option. */
 export function rolloutByUpgrade(options: RunOptions, syncMirrors = false): Rollout {
   const { target, erlang, via = [], migrateQueues, khepri, put, overrides } = options;
-  if (options.commands !== undefined || options.nodes !== undefined) return {};
+  if (options.packages === 'command' || options.nodes !== undefined) return {};
   const { hookBefore, hookAfter, backupDir, canary, soak, hold, timeouts, featureFlags, trial } = options;
   const hasMore = hookBefore || hookAfter || backupDir || canary || soak || hold || Object.keys(timeouts).length > 0;
   const command = (file: string) =>

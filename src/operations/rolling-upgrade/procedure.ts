@@ -13,6 +13,7 @@ import { moveLeaders } from '../../runs/steps/stream-leaders.js';
 import { passTrial } from '../../runs/trial/upgrade-trial.js';
 import { prepareMachines } from '../rolling-restart/procedure.js';
 import { endRecord } from '../rolling-restart/restart-record.js';
+import { settleComposeVersion } from './compose-version.js';
 import { install } from './install.js';
 import { leftoverHoldWarnings } from './leftover-holds.js';
 import { planUpgrade } from './plan.js';
@@ -78,5 +79,6 @@ export const rollingUpgrade: Procedure = {
   releaseNode: async (engine, member, node) => {
     if (putsFile(engine)) await endRecord(engine, member);
     await releaseUpgradedNode(engine, member, node);
+    if (engine.plan.options.byEngine && node.name === engine.plan.nodes[0]?.name) await settleComposeVersion(engine);
   },
 };

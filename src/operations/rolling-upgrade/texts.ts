@@ -5,13 +5,15 @@ import type { NodePlan, Plan } from '../../runs/records/plan.js';
 import { endText, rollingTexts, turnText } from '../../runs/rolling/texts.js';
 import { erlangIn } from '../../ssh/packages/erlang-packages.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { avoidComposeUp, composeCourse } from './compose-version.js';
 
 export const upgradeTexts: RunTexts = {
   ...rollingTexts,
   nodeVersions: versionsText,
   nodeProgress: (node) => `${node.standing === 'half-way' ? 'installed, not yet restarted, ' : ''}${leadersText(node)}`,
   course: (options) =>
-    `Each node in turn: ${turnText(options, [...(options.put === undefined ? [] : ['given the file']), 'upgraded'])} ${upgradeEndText(options)}`,
+    `Each node in turn: ${turnText(options, [...(options.put === undefined ? [] : ['given the file']), 'upgraded'])} ${upgradeEndText(options)}${options.byEngine ? ` ${composeCourse} ${avoidComposeUp}` : ''}`,
+  whilePaused: ({ options }) => options.byEngine && avoidComposeUp,
   question: (plan) => `Upgrade ${counted(nodesToDo(plan), 'node')} of ${plan.cluster}, one by one?`,
   done: (plan) => ({ message: doneText(plan) }),
   nothing: () => 'every node has the target version and was started after its installation',

@@ -17,6 +17,7 @@ import { CheckFailed, Interrupted, NotPermitted, TimedOut, Unavailable } from '.
 import type { Result } from '../../format/result.js';
 import { readLockIfUp } from '../../runs/lock/read-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
+import { chooseEngine } from '../../runs/nodes/by-engine.js';
 import { openOutsiders } from '../../runs/nodes/open-members.js';
 import { fullName } from '../../runs/nodes/open-run-nodes.js';
 import { reachThroughAnyMember } from '../../runs/nodes/reach-cluster.js';
@@ -112,7 +113,7 @@ export async function stopNode(input: BrokerCommandInput): Promise<Result> {
   if (checksQuorum) await assertNotQuorumCritical(member);
   const reconnectConsumers = await announceConsumers(input, member.name);
   const sinceCheck = stopwatch();
-  if (!(await input.confirm(`Stop ${member.name}, ${runnerOf(probe)} on ${member.node.host.name}?`))) {
+  if (!(await input.confirm(`Stop ${member.name}, ${runnerOf(probe)} on ${machineOf(member, probe)}?`))) {
     throw new Interrupted('not confirmed: nothing was stopped');
   }
   // The question may have been open for a long time.
@@ -147,7 +148,8 @@ async function findBroker(
   // A restart needs three commands. Only the given one runs here.
   const unused = { 'start-command': [], 'stop-command': [], 'version-command': [] };
   const commands = command && { ...unused, [`${action}-command`]: command, 'commands-on': where };
-  const options = runOptionsOf('restart-node', { nodes: [name], ...commands });
+  const given = runOptionsOf('restart-node', { nodes: [name], ...commands });
+  const options = await chooseEngine(cluster, given, await cluster.named([name]));
   const [member] = await openOutsiders(cluster, [name], options);
   if (member === undefined) throw new CheckFailed(`${name} was not found`);
   await reachThroughAnyMember(cluster, () => openRunsOf(stateDirectory(env), cluster));
@@ -246,6 +248,9 @@ function startWatcher(member: Member): () => Promise<boolean> {
     });
   };
 }
+
+const machineOf = ({ node: { host } }: Member, { runner, unit }: BrokerProbe): string =>
+  ((runner === 'container' && unit && host.container?.machine) || host).name;
 
 const runnerOf = ({ unit }: BrokerProbe): string => unit ?? 'which is not run by systemd,';
 

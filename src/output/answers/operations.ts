@@ -98,7 +98,7 @@ const options = object({
   ...each(number, 'canary soak parallel_stage'),
   ...each(boolean, 'hold cold_backup with_secrets sync_mirrors sync_cookie with_replicas khepri trial'),
   ...each(object({ argv: texts, where: text }), 'hook_before hook_after'),
-  ...each(boolean, 'drain_queues keep_connections'),
+  ...each(boolean, 'drain_queues keep_connections by_engine'),
   ...{ via: prepared(texts, (via) => (via === 'auto' ? [via] : via)), migrate_queues: boolean },
   ...{ hook_stopped: object({ argv: texts, where: text }), reboot: boolean, if_needed: boolean, put: text },
   timeouts: mapOf(number),

@@ -95,9 +95,10 @@ async function assertPrecondition(context: NodeContext, mayBegin: JobPreconditio
 
 /** Stops a broker that did not start properly, outside any job. A custom command runs where its job would, without root. */
 export async function stopFailedBroker({ member, engine }: Pick<NodeContext, 'member' | 'engine'>): Promise<void> {
-  const { commands } = engine.plan.options;
+  const { commands, byEngine } = engine.plan.options;
   const { node, service } = member;
   const limits = { deadline: 120_000 };
-  if (commands === undefined) await runAsOwner(node.host, service.stopArgv, limits);
+  if (byEngine) await node.host.container?.machine.run(service.stopArgv, limits);
+  else if (commands === undefined) await runAsOwner(node.host, service.stopArgv, limits);
   else await (commands.where === 'local' ? localHost() : node.host).run(service.stopArgv, limits);
 }

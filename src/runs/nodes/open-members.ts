@@ -21,6 +21,7 @@ import {
 } from '../../ssh/packages/command.js';
 import { dnfPackages } from '../../ssh/packages/dnf.js';
 import { detectPackageManager, type PackageManager } from '../../ssh/packages/package-manager.js';
+import { engineMember } from './by-engine.js';
 
 /**
  * Returns all members with the interfaces to their machines. Only asks the cluster for the member names, and throws if
@@ -94,7 +95,8 @@ async function runsByTool(node: Node): Promise<boolean | undefined> {
   return stderr.includes('not running at all') ? false : undefined;
 }
 
-function packageMember(node: Node, { packages }: RunOptions): Member {
+function packageMember(node: Node, { packages, byEngine }: RunOptions): Member {
+  if (byEngine) return engineMember(node);
   const { name, host } = node;
   const broker = nodeBroker(host, name);
   let latest: Promise<BrokerProbe> | undefined;

@@ -17,6 +17,8 @@ export interface RunTexts<P extends Plan = Plan> {
   readonly question: (plan: P) => string;
   readonly nothing: (plan: P) => string;
   readonly done: (plan: P, closing?: MembershipSummary) => { readonly message: string; readonly hint?: string };
+  /** A last line for the hint of every pause. */
+  readonly whilePaused?: (plan: P) => string | undefined;
   /** The hint of `resume` and `abort` when there is no run. */
   readonly noRun?: () => string;
   /** What may remain on a machine that the end of the run cannot reach. */

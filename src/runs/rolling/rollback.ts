@@ -35,13 +35,19 @@ export async function planRollingRollback(engine: Engine, node: NodePlan): Promi
     // The run may have ended between the start of this node and `await-boot`.
     if (facts.phase === 'replaced' && engine.plan.options.kind === 'upgrade') await unmaskPackageUnit(context);
   };
-  return { words: describeRollback(node, action), go };
+  return { words: describeRollback(node, action, engine.plan.options), go };
 }
 
-function describeRollback({ name, packages }: NodePlan, action: RollbackAction): string | undefined {
+function describeRollback(
+  { name, packages, from }: NodePlan,
+  action: RollbackAction,
+  { byEngine }: RunOptions,
+): string | undefined {
   if (action === 'nothing') return undefined;
   if (action === 'revive') return `${name} is drained and will be revived`;
   if (action === 'start') return `${name} is down and will be started as it is`;
+  if (byEngine)
+    return `${name} is down: its container will be recreated with the image of ${from}, and started. That start fails if the new version has converted the data`;
   const broker = packages.find((pack) => pack.name.includes('rabbitmq')) ?? packages[0];
   return `${name} is down: its previous packages will be restored (${broker?.name} ${broker?.version} and ${packages.length - 1} more), and it will be started`;
 }
@@ -173,7 +179,7 @@ export async function rollbackCommands(
   node: NodePlan,
   engine: ThisRun,
 ): Promise<readonly (readonly string[])[] | undefined> {
-  if (!(await isOldDataIntact(member, node, engine))) return undefined;
+  if (engine.plan.options.byEngine || !(await isOldDataIntact(member, node, engine))) return undefined;
   const startLine = await manualStart(member, engine.plan.options);
   if (startLine === undefined) return undefined;
   const dataLines = (await isDataKept(member, node, engine.run)) ? restoreDataLines(engine.run, node) : [];

@@ -138,7 +138,10 @@ async function checkBooted({ member, engine, peers }: NodeContext): Promise<true
   return version === rabbitmq ? true : `it still runs ${version}`;
 }
 
-/** Whether a peer sees the node as drained. A drained node has no listener, so it appears to be down. */
+/**
+ * Whether a peer sees the node as running and drained. A drained node has no listener, so it appears to be down. A node
+ * keeps the mark of its drain until its boot ends.
+ */
 async function isSeenDrained(member: Member, peers: readonly Member[]): Promise<boolean> {
   const [peer] = peers;
   if (peer === undefined) return false;
@@ -147,7 +150,7 @@ async function isSeenDrained(member: Member, peers: readonly Member[]): Promise<
     if (error instanceof CliError) return [];
     throw error;
   });
-  return views.some(({ name, drained }) => name === member.name && drained === true);
+  return views.some(({ name, running, drained }) => name === member.name && running && drained === true);
 }
 
 /**
@@ -180,7 +183,7 @@ async function handleFailedStart(context: NodeContext, error: CheckFailed): Prom
   return new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
     node: member.name,
     cause: error,
-    hint: `${excerpt}\nIt is stopped now.${data}`,
+    hint: `${excerpt}\nIt is stopped now.${data}`.trim(),
   });
 }
 

@@ -11,6 +11,7 @@ import { visible, visibleLines } from '../../format/visible.js';
 import { hideInReport, hideSecrets } from '../../hide-secrets.js';
 import type { RunConsole } from '../engine/engine.js';
 import type { NodeOperationSpec, OperationSpec } from '../engine/operation-spec.js';
+import { chooseEngine } from '../nodes/by-engine.js';
 import { reachThroughAnyMember } from '../nodes/reach-cluster.js';
 import { parseNodeArguments } from '../options/node-arguments.js';
 import type { Action, OperationFlags } from '../options/operation-flags.js';
@@ -119,9 +120,9 @@ async function runAction(
   }
   switch (action) {
     case 'plan':
-      return showPlan(console, spec, options(), outputFormat === 'json', flags.trial);
+      return showPlan(console, spec, await chooseEngine(cluster, options()), outputFormat === 'json', flags.trial);
     case 'run':
-      return startRun(console, spec, options());
+      return startRun(console, spec, await chooseEngine(cluster, options()));
     case 'resume':
       return resumeRun(console, spec, flags['take-over'], changedOptionsOf(flags), adopted);
     case 'abort':

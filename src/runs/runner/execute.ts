@@ -63,7 +63,9 @@ async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>,
       ...(closing !== undefined && { afterwards: closing.afterwards }),
     };
   } catch (error) {
-    return pauseRun(engine, error);
+    const paused = await pauseRun(engine, error);
+    const advice = engine.spec.texts.whilePaused?.(engine.plan);
+    return advice === undefined ? paused : { ...paused, hint: [paused.hint ?? [], advice].flat().join('\n') };
   }
 }
 

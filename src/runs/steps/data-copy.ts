@@ -65,6 +65,8 @@ export const hasDataCopy = ({ member, plan, engine }: NodeContext): Promise<bool
  * machine that rebooted in between resumes the old version, whose data is then newer than the copy.
  */
 export async function isDataKept({ node, packages }: Member, plan: NodePlan, run: string): Promise<boolean> {
+  // Custom commands keep no copy, and a stopped container cannot be entered.
+  if (packages.name === 'command' && node.host.container) return false;
   const now = await packages.installed();
   const isOld = now.version === plan.installed && plan.installed !== plan.candidate;
   const argv = ['sh', '-c', keptScript, 'rabbitctl', copyPathForRun(run, plan), isOld ? String(now.installedAt) : ''];

@@ -113,7 +113,7 @@ echo $(pgrep -f -- 'beam.* -s (rabbit|rabbit_prelaunch) (boot|start)')
 epmd -names 2>/dev/null | sed -n 's/^name \\([^ ]*\\) at port .*/\\1/p'
 `;
 
-/** The operator's commands for tarballs, containers and other installations: argv templates with {node}, {host}, {version}. */
+/** The operator's commands for tarballs, containers and other installations: argv templates with {node}, {host}, {short_host}, {version}. */
 export interface CommandTemplates {
   /** Not set for a restart. */
   readonly install?: readonly string[];
@@ -131,7 +131,11 @@ export interface CommandTemplates {
 export function fillTemplate(argv: readonly string[], node: string, version = ''): string[] {
   const host = node.replace(/^[^@]*@/, '');
   return argv.map((word) =>
-    word.replaceAll('{node}', node).replaceAll('{host}', host).replaceAll('{version}', version),
+    word
+      .replaceAll('{node}', node)
+      .replaceAll('{host}', host)
+      .replaceAll('{short_host}', host.replace(/\..*/, ''))
+      .replaceAll('{version}', version),
   );
 }
 

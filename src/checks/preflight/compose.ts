@@ -1,0 +1,125 @@
+import { CliError, Interrupted } from '../../errors.js';
+import { type Container, engineOf } from '../../ssh/container.js';
+import { askEngine, type ContainerFacts, inspectContainer } from '../../ssh/container-broker.js';
+import { hasImage, versionInTag } from '../../ssh/packages/compose.js';
+import { type ComposeConfig, ComposeProject, versionVariable } from '../../ssh/packages/compose-project.js';
+import { errorWithHint, joinNames } from '../finding.js';
+import { type MemberSurvey, pendingMembers } from '../survey/survey.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
+
+/** Checks that Compose would give each container the new image, and take nothing away from it. */
+export const compose: Check = async (survey, options) => {
+  if (options.byEngine !== true || options.target === undefined) return [];
+  const turns = pendingMembers(survey, options);
+  const found = await Promise.all(
+    turns.map(async (surveyed) => {
+      const { container } = surveyed.member.node.host;
+      // The check `packages` reports these.
+      if (!container || !surveyed.candidate || !surveyed.installed) return [];
+      const findings = await findingsOf(container, surveyed, surveyed.candidate).catch((error: unknown) => {
+        if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+        return [blocker(errorWithHint(error))];
+      });
+      return findings.map((finding) => ({ ...finding, node: surveyed.name }));
+    }),
+  );
+  const seenAll = turns.every(({ candidate, installed }) => candidate && installed);
+  return toVerdicts('compose', found.flat(), 'Compose changes only the image of each container', seenAll);
+};
+
+const blocker = (message: string): RunFinding => ({ level: 'blocker', message });
+const warning = (message: string): RunFinding => ({ level: 'warning', message });
+
+async function findingsOf(
+  container: Container,
+  { name, view, installed }: MemberSurvey,
+  target: string,
+): Promise<readonly RunFinding[]> {
+  const facts = await inspectContainer(container);
+  const project = new ComposeProject(container, facts);
+  const { service, envFile } = project;
+  const files = project.files.join(' and ');
+  const current = installed?.packages[0]?.version ?? '';
+  const [before, after, hash, { isWritable, isOverridden }, imageEnv] = await Promise.all([
+    project.config(current),
+    project.config(target),
+    project.hashWith(current),
+    project.access(),
+    askEngine(container, [...engineOf(container), 'image', 'inspect', '--format', '{{json .Config.Env}}', facts.Image]),
+  ]);
+  const [old, image = ''] = [before, after].map(({ services }) => services[service]?.image);
+  if (versionInTag(image) !== target || (image === old && current !== target)) {
+    const line = `image: ${facts.Config.Image.replace(/(:(latest|[\d.]*)-?([^:/@]*))?(@.*)?$/, (_, _tag, _version, rest) => `:\${${versionVariable}}${rest ? `-${rest}` : ''}`)}`;
+    return [
+      blocker(
+        `${versionVariable} does not set the tag of its image. Write "${line}" in ${files}, and ${versionVariable}=${current} in ${envFile}`,
+      ),
+    ];
+  }
+  const lost = lostVariables(facts, JSON.parse(imageEnv) ?? [], before.services[service]?.environment ?? {});
+  const ifMeant = `If you want that change, apply it first, to one node at a time: ${project.commandToType('up', '-d', '--no-deps', service)}`;
+  const directory = view?.find((node) => node.name === name)?.db_dir ?? '/var/lib/rabbitmq/mnesia';
+  const problems = [
+    isOverridden &&
+      `your shell exports ${versionVariable}, which overrides ${envFile}: a later docker compose up would go back to that version. Unset it, also in the shell's profile`,
+    !isWritable && `${envFile} is not writable, and the run must set ${versionVariable} there. Log in as its owner`,
+    old !== facts.Config.Image &&
+      versionInTag(facts.Config.Image) !== undefined &&
+      `its container has the image ${facts.Config.Image}, but the project gives ${old} for that version. Correct ${files}.\n${ifMeant}`,
+    lost.length > 0 &&
+      `a new container would lose or change ${joinNames(lost)}. If a value came from a shell, put it into ${envFile}.\n${ifMeant}`,
+    hostNameProblem(facts, after, project),
+    volumeProblem(facts, after, project, directory),
+  ].flatMap((message) => (message ? [blocker(message)] : []));
+  if (problems.length > 0) return problems;
+  const changed = `its service differs from its container, and the new container gets those changes too. Check ${files}, and put the variables that came from a shell into ${envFile}`;
+  return [
+    ...(hash === project.hash ? [] : [warning(changed)]),
+    ...((await hasImage(container, image, target))
+      ? []
+      : [warning(`${image} is not on ${container.machine.name}: the run pulls and checks it before it stops a node`)]),
+  ];
+}
+
+/** The engine adds some variables itself. */
+const notFromProject = new RegExp(`^(${versionVariable}|HOME|HOSTNAME|TERM|container|\\w+_(proxy|PROXY))$`);
+
+/** Returns the names of the container's variables that neither its image nor the project gives it. */
+function lostVariables(
+  { Config }: ContainerFacts,
+  ofImage: readonly string[],
+  ofProject: Readonly<Record<string, string | null>>,
+): readonly string[] {
+  return (Config.Env ?? []).flatMap((entry) => {
+    const [name = '', value] = entry.split(/=(.*)/s);
+    const next = ofProject[name];
+    const isKept = typeof next === 'string' ? next === value : value === undefined || ofImage.includes(entry);
+    return isKept || notFromProject.test(name) ? [] : [name];
+  });
+}
+
+/** A node finds its data by its name, which has the host name unless RABBITMQ_NODENAME gives another. */
+function hostNameProblem({ Config }: ContainerFacts, config: ComposeConfig, { service, files }: ComposeProject) {
+  const { hostname, environment } = config.services[service] ?? {};
+  if (hostname === Config.Hostname || (!hostname && environment?.RABBITMQ_NODENAME?.includes('@'))) return undefined;
+  return `a new container would get another host name, and start as an empty node. Write "hostname: ${Config.Hostname}" for ${service} in ${files.join(' and ')}`;
+}
+
+function volumeProblem({ Mounts }: ContainerFacts, config: ComposeConfig, project: ComposeProject, directory: string) {
+  const holder = <T>(mounts: readonly T[], pathOf: (mount: T) => string) =>
+    mounts
+      .filter((mount) => `${directory}/`.startsWith(pathOf(mount).replace(/\/?$/, '/')))
+      .toSorted((one, other) => pathOf(other).length - pathOf(one).length)[0];
+  const now = holder(Mounts ?? [], ({ Destination }) => Destination);
+  const next = holder(config.services[project.service]?.volumes ?? [], ({ target }) => target);
+  if (now?.Type !== 'volume' && now?.Type !== 'bind')
+    return `its data in ${directory} is on no volume, so a new container would start empty. Replace it by a node that has one`;
+  const source = now.Type === 'volume' ? (now.Name ?? '') : now.Source;
+  const nextSource = next?.type === 'volume' ? config.volumes?.[next.source ?? '']?.name : next?.source;
+  // Compose hands an anonymous volume on to the new container, unless the project mounts something else there.
+  const isHandedOn =
+    /^[0-9a-f]{64}$/.test(source) &&
+    (next === undefined || next.target.length < now.Destination.length || (next.type === 'volume' && !next.source));
+  if (isHandedOn || (nextSource === source && next?.target === now.Destination)) return undefined;
+  return `its data is on ${source}, which a new container would not have at ${now.Destination}. Correct the volumes of ${project.service} in ${project.files.join(' and ')}`;
+}
