@@ -31,7 +31,7 @@ export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
   }
 
   async run(): Promise<Result> {
-    const { node, args, settings, interactive, confirm, note } = this.context;
+    const { node, cluster, args, settings, interactive, confirm, note } = this.context;
     // Since 3.13 rabbitmqctl stops a running application without asking. Older versions refuse, so they need no
     // confirmation.
     if (interactive && !settings.apiOnly.value && (await restartsWithoutAsking(node))) {
@@ -40,7 +40,12 @@ export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
       );
       if (!confirmed) throw new UsageError('not joined: nothing was changed', { node: node.name });
     }
-    const join = withFailureHint(this.nodeTool(), note, (output) => joinFailureHint(node.name, args.member, output));
+    const join = withFailureHint(
+      this.nodeTool(),
+      note,
+      (output) =>
+        shortNameHint(node.name, args.member, cluster.nodes) ?? joinFailureHint(node.name, args.member, output),
+    );
     return {
       ...join,
       start: async (sink) => {
@@ -66,6 +71,15 @@ async function prepareJoin(node: Node, seconds: number, signal: AbortSignal): Pr
 
 const unpreparedWarning = (node: string): string =>
   `warning: ${node} was not prepared for the join, because eval failed or is not permitted. If it was reset before, and uses Khepri on a version before 4.3, it may not survive a restart. Check it with a login that has root: ${commandToType('doctor', [node])}`;
+
+/** The node tool takes a word without `@` for a node on its own host, although `-n` takes it for a host. */
+function shortNameHint(node: string, member: string, configured: readonly Node[]): string | undefined {
+  if (member.includes('@')) return undefined;
+  const named = configured.filter(({ name }) => name !== node && `${hostOf(name)}.`.startsWith(`${member}.`));
+  const [only] = named;
+  if (only === undefined || named.length > 1) return undefined;
+  return `${member} is named ${only.name}: ${commandToType('join_cluster', [only.name], { node })}`;
+}
 
 /** Returns a hint if the node could not reach the member, or undefined if the node tool's message is enough. */
 function joinFailureHint(node: string, member: string, output: string): string | undefined {

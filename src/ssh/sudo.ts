@@ -1,4 +1,5 @@
 import { type CliError, MissingProgram, NotPermitted } from '../errors.js';
+import { type Container, containerText } from './container.js';
 import type { ExecOptions, Host, Output } from './host.js';
 import { quoteWord } from './quote.js';
 import { script } from './script.js';
@@ -31,10 +32,18 @@ async function runScript(
 ): Promise<Output> {
   const output = await runPastSudo(host, ['sh', '-c', script, 'rabbitctl', ...argv], options);
   const errorLine = output.stderr.trim().split('\n').at(-1) ?? '';
-  if (output.code === sudoFailureCode && errorLine.startsWith(sudoFailurePrefix))
-    throw sudoError(host.name, errorLine, argv[0] ?? '', instead === undefined ? '' : `\n${instead}`);
-  return output;
+  if (output.code !== sudoFailureCode || !errorLine.startsWith(sudoFailurePrefix)) return output;
+  if (host.container && errorLine.endsWith('sudo-missing')) throw noRootInContainer(host.container);
+  throw sudoError(host.name, errorLine, argv[0] ?? '', instead === undefined ? '' : `\n${instead}`);
 }
+
+const noRootInContainer = (container: Container): CliError =>
+  new MissingProgram(`this needs root, but commands in ${containerText(container)} run as another user`, {
+    hint:
+      container.kind === 'pod'
+        ? "The pod's securityContext sets that user."
+        : 'Add "-u", "root" after "exec" in the prefix of the config file.',
+  });
 
 /** Returns the argv that runs a program as root, for output too large to collect. Run it with `runPastSudo`. */
 export const asRootArgv = (argv: readonly string[]): string[] => ['sh', '-c', asRootScript, 'rabbitctl', ...argv];

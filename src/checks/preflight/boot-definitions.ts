@@ -192,6 +192,8 @@ function correctionLines(
   const isInDirectory = nodes.some(({ boot }) => !boot.paths.includes(path));
   const saved = `${isInDirectory ? `${posix.dirname(path)}.${posix.basename(path)}` : path}.original`;
   const install = ({ name, node: { host } }: BootingNode) => {
+    if (host.container)
+      return `Keep a copy of the file that ${name} has at ${path}, and replace its source with ${copy}.`;
     if (!/^\w[\w.@:-]*$/.test(host.name))
       return `On the machine of ${name}, save ${path} as ${saved}, and replace it with ${copy}.`;
     const destination = /^[^:]+:\d+$/.test(host.name) ? `ssh://${host.name}` : host.name;

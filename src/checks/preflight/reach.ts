@@ -3,9 +3,11 @@ import { tagHint } from '../../api/errors.js';
 import { changesMembers, isUpgrade, mayBeStopped } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { type BrokerProbe, isKnownDown } from '../../ssh/broker-service.js';
+import type { Container } from '../../ssh/container.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { errorWithHint } from '../finding.js';
 import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey/survey.js';
+import { insteadOnContainers, insteadOnPods, stopHookWarning } from './containers.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Checks HTTP and SSH access to every node, root on the correct machine, and the permissions that a run needs. */
@@ -21,9 +23,14 @@ export const reach: Check = (survey, options) =>
       ]),
       ...rightsFindings(survey),
     ],
-    `every node answers over HTTP and SSH, ${survey.members.some(({ probe }) => probe?.withoutRoot) ? "as the broker's owner" : 'with root access'}`,
+    inContainers(survey.members)
+      ? 'every node answers over HTTP and in its container'
+      : `every node answers over HTTP and SSH, ${survey.members.some(({ probe }) => probe?.withoutRoot) ? "as the broker's owner" : 'with root access'}`,
     survey.members.every(({ overview }) => overview !== undefined),
   );
+
+export const inContainers = (nodes: readonly Pick<MemberSurvey, 'member'>[]): boolean =>
+  nodes.length > 0 && nodes.every(({ member }) => member.node.host.container !== undefined);
 
 /** Points to the check that needs no SSH, if the upgrade can reach no machine. */
 export const withoutSsh: Check = ({ members }, { kind, target = '' }) => {
@@ -33,7 +40,8 @@ export const withoutSsh: Check = ({ members }, { kind, target = '' }) => {
     problems.some(({ what }) => what === 'ssh' || (what === 'sudo' && probe === undefined)),
   );
   if (!isUpgrade(kind) || to === undefined || !lacksSsh) return [];
-  const message = `an upgrade needs SSH. If a provider or Kubernetes replaces the nodes, see what that would break: ${commandToType('check-upgrade', [], { to })}`;
+  const need = inContainers(members) ? 'access to the containers' : 'SSH';
+  const message = `an upgrade needs ${need}. If a provider or Kubernetes replaces the nodes, see what that would break: ${commandToType('check-upgrade', [], { to })}`;
   return [{ check: 'reach', level: 'warning', message }];
 };
 
@@ -64,9 +72,9 @@ function serviceFindings(
   options: RunOptions,
 ): readonly RunFinding[] {
   if (overview === undefined || probe === undefined || !isStopped(name, options)) return [];
-  const { name: machine } = member.node.host;
+  const { name: machine, container } = member.node.host;
   const blocker = (message: string): RunFinding => ({ level: 'blocker', node: name, message });
-  const wrong = `Does ssh.host name another machine? See where it is set: ${commandToType('settings')}`;
+  const wrong = `Does ${container ? 'exec name another container' : 'ssh.host name another machine'}? See where it is set: ${commandToType('settings')}`;
   if (disk?.isHere === false) return [blocker(`${machine} has no data directory for this node. ${wrong}`)];
   const { service, unit = 'its service' } = probe;
   if (service === 'inactive' || service === 'failed') {
@@ -80,7 +88,11 @@ function serviceFindings(
   if (service === 'activating' || service === 'deactivating') {
     return [{ ...blocker(`${unit} is ${service}: wait until it has finished`), lasting: 'transient' }];
   }
-  return brokerFindings({ name, machine, probe }, options);
+  if (container?.kind === 'pod' && options.commands !== undefined) {
+    const revive = commandToType('revive', [], { node: name });
+    return [stopHookWarning(name, `The run drains it before --stop-command. If that command hangs: ${revive}`)];
+  }
+  return brokerFindings({ name, machine, container, probe }, options);
 }
 
 /** Only rolling operations stop members. Joining and leaving nodes have their own checks. */
@@ -103,6 +115,7 @@ export interface ManagedBroker {
   readonly name: string;
   /** Display name of its machine. */
   readonly machine: string;
+  readonly container?: Container | undefined;
   readonly probe: BrokerProbe | undefined;
   /** Set if the run only starts or only stops the broker, and so skips one that is already in that state. */
   readonly action?: 'start' | 'stop';
@@ -113,10 +126,11 @@ export interface ManagedBroker {
  * if it cannot.
  */
 export function brokerFindings(
-  { name, machine, probe, action }: ManagedBroker,
+  broker: ManagedBroker,
   options: RunOptions,
   advice = 'Specify how to stop and start it: --stop-command, --start-command and --version-command',
 ): readonly RunFinding[] {
+  const { name, machine, container, probe, action } = broker;
   if (probe === undefined || options.packages === 'command') return [];
   const finding = (level: RunFinding['level'], message: string): readonly RunFinding[] => [
     { level, node: name, message },
@@ -127,17 +141,19 @@ export function brokerFindings(
     if (isSkipped) return finding('warning', systemctlFailure);
     return finding('blocker', `${systemctlFailure}\nRepair systemd on that machine, then try again.\n${advice}`.trim());
   }
+  if (container?.kind === 'pod' && (probe.runner === 'container' || probe.service === 'unknown'))
+    return finding('blocker', insteadOnPods(broker, container, options));
   if (probe.service === 'unknown') {
     const there = others.length === 0 ? 'No other broker runs there' : `Other brokers there: ${others.join(', ')}`;
     return finding(
       'blocker',
-      `${machine} has no broker ${name}: no process, no service, and no record of how it was started. ${there}. Is ssh.host right? See where it is set: ${commandToType('settings')}${advice === '' ? '' : `\n${advice}`}`,
+      `${machine} has no broker ${name}: no process, no service, and no record of how it was started. ${there}. Is ${container ? 'exec' : 'ssh.host'} right? See where it is set: ${commandToType('settings')}${advice === '' ? '' : `\n${advice}`}`,
     );
   }
   if (probe.runner === 'container') {
     return finding(
       'blocker',
-      `it is the main program of a container, so the container itself must be stopped and started. ${advice}`,
+      `it is the main program of a container, so the container itself must be stopped and started. ${(container && insteadOnContainers(container, options)) ?? (isUpgrade(options.kind) ? ownInstallation : advice)}`,
     );
   }
   if (probe.runner === 'systemd' && probe.withoutRoot && !isSkipped) {

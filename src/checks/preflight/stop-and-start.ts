@@ -7,7 +7,7 @@ import { compareViews } from '../membership.js';
 import type { StartingNode, StartOrder } from '../survey/start-order.js';
 import { knowsPartitions, type MemberSurvey, type Survey } from '../survey/survey.js';
 import { metadataFiles } from './metadata-files.js';
-import { brokerFindings } from './reach.js';
+import { brokerFindings, inContainers } from './reach.js';
 import { type Check, missingDataBlockers, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
 
 const downBefore = ({ probe }: MemberSurvey): boolean => probe !== undefined && isDown(probe);
@@ -28,16 +28,20 @@ const stoppingReach: Check = (survey, options) => {
       ...rights.map(({ error }): RunFinding => ({ level: 'blocker', message: errorWithHint(error) })),
       ...tags(survey),
     ],
-    'every machine is reachable over SSH, with root access',
+    reachedText(survey.members),
   );
 };
+
+const reachedText = (nodes: readonly Pick<MemberSurvey, 'member'>[]): string =>
+  inContainers(nodes) ? 'every container is reachable' : 'every machine is reachable over SSH, with root access';
 
 function machine({ name, member, problems, probe }: MemberSurvey, options: RunOptions): readonly RunFinding[] {
   const found = problems
     .filter(({ what }) => what === 'ssh' || what === 'sudo')
     .map(({ error }): RunFinding => ({ level: 'blocker', node: name, message: errorWithHint(error) }));
   if (found.length > 0) return found;
-  return brokerFindings({ name, machine: member.node.host.name, probe, action: 'stop' }, options);
+  const { host } = member.node;
+  return brokerFindings({ name, machine: host.name, container: host.container, probe, action: 'stop' }, options);
 }
 
 const http = (member: MemberSurvey): readonly RunFinding[] =>
@@ -114,7 +118,7 @@ export const startChecks = (
     toVerdicts(
       'reach',
       nodes.flatMap((node) => startingReach(node, options)),
-      'every machine is reachable over SSH, with root access',
+      reachedText(nodes),
     ),
   'last-down': () => toVerdicts('last-down', [...lastDown(nodes, order), ...copyAges(nodes, order)], orderText(order)),
   members: () => toVerdicts('members', memberWarnings, 'the members are known'),
@@ -126,7 +130,8 @@ function startingReach({ name, member, problem, probe }: StartingNode, options: 
   if (problem !== undefined) {
     return [{ level: 'blocker', node: name, message: errorWithHint(problem), override: 'unreached-node' }];
   }
-  return brokerFindings({ name, machine: member.node.host.name, probe, action: 'start' }, options);
+  const { host } = member.node;
+  return brokerFindings({ name, machine: host.name, container: host.container, probe, action: 'start' }, options);
 }
 
 /** No node can boot until one of the nodes that stopped last has booted. */

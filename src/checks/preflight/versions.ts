@@ -116,7 +116,9 @@ const factsOf = ({ flags }: Survey) => ({ khepri: hasKhepri({ flags }) });
 
 /** Checks that every host can install the same package from its repository. */
 export const packages: Check = (survey, options) => {
-  const turns = pendingMembers(survey, options);
+  // The check `reach` refuses such a node, which has no packages.
+  const isImage = ({ probe }: MemberSurvey) => probe?.runner === 'container' && options.packages !== 'command';
+  const turns = pendingMembers(survey, options).filter((member) => !isImage(member));
   if (!isUpgrade(options.kind) || turns.length === 0) return [];
   const found = turns.flatMap(({ name, problems, changes = [], pinned = [] }): readonly RunFinding[] => [
     ...problems

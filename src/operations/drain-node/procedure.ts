@@ -1,3 +1,4 @@
+import { commandToType } from '../../advice.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { capacity, maintenance, shape } from '../../checks/preflight/capacity.js';
 import {
@@ -9,9 +10,10 @@ import {
   mirrors,
   quorum,
 } from '../../checks/preflight/cluster-health.js';
+import { stopHookWarning } from '../../checks/preflight/containers.js';
 import { deadLetters } from '../../checks/preflight/dead-letters.js';
 import { metadataFiles } from '../../checks/preflight/metadata-files.js';
-import { reach } from '../../checks/preflight/reach.js';
+import { inContainers, reach } from '../../checks/preflight/reach.js';
 import type { Check } from '../../checks/preflight/verdict.js';
 import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
 import { drainedNodes, isDrained } from '../../checks/views.js';
@@ -117,11 +119,21 @@ const checks: Readonly<Record<string, Check>> = {
       probe: undefined,
       problems: relevantProblems(entry, options),
     }));
-    const okMessage = 'every node answers over HTTP, and the node to drain also over SSH';
+    const okMessage = `every node answers over HTTP, and the node to drain also ${inContainers(members) ? 'in its container' : 'over SSH'}`;
     return (await reach({ ...survey, members }, options)).map((entry) =>
       entry.level === 'ok' ? { ...entry, message: okMessage } : entry,
     );
   },
+  'stop-hook': ({ members }, { nodes = [] }) =>
+    members
+      .filter(({ name, member }) => nodes.includes(name) && member.node.host.container?.kind === 'pod')
+      .map(({ name }) => ({
+        check: 'stop-hook',
+        ...stopHookWarning(
+          name,
+          `Before the pod is deleted or evicted: ${commandToType('revive', [], { node: name })}`,
+        ),
+      })),
   ...{ membership, shape, maintenance },
   alarms: async (survey, options) =>
     (await alarms(survey, options)).map((entry) =>

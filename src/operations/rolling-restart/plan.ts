@@ -101,7 +101,9 @@ export const machine: Check = (survey, options) => {
   if (!changesMachines(options)) return [];
   const message =
     'systemd does not run its broker, or the login has no root. --put, --hook-stopped and --reboot need both';
-  const turns = pendingMembers(survey, options);
+  // `reach` refuses the main program of a container.
+  const turns = pendingMembers(survey, options).filter(({ probe }) => probe?.runner !== 'container');
+  if (turns.length === 0) return [];
   const found = turns
     .filter(({ probe }) => probe?.runner === 'itself' || probe?.withoutRoot)
     .map(({ name }): RunFinding => ({ level: 'blocker', node: name, message }));

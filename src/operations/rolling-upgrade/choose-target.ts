@@ -3,6 +3,7 @@ import { listFeatureFlags } from '../../api/feature-flags.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { CliError, UsageError } from '../../errors.js';
 import type { OperationInput } from '../../runs/runner/dispatch.js';
+import { nodeBroker } from '../../ssh/broker-service.js';
 import { aptPackages } from '../../ssh/packages/apt.js';
 import { availableVersions } from '../../ssh/packages/available-versions.js';
 import { dnfPackages } from '../../ssh/packages/dnf.js';
@@ -52,6 +53,12 @@ export async function chooseTarget(input: OperationInput & { readonly flags: Upg
 
 async function surveyVersions(cluster: Cluster) {
   const members = await cluster.members();
+  const probes = members.map(({ name, host }) => host.container && nodeBroker(host, name).probe());
+  if ((await Promise.all(probes)).every((probe) => probe?.runner === 'container'))
+    return {
+      lines: ['The nodes run in containers, and rabbitctl cannot list the tags of their image.'],
+      next: undefined,
+    };
   const [flags, answers] = await Promise.all([listFeatureFlags(cluster.api), Promise.all(members.map(versionsOf))]);
   const khepri = hasKhepri({ flags });
   const nodes = answers.filter((answer) => typeof answer !== 'string');

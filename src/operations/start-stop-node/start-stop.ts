@@ -166,7 +166,8 @@ async function findBroker(
   if (held !== undefined && !(action === 'start' && mayStartDuringRun(held, name))) throw lockedBy(held);
   const probe = await member.service.probe();
   const hint = `Specify the command that ${action}s it: ${action === 'start' ? commandToType('start-node', [name], { 'start-command': 'COMMAND' }) : commandToType('stop-node', [name], { 'stop-command': 'COMMAND' })}`;
-  const blocker = brokerFindings({ name, machine: member.node.host.name, probe, action }, options, hint).find(
+  const { name: machine, container } = member.node.host;
+  const blocker = brokerFindings({ name, machine, container, probe, action }, options, hint).find(
     ({ level }) => level === 'blocker',
   );
   if (blocker === undefined) return { member, probe };

@@ -1,3 +1,4 @@
+import { optionNeedingMachine } from '../../checks/preflight/containers.js';
 import { isApplicationRunning } from '../../checks/views.js';
 import { hasBooted } from '../../cluster/booted.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
@@ -7,16 +8,13 @@ import { asUnknown, ConfigError } from '../../errors.js';
 import { containerBroker, inspectContainer, isBrokerContainer } from '../../ssh/container-broker.js';
 import { composePackages } from '../../ssh/packages/compose.js';
 
-/** The kinds of run that need nothing from a container while it is stopped, unless they have one of these options. */
+/** The kinds of run that need nothing from a container while it is stopped. */
 const kinds: readonly RunOptions['kind'][] = ['upgrade', 'restart', 'restart-node'];
-const needMachine = ['erlang', 'put', 'coldBackup', 'hookStopped', 'reboot', 'ifNeeded'];
 
 /** Sets `byEngine` if the user has chosen no other way, and every broker is the main program of a container. */
 export async function chooseEngine(cluster: Cluster, options: RunOptions, only?: readonly Node[]): Promise<RunOptions> {
   const isPossible =
-    options.packages === 'auto' &&
-    kinds.includes(options.kind) &&
-    !Object.entries(options).some(([name, value]) => value && needMachine.includes(name));
+    options.packages === 'auto' && kinds.includes(options.kind) && optionNeedingMachine(options) === undefined;
   if (!isPossible || !(only ?? cluster.nodes).some(({ host }) => host.container)) return options;
   const answers = await Promise.all(
     (only ?? (await cluster.members())).map(({ host: { container } }) =>

@@ -96,13 +96,17 @@ async function trialObstacle({ node }: Member, signal: AbortSignal): Promise<str
   try {
     const { code, stderr } = await runAsRoot(node.host, ['sh', '-c', requirementsScript], { deadline: 60_000, signal });
     if (code === 0) return undefined;
+    if (node.host.container) return noTrialInContainer;
     const reason = stderr.trim().split('\n').at(-1) || `the check of the machine ended with exit code ${code}`;
     return `there will be no trial: ${reason}\nThe new version first boots after the node has stopped. Test its configuration elsewhere.`;
   } catch (error) {
     if (!(error instanceof CliError) || signal.aborted) throw error;
-    return `there may be no trial: ${errorWithHint(error)}`;
+    return node.host.container ? noTrialInContainer : `there may be no trial: ${errorWithHint(error)}`;
   }
 }
+
+const noTrialInContainer =
+  'there will be no trial: its container cannot isolate one\nThe new version first boots after the node has stopped. Test its configuration elsewhere.';
 
 async function readSteps({ cluster, plan, signal }: TrialScope) {
   const deadline = (plan.options.timeouts.export ?? defaultTimeouts.export) * 1000;
@@ -155,6 +159,7 @@ async function tryMember(
     return (await runTrial(node, { ...request, target })).findings;
   } catch (error) {
     if (!(error instanceof CliError) || request.signal.aborted) throw error;
+    if (isCustom && node.host.container) return notTried('a trial cannot boot another image').findings;
     if (!isCustom) return unchecked('the boot', error);
     return notTried(`with --packages command, a trial needs root and the files from apt or dnf: ${error.message}`)
       .findings;

@@ -1,0 +1,54 @@
+import { commandOnEngine, commandToType } from '../../advice.js';
+import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { Container } from '../../ssh/container.js';
+import { rabbitVersion } from '../../ssh/packages/package-manager.js';
+import type { ManagedBroker } from './reach.js';
+import type { RunFinding } from './verdict.js';
+
+/** Says what to do instead of a run that would have to stop or start a pod. */
+export function insteadOnPods({ name, action }: ManagedBroker, pod: Container, { kind, target }: RunOptions): string {
+  const set = `statefulset/${pod.name.replace(/-\d+$/, '')}`;
+  const lead = 'Kubernetes stops and starts pods, and rabbitctl does not.';
+  if (isUpgrade(kind)) {
+    const [to = 'VERSION'] = /^\d+\.\d+(\.\d+)?/.exec(rabbitVersion(target ?? '')) ?? [];
+    const image = `${pod.inPod ?? 'rabbitmq'}=rabbitmq:${to}-management`;
+    return [
+      `${lead} See what the upgrade would break: ${commandToType('check-upgrade', [], { to })}`,
+      `Then change the image: ${commandOnEngine(pod, ['set', 'image', set, image])}`,
+      'With the Cluster Operator, change spec.image of the RabbitmqCluster instead',
+    ].join('\n');
+  }
+  if (kind === 'restart') return `${lead} To restart them: ${commandOnEngine(pod, ['rollout', 'restart', set])}`;
+  if (kind !== 'restart-node') return `${lead} Change the number of replicas of ${set} instead`;
+  if (action === 'start') return `${lead} See its state: ${commandOnEngine(pod, ['describe', 'pod', pod.name])}`;
+  return action === 'stop'
+    ? `${lead} To take the node out of service: ${commandToType('drain-node', [name])}`
+    : `${lead} To restart this one: ${commandOnEngine(pod, ['delete', 'pod', pod.name])}`;
+}
+
+/** Says why a run does not use the container's engine, if its kind or an option is the reason. */
+export function insteadOnContainers(container: Container, options: RunOptions): string | undefined {
+  const { kind, target: to } = options;
+  if (kind === 'upgrade-all-at-once' || kind === 'upgrade-via' || options.partOf !== undefined)
+    return `With Compose, upgrade one node at a time and one hop at a time: ${commandToType('rolling-upgrade', ['plan'], { to })}`;
+  if (kind === 'stop-cluster' || kind === 'start-cluster') {
+    const verb = kind === 'stop-cluster' ? 'stop' : 'start';
+    return `Use its engine: ${commandOnEngine(container, [verb, container.name])}`;
+  }
+  const option = optionNeedingMachine(options);
+  return option && `rabbitctl does that only without ${option}`;
+}
+
+/** Returns an option that works on a node's files or packages while its broker is down. */
+export function optionNeedingMachine(options: RunOptions): string | undefined {
+  const names = ['erlang', 'put', 'coldBackup', 'hookStopped', 'reboot', 'ifNeeded'];
+  const [name] = Object.entries(options).find(([key, value]) => value && names.includes(key)) ?? [];
+  return name && `--${name.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)}`;
+}
+
+/** A drain stops the node's replicas, and `await_online_quorum_plus_one` in the hook then waits for them. */
+export const stopHookWarning = (node: string, advice: string): RunFinding => ({
+  ...{ level: 'warning', node },
+  message: `a drained pod cannot pass the Cluster Operator's stop hook, and stays in Terminating for up to a week. ${advice}`,
+});
