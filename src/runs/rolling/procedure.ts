@@ -28,7 +28,7 @@ import { moveLeaders } from '../steps/stream-leaders.js';
 import { backup } from './backup-step.js';
 import { awaitCatchup, awaitRejoin, gate, soak } from './health-gates.js';
 import { planRollingRollback, rollbackCommands, rollingStateAfterAbort } from './rollback.js';
-import { awaitBoot, CameBackEmpty, proveDown, start, stop } from './stop-and-start.js';
+import { awaitBoot, proveDown, StoppedAfterStart, start, stop } from './stop-and-start.js';
 
 /** Detects a node's progress. */
 type Inspect = (context: NodeContext) => Promise<NodeFacts>;
@@ -107,7 +107,7 @@ export async function endStoppedTurn(stop: TurnFailure<NodeFacts>, inspect: Insp
   const drained = running && (facts?.phase === 'drained' || ['drain', 'verify-drain', 'stop'].includes(state));
   if (drained) return reviveIfItRuns(stop, inspect);
   // After a failed start the service was stopped, or systemd would retry forever.
-  const failedStart = (state === 'start' && error instanceof CheckFailed) || error instanceof CameBackEmpty;
+  const failedStart = (state === 'start' && error instanceof CheckFailed) || error instanceof StoppedAfterStart;
   return failedStart ? 'the node is stopped, with the package that was installed' : nodeConditions[state];
 }
 

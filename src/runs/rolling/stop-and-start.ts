@@ -121,7 +121,14 @@ export async function unmaskPackageUnit({ member, engine, warn }: NodeContext): 
   if (code !== 0) warn(`${brokerUnit} stays masked until the next reboot: ${stderr.trim()}`);
 }
 
-async function checkBooted({ member, engine, peers }: NodeContext): Promise<true | string> {
+async function checkBooted(context: NodeContext): Promise<true | string> {
+  const { member, engine, peers } = context;
+  // A resumed run has no job that would report the end of a container.
+  if (engine.plan.options.byEngine && (await member.service.probe()).service !== 'active') {
+    const failure = await handleFailedStart(context, new CheckFailed(`the container of ${member.name} has ended`));
+    if (failure)
+      throw new StoppedAfterStart('await-boot', failure.message, { node: member.name, hint: failure.hint ?? '' });
+  }
   const answer = await getOverview(member.node.api, identityColumns).catch(async (error: unknown) => {
     if (error instanceof Unavailable && (await isSeenDrained(member, peers))) return undefined;
     throw error;
@@ -201,8 +208,11 @@ async function startsAfterReboot(context: NodeContext): Promise<boolean> {
   return service === 'active';
 }
 
-/** A member started as a cluster of its own, because its data is lost or on an unmounted disk. The run has stopped it. */
-export class CameBackEmpty extends Paused {}
+/** The run has stopped a node again that it had started. */
+export class StoppedAfterStart extends Paused {}
+
+/** A member started as a cluster of its own, because its data is lost or on an unmounted disk. */
+export class CameBackEmpty extends StoppedAfterStart {}
 
 /** Polling interval in ms. Each poll starts two node tools on a node that may be booting. */
 const pollIntervalMs = 10_000;
