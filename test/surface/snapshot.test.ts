@@ -17,7 +17,7 @@ it('help of each command', async () => {
 
 it('exit codes of the error classes', async () => {
   const codes = Object.entries(errors)
-    .filter(([name]) => name !== 'CliError')
+    .filter(([, Kind]) => Kind.prototype instanceof errors.CliError)
     .map(([name, Kind]) => `${new (Kind as new (message: string) => errors.CliError)('').exitCode} ${name}`);
   await expect(`${codes.toSorted().join('\n')}\n`).toMatchFileSnapshot('snapshots/exit-codes.txt');
 });
