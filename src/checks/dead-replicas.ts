@@ -5,7 +5,7 @@ import { script } from '../ssh/script.js';
 import { type HealthFinding, joinNames, queueNames } from './finding.js';
 import { askEach, type NamedNode } from './node-queries.js';
 
-/** A replica of a quorum queue that has no process, although its node is in service. */
+/** A replica of a quorum queue that has no process or no data, although its node is in service. */
 export interface DeadReplica {
   readonly vhost: string;
   readonly name: string;
