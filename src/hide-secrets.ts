@@ -103,7 +103,7 @@ function hideInValue(text: string, key: string): string {
   return /ur[il]/i.test(key) || text.includes('://') ? hideInUri(text) : text;
 }
 
-function isJson(text: string): boolean {
+export function isJson(text: string): boolean {
   try {
     JSON.parse(text);
     return true;

@@ -7,7 +7,7 @@ import type { Node } from '../cluster/cluster.js';
 import { isRunningViaTool } from '../cluster/discovery.js';
 import { prepareJoinWords } from '../cluster/prepare-join.js';
 import { headOf, hostOf, isLoopback } from '../config/addresses.js';
-import { CliError, DataError, Interrupted, UsageError } from '../errors.js';
+import { asUnknown, CliError, DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { hasFeature } from '../versions/capabilities.js';
 
@@ -60,13 +60,8 @@ export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
 
 /** Returns false if it failed: a sudoers line may allow join_cluster but not eval. The join reports any other cause. */
 async function prepareJoin(node: Node, seconds: number, signal: AbortSignal): Promise<boolean> {
-  try {
-    const deadline = (seconds + 15) * 1000;
-    return (await node.tool('rabbitmqctl', prepareJoinWords, { deadline, signal })).code === 0;
-  } catch (error) {
-    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    return false;
-  }
+  const deadline = (seconds + 15) * 1000;
+  return (await node.tool('rabbitmqctl', prepareJoinWords, { deadline, signal }).catch(asUnknown))?.code === 0;
 }
 
 const unpreparedWarning = (node: string): string =>

@@ -4,6 +4,7 @@ import { levels } from '../checks/finding.js';
 import type { Clock } from '../clock.js';
 import { DataError } from '../errors.js';
 import { fileError } from '../file-error.js';
+import { isJson } from '../hide-secrets.js';
 import { decodeLogLines, maxTextBytes } from '../text-lines.js';
 import { recordLine, type WatchRecord } from './record.js';
 
@@ -54,7 +55,7 @@ export class Recording {
     const text = line.toString();
     // After a power cut, blocks that were never written read as zeros.
     const start = text.slice(0, recordStart.length).replaceAll('\0', '');
-    const isTorn = line.length <= maxTextBytes && recordStart.startsWith(start) && !isValidJson(text);
+    const isTorn = line.length <= maxTextBytes && recordStart.startsWith(start) && !isJson(text);
     await (isTorn ? this.#file.truncate(status.size - line.length) : this.#file.appendFile('\n'));
   }
 }
@@ -104,11 +105,11 @@ export async function* readRecording(path: string): AsyncGenerator<WatchRecord, 
     throw fileError(error, path, 'read');
   }
   if (pending === undefined) throw new DataError(`--replay: ${path} is empty`);
-  if (isOnlyLine || isValidJson(pending.text)) yield parseRecord(path, pending);
+  if (isOnlyLine || isJson(pending.text)) yield parseRecord(path, pending);
 }
 
 function parseRecord(path: string, { text, number }: { readonly text: string; readonly number: number }): WatchRecord {
-  const record = isValidJson(text) ? (JSON.parse(text) as { readonly version?: unknown } | null) : undefined;
+  const record = isJson(text) ? (JSON.parse(text) as { readonly version?: unknown } | null) : undefined;
   const invalidField = record?.version === 1 ? findInvalidField(record) : 'version';
   if (invalidField === undefined) return record as WatchRecord;
   const isNewer = typeof record?.version === 'number' && record.version > 1;
@@ -119,15 +120,6 @@ function parseRecord(path: string, { text, number }: { readonly text: string; re
         ? 'The line is not JSON. Name a file that watch --record FILE wrote.'
         : `The field ${invalidField} does not match the format of watch --record FILE.`,
   });
-}
-
-function isValidJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 export interface ReplayOptions {

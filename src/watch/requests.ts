@@ -54,11 +54,7 @@ export async function fetchStatistics(api: ManagementApi): Promise<Statistics> {
 /** Asks the health check, which needs no statistics, if a row lacks its alarms. */
 async function fetchAlarms(api: ManagementApi, rows: readonly ClusterNode[]): Promise<Statistics['alarms']> {
   if (rows.every(({ running, mem_alarm }) => !running || mem_alarm !== undefined)) return alarmsOf(rows);
-  try {
-    return await getAlarms(api);
-  } catch (error) {
-    return asUnknown(error);
-  }
+  return getAlarms(api).catch(asUnknown);
 }
 
 /** Converts a node row to a record. The caller adds `http`. */

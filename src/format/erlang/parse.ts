@@ -1,5 +1,5 @@
 import { Scanner } from './scanner.js';
-import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from './term.js';
+import { Atom, codePoints, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from './term.js';
 
 /**
  * Parses one term as Erlang prints it. Also accepts extra whitespace, a final dot and integers with a base.
@@ -114,7 +114,7 @@ const opaquePattern = /<[^\s<>,"[\]{}|]+>|#[A-Z]\w*<[^<>"]*>|fun [^\s,"[\]{}|]+\
 function parseLeaf(scanner: Scanner): Term {
   const digits = scanner.match(numberPattern);
   if (digits !== undefined) return parseNumber(scanner, digits);
-  if (scanner.take('"')) return stringCodes(scanner.quoted('"'));
+  if (scanner.take('"')) return codePoints(scanner.quoted('"'));
   if (scanner.take("'")) return toAtomTerm(scanner.quoted("'"));
   const handle = scanner.match(opaquePattern);
   if (handle !== undefined) return new Opaque(handle[0]);
@@ -150,10 +150,6 @@ function digitsToInteger(scanner: Scanner, digits: string, base: number): bigint
 
 function toAtomTerm(name: string): Term {
   return name === 'true' || name === 'false' ? name === 'true' : new Atom(name);
-}
-
-function stringCodes(text: string): number[] {
-  return Array.from(text, (character) => character.codePointAt(0) ?? 0);
 }
 
 const integerSegment = /(-?\d+)(?::(\d+))?/y;

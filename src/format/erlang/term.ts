@@ -137,6 +137,6 @@ function toPlainValue(value: Term): Term {
   return value;
 }
 
-function codePoints(text: string): number[] {
+export function codePoints(text: string): number[] {
   return Array.from(text, (character) => character.codePointAt(0) ?? 0);
 }

@@ -11,7 +11,7 @@ import { type NodeFacts, runs } from '../../diagnosis/facts.js';
 import { isGivenUp } from '../../diagnosis/given-up.js';
 import { explanation } from '../../diagnosis/incident.js';
 import { compareData, largestSide, sideOf } from '../../diagnosis/sides.js';
-import { asUnknown, CheckFailed, CliError, Interrupted, UsageError } from '../../errors.js';
+import { asUnknown, CheckFailed, UsageError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
 import { readOutageLock } from '../../runs/lock/outage-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
@@ -81,13 +81,8 @@ async function lockOnMachines(cluster: Cluster, names: readonly string[]) {
 }
 
 async function hasLock({ api }: Node): Promise<boolean> {
-  try {
-    return (await getGlobalParameter(api, lockParameter)) !== undefined;
-  } catch (error) {
-    // The run reports the error if it has to use this node.
-    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    return false;
-  }
+  // The run reports the error if it has to use this node.
+  return (await getGlobalParameter(api, lockParameter).catch(asUnknown)) !== undefined;
 }
 
 async function newRun({ flags }: RepairInput, input: OperationInput, word: string): Promise<Result> {

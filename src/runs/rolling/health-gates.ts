@@ -5,7 +5,7 @@ import { type CriticalQueue, findUnderReplicated, initialSyncPending, quorumCrit
 import { raisedAlarms } from '../../checks/resources.js';
 import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { memberNamed } from '../../cluster/runs/member.js';
-import { asUnknown, CheckFailed, CliError, TimedOut } from '../../errors.js';
+import { asUnknown, CheckFailed, TimedOut } from '../../errors.js';
 import { joinFirst } from '../../first-few.js';
 import { isSameInstance } from '../../ssh/broker-service.js';
 import { erlangRuntime } from '../../ssh/packages/erlang-packages.js';
@@ -116,11 +116,8 @@ interface Lifetime {
 
 /** Detects a crash loop, in which a broker may be back within a minute. `seen` holds the previous poll. */
 async function assertNoRestart({ member, engine }: NodeContext, seen: Map<string, Lifetime>): Promise<void> {
-  const views = await viewFrom(member).catch((error: unknown) => {
-    // The node answered a moment ago. The next poll shows whether the failure lasts.
-    if (error instanceof CliError) return [];
-    throw error;
-  });
+  // The node answered a moment ago. The next poll shows whether the failure lasts.
+  const views = (await viewFrom(member).catch(asUnknown)) ?? [];
   for (const { name, uptime } of views.filter(({ running }) => running)) {
     const before = seen.get(name);
     const instance = uptime === undefined ? (await memberNamed(engine, name)?.service.probe())?.instance : undefined;

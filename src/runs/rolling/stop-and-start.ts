@@ -152,11 +152,8 @@ async function checkBooted(context: NodeContext): Promise<true | string> {
 async function isSeenDrained(member: Member, peers: readonly Member[]): Promise<boolean> {
   const [peer] = peers;
   if (peer === undefined) return false;
-  const views = await viewFrom(peer).catch((error: unknown) => {
-    // The caller still reports that the node does not answer.
-    if (error instanceof CliError) return [];
-    throw error;
-  });
+  // The caller still reports that the node does not answer.
+  const views = (await viewFrom(peer).catch(asUnknown)) ?? [];
   return views.some(({ name, running, drained }) => name === member.name && running && drained === true);
 }
 

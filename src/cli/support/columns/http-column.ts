@@ -63,7 +63,8 @@ export const amqpTable = (field: string): HttpColumn<Fields> => ({
 
 const properties = (value: unknown): Properties => (value ?? {}) as Properties;
 
-function scalarTerm(value: unknown): Term {
+/** Null and missing statistics become the empty atom, as in rabbitmqctl's info items. */
+export function scalarTerm(value: unknown): Term {
   if (typeof value === 'string' && value !== '') return value;
   return typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint' ? value : emptyAtom;
 }

@@ -6,7 +6,7 @@ import { NotOverHttp } from '../../../errors.js';
 import { AmqpTable, Atom, Float, type Properties, type Term } from '../../../format/erlang/term.js';
 import { type Items, prefetchFirstBatch } from '../../../items.js';
 import { type Feature, hasFeature } from '../../../versions/capabilities.js';
-import { isExactOverHttp } from './http-column.js';
+import { isExactOverHttp, scalarTerm } from './http-column.js';
 
 export interface QueueColumn {
   /** The HTTP source fields; undefined if only the node tool has the column. */
@@ -117,12 +117,6 @@ const argumentsOf = (queue: Queue): Properties => (queue.arguments ?? {}) as Pro
 export function httpFields(names: readonly string[], withNode: boolean): readonly string[] {
   const fields = names.flatMap((name) => queueColumns[name]?.fields ?? []);
   return [...new Set(['name', 'vhost', 'type', ...fields, ...(withNode ? ['node'] : [])])];
-}
-
-/** Null and missing statistics become the empty atom, as in rabbitmqctl's info items. */
-function scalarTerm(value: unknown): Term {
-  if (typeof value === 'string' && value !== '') return value;
-  return typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint' ? value : emptyAtom;
 }
 
 const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged'];
