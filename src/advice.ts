@@ -86,6 +86,9 @@ export const noteContainer = (node: string, container: Container | undefined): v
 
 export const containerOfNode = (node: string): Container | undefined => containers.get(node);
 
+/** For messages that know only an address. */
+export const usesContainers = (): boolean => [...containers.values()].some((container) => container !== undefined);
+
 /** Formats a command of a container's engine: `kubectl -n shop describe pod mq-0`. */
 export function commandOnEngine({ engine, machine }: Container, words: readonly string[]): string {
   return `${machine.name === 'this machine' ? '' : `on ${machine.name}: `}${quoteWords([...engine, ...words])}`;
@@ -106,8 +109,9 @@ export const commandHere = (argv: readonly string[]): string => quoteWords(argv)
 export const commandForConfig = (config: string, command: string): string =>
   quoteWords(['rabbitctl', '--config', config, command]);
 
-/** Returns two indented lines that give every node a setting. Its own file in conf.d overrides rabbitmq.conf. */
+/** Returns two indented lines that give every node a setting. Its own file in conf.d overrides rabbitmq.conf. Containers get their files from outside. */
 export function settingCommands(key: string, value: string): string {
+  if (usesContainers()) return `  ${key} = ${value}`;
   const file = settingFileName(key);
   return `  ${quoteWords(['echo', `${key} = ${value}`])} > ${file}\n  ${commandToType('rolling-restart', [], { put: file })}`;
 }

@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { Client, errors } from 'undici';
+import { usesContainers } from '../advice.js';
 import { CliError } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import { type Endpoint, type HttpConnectionSettings, hostAndPort } from './api-settings.js';
@@ -143,7 +144,9 @@ function closedError(): Error {
 function connectTimeoutError(endpoint: Endpoint, deadline: number): ApiUnavailable {
   return new ApiUnavailable('timeout', `no connection to ${hostAndPort(endpoint)} within ${deadline / 1000} s`, {
     reached: false,
-    hint: 'the machine is down, or a firewall drops the packets; --tunnel connects through SSH instead',
+    hint: usesContainers()
+      ? 'the container is down, or its address cannot be reached from here'
+      : 'the machine is down, or a firewall drops the packets; --tunnel connects through SSH instead',
   });
 }
 

@@ -1,4 +1,4 @@
-import { commandOnMachine } from '../advice.js';
+import { commandOnMachine, usesContainers } from '../advice.js';
 import { DataError, NotFound, NotOverHttp, NotPermitted, UnexplainedRefusal } from '../errors.js';
 import { hideSecrets } from '../hide-secrets.js';
 import {
@@ -188,7 +188,7 @@ function explainUnauthorized(
   if (/localhost/i.test(reason ?? '')) {
     return new LoginRefused(`${user} may log in to ${where} only from the node’s own machine`, {
       credentialsGiven,
-      hint: 'use another user, or connect through SSH with --tunnel',
+      hint: `use another user${usesContainers() ? '' : ', or connect through SSH with --tunnel'}`,
     });
   }
   if (username === undefined) {

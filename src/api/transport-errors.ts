@@ -1,4 +1,4 @@
-import { commandOnMachine } from '../advice.js';
+import { commandOnMachine, usesContainers } from '../advice.js';
 import { CliError } from '../errors.js';
 import { type Endpoint, type HttpConnectionSettings, hostAndPort } from './api-settings.js';
 import { ApiUnavailable, type UnavailableReason } from './errors.js';
@@ -117,7 +117,9 @@ export function explainConnectError(error: unknown, endpoint: Endpoint, settings
     return unavailable(
       'refused',
       `nothing listens on ${where}`,
-      `is the node running with rabbitmq_management? To enable it, ${commandOnMachine(endpoint.host, ['rabbitmq-plugins', 'enable', 'rabbitmq_management'])}`,
+      usesContainers()
+        ? 'is the node running with rabbitmq_management, and is its port published or forwarded?'
+        : `is the node running with rabbitmq_management? To enable it, ${commandOnMachine(endpoint.host, ['rabbitmq-plugins', 'enable', 'rabbitmq_management'])}`,
     );
   }
   if (dnsErrorCodes.has(code)) {

@@ -1,5 +1,7 @@
+import { containerOfNode } from '../advice.js';
 import { CheckFailed } from '../errors.js';
 import type { Host } from '../ssh/host.js';
+import { script } from '../ssh/script.js';
 import { type Diagnosis, ok, warning } from './diagnosis.js';
 import {
   formatNumber,
@@ -11,14 +13,15 @@ import {
   thresholdText,
 } from './finding.js';
 import { askEach } from './node-queries.js';
-import type { Snapshot } from './snapshot.js';
+import { type NodeAnswers, rowOf, type Snapshot } from './snapshot.js';
 
 /** Checks clock skew over SSH, because the HTTP API does not report the time. */
 export async function checkClocks({ nodes, limits, apiOnly }: Snapshot): Promise<Outcome> {
   if (limits.clock.warning === undefined) return outcome([]);
-  if (apiOnly) return outcome([], [{ check: 'clock', reason: 'this check needs SSH, which --api-only forbids' }]);
-  const { found: offsets, unchecked } = await askEach(nodes, async ({ name, node }) => [
-    { node: name, ...(await clockOffset(node.host)) },
+  const access = nodes.some(({ name }) => containerOfNode(name)) ? 'exec' : 'SSH';
+  if (apiOnly) return outcome([], [{ check: 'clock', reason: `this check needs ${access}, which --api-only forbids` }]);
+  const { found: offsets, unchecked } = await askEach(nodes, async (member) => [
+    { node: member.name, ...(await readMachineOnce(member, nodes)) },
   ]);
   const notChecked = unchecked.map(
     ({ node, error }): NotChecked => ({ check: 'clock', node: node.name, reason: error.message }),
@@ -33,7 +36,7 @@ export async function checkClocks({ nodes, limits, apiOnly }: Snapshot): Promise
       {
         ...{ check: 'clock', level, node, value: Math.round(skew * 10) / 10 },
         message: `its clock is ${formatNumber(skew)} s ${direction} the other nodes (${thresholdText('clock', level, limits)})`,
-        advice: 'Synchronise it with NTP (timedatectl, chronyc tracking): certificates, tokens and logs depend on it.',
+        advice: `Synchronise ${containerOfNode(node) ? 'the machine of its container with NTP' : 'it with NTP (timedatectl, chronyc tracking)'}: certificates, tokens and logs depend on it.`,
       },
     ];
   });
@@ -57,7 +60,7 @@ export function checkMachineClock(offset: ClockOffset | undefined): readonly Dia
   return [
     skew < 5
       ? ok('clock', message)
-      : warning('clock', message, 'Check both clocks (timedatectl): certificates and tokens depend on them.'),
+      : warning('clock', message, 'Check both clocks: certificates and tokens depend on them.'),
   ];
 }
 
@@ -72,18 +75,40 @@ export interface ClockOffset {
   readonly within: number;
 }
 
-/** Measures a machine's clock offset. Throws CheckFailed if `date` prints no time, and the errors of Host.run. */
-export async function clockOffset(host: Host): Promise<ClockOffset> {
+/** The shell script that prints the memory limits of a process. */
+export const limitScript = script('checks/scripts/memory-limit.sh');
+
+const readings = new WeakMap<NodeAnswers, ReturnType<typeof clockOffset>>();
+
+/** Reads a node's clock and, in `rest`, its memory limits. Both checks share one command, because each costs a login or an exec. */
+export function readMachineOnce(member: NodeAnswers, nodes: readonly NodeAnswers[]): ReturnType<typeof clockOffset> {
+  const pid = String(rowOf(member.name, nodes)?.os_pid);
+  const argv = ['sh', '-c', `date +%s.%N || exit\n(${limitScript})\nexit 0`, 'rabbitctl', pid, '/proc'];
+  const reading = readings.get(member) ?? clockOffset(member.node.host, argv);
+  readings.set(member, reading);
+  return reading;
+}
+
+/** Measures a machine's clock offset, from the first line that `argv` prints. Throws CheckFailed if `date` prints no time, and the errors of Host.run. */
+export async function clockOffset(
+  host: Host,
+  argv = ['date', '+%s.%N'],
+): Promise<ClockOffset & { readonly rest: string }> {
   let startedAt = Date.now();
   const onStart = () => {
     startedAt = Date.now();
   };
-  const { stdout, code } = await host.run(['date', '+%s.%N'], { deadline: 10_000, onStart });
+  const { stdout, code } = await host.run(argv, { deadline: 10_000, onStart });
   const endedAt = Date.now();
+  const [time = '', ...rest] = stdout.trim().split('\n');
   // BusyBox does not support nanoseconds.
-  const seconds = Number(stdout.trim().replace(/\.%?N?$/, ''));
-  if (code !== 0 || stdout.trim() === '' || Number.isNaN(seconds)) {
+  const seconds = Number(time.replace(/\.%?N?$/, ''));
+  if (code !== 0 || time === '' || Number.isNaN(seconds)) {
     throw new CheckFailed(`date on ${host.name} did not print a valid time`);
   }
-  return { offset: seconds - (startedAt + endedAt) / 2000, within: (endedAt - startedAt) / 2000 };
+  return {
+    offset: seconds - (startedAt + endedAt) / 2000,
+    within: (endedAt - startedAt) / 2000,
+    rest: rest.join('\n'),
+  };
 }

@@ -177,12 +177,16 @@ function connectionDiagnosis(name: string, host: string, output: string, limit: 
 
 function cookies({ machine }: InspectedNode, others: readonly InspectedNode[]): readonly Diagnosis[] {
   const own = machine.facts?.cookieHash;
-  if (own === undefined) return [];
+  const setting = [machine, ...others.map((other) => other.machine)].find(({ facts }) => facts?.cookieSetting)?.facts
+    ?.cookieSetting;
+  if (own === undefined)
+    return machine.facts?.cookieSetting ? [skipped('cookie', 'not compared: a shell expression sets it')] : [];
   const known = others.filter((other) => other.machine.facts?.cookieHash !== undefined);
   const different = known.filter((other) => other.machine.facts?.cookieHash !== own).map(({ node }) => node.name);
   if (different.length > 0) {
-    const advice =
-      "Copy the cluster cookie to the machine that differs (owned by the broker's user, mode 400), and restart its node.";
+    const advice = setting
+      ? `Give the node that differs the cluster cookie, and restart it. Where ${setting} is set, it replaces the file.`
+      : "Copy the cluster cookie to the machine that differs (owned by the broker's user, mode 400), and restart its node.";
     return [failure('cookie', `differs from the cookie of ${different.join(', ')}: the nodes cannot connect`, advice)];
   }
   return known.length === 0 ? [] : [ok('cookie', `same as on ${known.map(({ node }) => node.name).join(', ')}`)];
@@ -198,6 +202,8 @@ function versions({ machine }: InspectedNode, others: readonly InspectedNode[]):
       : [`${node.name} has ${facts.version}`],
   );
   if (different.length === 0) return [];
-  const advice = `Install the same version before clustering the nodes. In a cluster, finish the upgrade: ${commandToType('rolling-upgrade', ['status'])}`;
+  const advice = machine.container
+    ? 'Give all nodes the same image.'
+    : `Install the same version before clustering the nodes. In a cluster, finish the upgrade: ${commandToType('rolling-upgrade', ['status'])}`;
   return [warning('version', `it has ${own}, ${different.join(', ')}`, advice)];
 }

@@ -6,7 +6,7 @@ import { joinFirst } from '../first-few.js';
 /** In the order in which passed checks are listed. */
 export const checkNames = [
   ...['reach', 'members', 'running', 'partitions', 'maintenance', 'lock-out'],
-  ...['alarms', 'memory', 'disk', 'file-descriptors'],
+  ...['alarms', 'memory', 'memory-limit', 'disk', 'file-descriptors'],
   ...['listeners', 'vhosts', 'leaders', 'quorum', 'mirrors', 'metadata-store', 'queue-length', 'unacknowledged'],
   ...['connection-churn', 'channel-churn', 'feature-flags', 'deprecated-features', 'certificates', 'versions', 'clock'],
   ...['queues', 'consumers'],

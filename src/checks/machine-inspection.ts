@@ -37,6 +37,8 @@ export interface InspectedFacts {
   readonly cookieOwner: string | undefined;
   /** SHA-256, used only for comparison. */
   readonly cookieHash: string | undefined;
+  /** The variable or option that sets the cookie in place of the file. */
+  readonly cookieSetting?: string;
   /** Version of the archive, or of the fully or partly installed package. */
   readonly version: string | undefined;
   /** The dpkg status after an interrupted installation, such as `half-configured`. */
@@ -139,6 +141,7 @@ function parseFacts(text: string): InspectedFacts {
     ...(facts.Archive && { archive: facts.Archive }),
     ...(facts.EpmdMissing && { lacksEpmd: true }),
     ...{ cookieOwner: facts.CookieOwner || undefined, cookieHash: facts.CookieHash || undefined },
+    ...(facts.CookieSetting && { cookieSetting: facts.CookieSetting }),
     ...parsePackage(facts),
     epmd: new Map(names.map(([name = '', port]) => [name, Number(port)])),
     ...{ diskFree: free === undefined ? undefined : free * 1024, diskPercent: number(facts.DiskPercent) },

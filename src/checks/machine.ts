@@ -37,7 +37,7 @@ const packageLayout: Layout = {
   logDirectory: '/var/log/rabbitmq',
 };
 
-function installed(node: string, { facts, probe }: InspectedMachine): Diagnosis {
+function installed(node: string, { facts, probe, container }: InspectedMachine): Diagnosis {
   if (facts?.version !== undefined && facts.halfInstalled !== undefined) {
     return failure(
       'package',
@@ -48,7 +48,8 @@ function installed(node: string, { facts, probe }: InspectedMachine): Diagnosis 
   if (facts?.archive !== undefined)
     return ok('package', `RabbitMQ ${facts.version ?? 'of an unknown version'} in ${facts.archive}`);
   if (facts?.version !== undefined) return ok('package', `rabbitmq-server ${facts.version}`);
-  if (probe?.runner === 'container') return skipped('package', 'not checked: RabbitMQ comes with the image');
+  if (container !== undefined || probe?.runner === 'container')
+    return skipped('package', 'not checked: RabbitMQ comes with the image');
   return warning(
     'package',
     'the rabbitmq-server package is not installed',
@@ -59,6 +60,10 @@ function installed(node: string, { facts, probe }: InspectedMachine): Diagnosis 
 function cookie(node: string, { facts }: InspectedMachine): Diagnosis {
   const owner = facts?.cookieOwner;
   const { user: brokerUser, cookieFile: file } = facts?.layout ?? packageLayout;
+  const setting = facts?.cookieSetting;
+  // Erlang opens or creates the file even if RabbitMQ then replaces the cookie.
+  if (setting === '-setcookie' || (setting !== undefined && owner === undefined))
+    return ok('cookie', `set by ${setting}`);
   if (owner === undefined) {
     return failure(
       'cookie',
@@ -80,7 +85,7 @@ function cookie(node: string, { facts }: InspectedMachine): Diagnosis {
       `.erlang.cookie has mode ${mode}: Erlang requires that only its owner can read it`,
       advice,
     );
-  return ok('cookie', `present, owner ${user}, mode ${mode}`);
+  return ok('cookie', setting ? `set by ${setting}` : `present, owner ${user}, mode ${mode}`);
 }
 
 function disk({ facts }: InspectedMachine): Diagnosis {

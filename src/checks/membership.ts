@@ -1,16 +1,16 @@
-import { commandToType } from '../advice.js';
+import { commandToType, startAdvice } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
 import type { Overview } from '../api/overview.js';
-import { type HealthFinding, mergeOutcomes, notChecked, type Outcome, outcome } from './finding.js';
+import { type HealthFinding, joinNames, mergeOutcomes, notChecked, type Outcome, outcome } from './finding.js';
 import { firstNode, type NamedNode } from './node-queries.js';
 import { checkReach, hangingAdvice, hangs } from './reach.js';
-import { answering, membersOf, rowOf, type Snapshot, whyUnreported } from './snapshot.js';
+import { answering, membersOf, ownView, rowOf, type Snapshot, whyUnreported } from './snapshot.js';
 import { drainedNodes, type NodeView, viewsOf } from './views.js';
 
 /** Compares the nodes' views to find membership conflicts and nodes that are down, partitioned or drained. */
 export async function checkMembership(snapshot: Snapshot): Promise<Outcome> {
   const members = membersOf(snapshot.nodes);
-  const compared = compareViews(snapshot.nodes, members);
+  const compared = compareViews(observersOf(snapshot), members);
   const dissenting = new Set(compared.flatMap(({ kind, node }) => (kind === 'members' ? [node] : [])));
   const booting = snapshot.nodes.filter(({ isBooting }) => isBooting).map(({ name }) => name);
   const found = compared.filter((disagreement) => {
@@ -33,6 +33,8 @@ export async function checkMembership(snapshot: Snapshot): Promise<Outcome> {
     checkReach(snapshot, members, isOut),
   ]);
 }
+
+const observersOf = ({ nodes }: Snapshot) => nodes.map((node) => ({ ...node, view: ownView(node) }));
 
 const bootingFinding = (node: string): HealthFinding => ({
   ...{ check: 'running', level: 'critical', node },
@@ -67,7 +69,7 @@ export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<st
       return {
         ...{ check: 'running', level: 'critical', node },
         message: 'is down',
-        advice: `Start it: ${commandToType('start-node', [node])}\nIf it never comes back: ${commandToType('remove-node', [node])}`,
+        advice: `${startAdvice(node, 'Start it')}\nIf it never comes back: ${commandToType('remove-node', [node])}`,
       };
     case 'apart':
       return {
@@ -93,14 +95,28 @@ function memberListAdvice({ node, counts, isListed, majority: [via] }: MemberLis
 }
 
 /** Finds nodes of the config file that are not members and do not answer. The comparison of views covers those that answer. */
-const configuredNonMembers = ({ nodes }: Snapshot, members: readonly string[]): readonly HealthFinding[] =>
-  nodes
-    .filter(({ name, view }) => view === undefined && !members.includes(name) && members.length > 0)
-    .map(({ name, problem }) => ({
-      ...{ check: 'members', level: 'warning', node: name },
-      message: `is named in the config file, but is not a member and does not answer: ${problem?.message ?? ''}`,
-      advice: `Start it: ${commandToType('start-node', [name])}\nThen make it a member: ${commandToType('add-node', [name], { node: majorityOf(nodes, members)[0] })}\nOr remove it from the config file.`,
-    }));
+function configuredNonMembers(snapshot: Snapshot, members: readonly string[]): readonly HealthFinding[] {
+  const nodes = observersOf(snapshot);
+  const silent = nodes.filter(({ name, view }) => view === undefined && !members.includes(name) && members.length > 0);
+  // A node that has lost its data lists only itself, and a join would erase the nodes that still have theirs.
+  const isCertain = members.length > silent.length;
+  return silent.map(({ name, problem, indirect }) => {
+    const finding = { check: 'members', level: 'warning', node: name } as const;
+    const reason = problem?.message ?? indirect ?? '';
+    if (!isCertain) {
+      return {
+        ...finding,
+        message: `is named in the config file, but ${joinNames(members)} ${members.length === 1 ? 'does' : 'do'} not list it, and it cannot be asked: ${reason}`,
+        advice: `It is unknown whether it has not joined yet, or ${joinNames(members)} lost the data of the cluster.\nJoin, reset or remove no node before you know. Examine it: ${commandToType('doctor', [name])}`,
+      };
+    }
+    return {
+      ...finding,
+      message: `is named in the config file, but is not a member and does not answer: ${reason}`,
+      advice: `${startAdvice(name, 'Start it')}\nThen make it a member: ${commandToType('add-node', [name], { node: majorityOf(nodes, members)[0] })}\nOr remove it from the config file.`,
+    };
+  });
+}
 
 /**
  * Finds drained nodes. One node's view is enough: all nodes share the maintenance status. A node that is down or

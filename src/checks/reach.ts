@@ -1,4 +1,4 @@
-import { commandOnMachine, commandToType } from '../advice.js';
+import { commandOnMachine, commandToType, containerOfNode, startAdvice } from '../advice.js';
 import { ApiUnavailable, NoConnectionInTime } from '../api/errors.js';
 import { NotPermitted, TimedOut } from '../errors.js';
 import { type HealthFinding, joinNames, type Outcome, outcome } from './finding.js';
@@ -60,7 +60,9 @@ function findingOf(member: NodeAnswers, nodes: readonly NodeAnswers[], waiting: 
       advice: [
         `Check whether it is running: ${commandToType('doctor', [member.name])}`,
         ...(member.problem?.hint === undefined ? [] : [member.problem.hint]),
-        ...(nodes.length > 1 && nodes.every(isRefused) ? [stoppedClusterAdvice()] : []),
+        ...(nodes.length > 1 && nodes.every(isRefused) && !containerOfNode(member.name)
+          ? [stoppedClusterAdvice()]
+          : []),
       ].join('\n'),
     };
   }
@@ -128,8 +130,8 @@ const killArgv = (node: string) => [
 /** Advice for a hanging broker. The other nodes answer again once they consider it down. */
 export const hangingAdvice = (node: string): string =>
   [
-    `Check whether the machine is busy: ${commandOnMachine(node, ['top'])}`,
+    `Check whether the machine is busy: ${commandOnMachine(node, containerOfNode(node) ? ['top', '-b', '-n', '1'] : ['top'])}`,
     `If the broker itself hangs, kill it: ${commandOnMachine(node, killArgv(node))}`,
-    `Then start it: ${commandToType('start-node', [node])}`,
+    startAdvice(node, 'Then start it'),
     'The other nodes answer again once they consider it down (net_ticktime, about a minute).',
   ].join('\n');

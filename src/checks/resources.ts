@@ -1,4 +1,4 @@
-import { commandToType } from '../advice.js';
+import { commandToType, containerOfNode } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
 import type { ThresholdName } from '../config/health-thresholds.js';
@@ -77,11 +77,14 @@ const alarmTexts: Readonly<Record<Alarm['resource'], (node: string) => Pick<Heal
       'Do not delete files in its data directory: that damages the queues.',
     ].join('\n'),
   }),
-  file_descriptors: () => ({
+  file_descriptors: (node) => ({
     message: 'has no file descriptors left: it accepts no new connections',
-    advice: 'Close connections, or raise LimitNOFILE of the service that runs this node and restart the node.',
+    advice: `Close connections, or raise ${descriptorLimit(node)} and restart the node.`,
   }),
 };
+
+const descriptorLimit = (node: string): string =>
+  containerOfNode(node) ? 'the limit nofile of its container' : 'LimitNOFILE of the service that runs this node';
 
 /** Alarms, and how far memory, disk and file descriptors of each node are from raising one. */
 export async function checkResources(snapshot: Snapshot): Promise<Outcome> {
@@ -142,7 +145,7 @@ const usage: readonly Measure[] = [
     check: 'file-descriptors',
     of: (row) => percent(row.fd_used, row.fd_total),
     message: (value) => `uses ${value} % of its file descriptors`,
-    advice: () => 'Close unused connections, or raise LimitNOFILE of the service that runs this node.',
+    advice: (node) => `Close unused connections, or raise ${descriptorLimit(node)}.`,
   },
 ];
 

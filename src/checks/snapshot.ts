@@ -19,6 +19,8 @@ export interface NodeAnswers {
   readonly overview?: Overview;
   /** This node's view of all nodes. */
   readonly view?: readonly ClusterNode[];
+  /** The members and whether they run, from the node tool of a node without a `view`. */
+  readonly toolView?: readonly ClusterNode[] | undefined;
   readonly problem?: CliError;
   /** True if the node answered `whoami`, which needs no peer. Its other requests may be waiting for a peer. */
   readonly answersWhoami: boolean;
@@ -55,10 +57,14 @@ export const askedDirectly = (snapshot: Snapshot): Snapshot => ({
   nodes: snapshot.nodes.filter(({ indirect, isBooting }) => indirect === undefined && !isBooting),
 });
 
+export const ownView = ({ view, toolView }: Pick<NodeAnswers, 'view' | 'toolView'>) => view ?? toolView;
+
 /** Returns a node's row from its own view, else from the first peer that sees it running. */
 export function rowOf(name: string, nodes: readonly NodeAnswers[]): ClusterNode | undefined {
   const own = nodes.filter((node) => node.name === name);
-  return [...own, ...nodes].flatMap(({ view = [] }) => view).find((row) => row.name === name && row.running === true);
+  return [...own, ...nodes]
+    .flatMap((node) => ownView(node) ?? [])
+    .find((row) => row.name === name && row.running === true);
 }
 
 async function askNode(node: Node): Promise<NodeAnswers> {
@@ -76,7 +82,8 @@ async function askNode(node: Node): Promise<NodeAnswers> {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
     // With Khepri, a node that still boots fails to list the members.
     const boot = isServerError(error) ? await bootOf(node) : {};
-    return { name, node, problem: error, answersWhoami: await answersWhoami, ...boot };
+    const isOwnAddress = !('why' in error && error.why === 'another-node');
+    return { name, node, problem: error, answersWhoami: isOwnAddress && (await answersWhoami), ...boot };
   }
 }
 
@@ -91,7 +98,7 @@ async function bootOf(node: Node): Promise<Pick<NodeAnswers, 'isBooting'>> {
 }
 
 const columns = [
-  ...['name', 'type', 'running', 'being_drained', 'partitions', 'uptime', 'enabled_plugins'],
+  ...['name', 'type', 'running', 'being_drained', 'partitions', 'uptime', 'enabled_plugins', 'os_pid'],
   ...['mem_used', 'mem_limit', 'mem_alarm', 'disk_free', 'disk_free_limit', 'disk_free_alarm', 'fd_used', 'fd_total'],
   ...['connection_created_details', 'channel_created_details'],
 ];
@@ -100,9 +107,9 @@ const columns = [
  * Returns the member list that most nodes report. On a tie the longer list wins, because a reset node lists only
  * itself. Empty if no node answered.
  */
-export function membersOf(nodes: readonly Pick<NodeAnswers, 'view'>[]): readonly string[] {
+export function membersOf(nodes: readonly Pick<NodeAnswers, 'view' | 'toolView'>[]): readonly string[] {
   const counts = new Map<string, { readonly names: readonly string[]; votes: number }>();
-  for (const { view } of nodes) {
+  for (const view of nodes.map(ownView)) {
     if (view === undefined) continue;
     const names = view.flatMap(({ name }) => name ?? []).toSorted();
     const same = counts.get(names.join()) ?? { names, votes: 0 };
@@ -115,18 +122,20 @@ export function membersOf(nodes: readonly Pick<NodeAnswers, 'view'>[]): readonly
 
 /**
  * Like `askNodes`, but marks the running nodes that this client has no way to ask. `given` is the address that the user
- * gave for the whole cluster, if any. It may be a load balancer.
+ * gave for the whole cluster, if any. It may be a load balancer. `complete` may add views from other sources.
  */
 export async function askNodesVia(
   nodes: readonly Node[],
   given: ManagementApi | undefined,
+  complete = async (answers: readonly NodeAnswers[]) => answers,
 ): Promise<readonly NodeAnswers[]> {
   const direct = given === undefined ? await askNodes(nodes) : [];
   const entry = given ?? direct.find((answer) => isAnsweredByPeer(answer, nodes))?.node.address;
-  if (entry === undefined) return direct;
+  if (entry === undefined) return complete(direct);
   const behind = nodes.length < 2 ? new Map<string, Overview>() : await nodesBehind(entry);
   const isBalanced = behind.size > 1;
-  const answers = isBalanced ? await askThroughBalancer(nodes, entry, behind) : given ? await askNodes(nodes) : direct;
+  const asked = isBalanced ? await askThroughBalancer(nodes, entry, behind) : given ? await askNodes(nodes) : direct;
+  const answers = await complete(asked);
   const isFront = !nodes.some(({ name }) => isAddressOf(entry, name));
   return answers.map((answer) => {
     const { name, problem } = answer;
@@ -214,6 +223,7 @@ const nodeIsDown = 'the node is down';
 /** Says why a member's row lacks the figure of a check. */
 export function whyUnreported(check: CheckName, name: string, nodes: readonly NodeAnswers[]): string {
   if (rowOf(name, nodes) === undefined) return nodeIsDown;
+  if (rowOf(name, answering(nodes)) === undefined) return 'no node that sees it answers over HTTP';
   const all = answering(nodes);
   const source = all.find((node) => node.name === name) ?? all[0];
   if (source?.overview.disable_stats !== true) return 'the node reports no value; it may have just started';

@@ -1,3 +1,4 @@
+import { usesContainers } from '../advice.js';
 import { parseEndpoint } from '../api/api-settings.js';
 import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
@@ -72,7 +73,7 @@ async function reach(
     throw new CheckFailed(`the API's port ${api.port} is forwarded, so the address of this listener is unknown`);
   const isLocal = all.every((one) => one.port !== port || isLoopback(one.ip_address));
   if (isLocal && !isLoopback(api.host) && settings.connect === undefined)
-    throw new CheckFailed('it listens only on loopback; --tunnel reaches it through SSH');
+    throw new CheckFailed(`it listens only on loopback${usesContainers() ? '' : '; --tunnel reaches it through SSH'}`);
   const { proxy: _onlyForHttp, ...direct } = settings;
   const { servedCertificates } = await import('../api/served-certificates.js');
   const chain = await servedCertificates(

@@ -1,4 +1,4 @@
-import { commandToType } from '../advice.js';
+import { commandToType, usesContainers } from '../advice.js';
 import { compareVersions } from '../versions/capabilities.js';
 import { type HealthFinding, type Outcome, outcome } from './finding.js';
 import type { Snapshot } from './snapshot.js';
@@ -40,8 +40,10 @@ function skew(all: readonly Versions[], product: 'rabbitmq' | 'erlang'): readonl
       message: `nodes run different versions of ${product === 'rabbitmq' ? 'RabbitMQ' : 'Erlang'}: ${text.join('; ')}`,
       advice:
         product === 'rabbitmq'
-          ? `Finish that upgrade soon: ${commandToType('rolling-upgrade', [], { to: newest })}`
-          : `Install the same Erlang on all of them. Then: ${commandToType('rolling-restart')}`,
+          ? `Finish that upgrade soon: ${usesContainers() ? 'give all nodes the same image.' : commandToType('rolling-upgrade', [], { to: newest })}`
+          : usesContainers()
+            ? 'Give all of them the same image.'
+            : `Install the same Erlang on all of them. Then: ${commandToType('rolling-restart')}`,
     },
   ];
 }

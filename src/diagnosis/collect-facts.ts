@@ -156,7 +156,7 @@ async function readMachine(node: Node): Promise<MachineFacts> {
     throw new CheckFailed(`the data of ${name} could not be checked: ${identity.stderr.trim()}`, { node: name });
   const { members, ranWith, khepri } = stopped;
   const data = { clusterIds: all('cluster'), members, ranWith, ...(khepri !== undefined && { khepri }) };
-  const [cookie] = all('cookie');
+  const [[cookie], [cookieSetting]] = [all('cookie'), all('cookie-setting')];
   const [lock] = all('lock').map((text) => lockRecordOf(parseJson(text), [name]));
   const lastLogged = latestInLog(log, logEvents);
   const hasEndedInBoot = probe.result !== undefined && probe.boot !== undefined && probe.boot.seconds === undefined;
@@ -172,6 +172,7 @@ async function readMachine(node: Node): Promise<MachineFacts> {
     },
     ...(probe.unit !== undefined && { unit: probe.unit }),
     ...(cookie !== undefined && { cookie }),
+    ...(cookieSetting !== undefined && { cookieSetting }),
     ...(all('present').length > 0 && { data }),
     ...(lastLogged !== undefined && { lastLogged }),
     ...(probe.bootLoop && { bootLoop: true }),
@@ -192,8 +193,9 @@ const logEvents = {
 
 const runtimeQuestion = script('diagnosis/scripts/runtime.erl').replace(/\n\s*/g, ' ').trim();
 
-async function askRuntime(node: Node): Promise<RuntimeFacts | undefined> {
-  const { stdout } = await node.tool('rabbitmqctl', ['eval', runtimeQuestion], { quiet: true, deadline: 60_000 });
+/** Asks a node's Erlang runtime, also while RabbitMQ does not run. Throws the errors of `Node.tool`. */
+export async function askRuntime(node: Node, deadline = 60_000): Promise<RuntimeFacts | undefined> {
+  const { stdout } = await node.tool('rabbitmqctl', ['eval', runtimeQuestion], { quiet: true, deadline });
   const answers = new Map([...stdout.matchAll(/^fact (\w+) (.*)$/gm)].map(([, key, value = '']) => [key, value]));
   const names = (key: string) => answers.get(key)?.split(' ').filter(Boolean).toSorted();
   const application = (['running', 'booting', 'stopped'] as const).find((one) => one === answers.get('application'));

@@ -42,6 +42,8 @@ export interface MachineFacts {
   readonly hasFixedName: boolean;
   /** SHA-256 of the Erlang cookie. */
   readonly cookie?: string;
+  /** The variable or option that sets the cookie in place of the file. */
+  readonly cookieSetting?: string;
   readonly directory: string;
   /** Absent if `directory` does not exist. */
   readonly data?: DataFacts;

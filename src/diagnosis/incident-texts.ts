@@ -1,7 +1,7 @@
 import { strayAdvice, strayMessage } from '../checks/cluster-id.js';
 // The message, the evidence and the advice for each result of `diagnose`.
 
-import { commandOnMachine, commandToType } from '../advice.js';
+import { commandOnMachine, commandToType, containerOfNode, startAdvice } from '../advice.js';
 import type { DeadContainer } from '../checks/container.js';
 import { goneForGoodAdvice, lostMajorityMessage } from '../checks/lost-majority.js';
 import { headOf, hostOf } from '../config/addresses.js';
@@ -35,7 +35,7 @@ export const pausedWithoutPeers = ({ name }: NodeFacts, stopped: Names): Inciden
   evidence: ['Its Erlang runtime runs, and has stopped RabbitMQ as cluster_partition_handling demands.'],
   advice: [
     'Do not start it alone. It resumes by itself when a majority runs. Start the others:',
-    ...stopped.map((other) => `  ${commandToType('start-node', [other])}`),
+    ...stopped.map((other) => startAdvice(other, '  ')),
   ].join('\n'),
 });
 
@@ -65,10 +65,17 @@ const divergence = (own: Names, peers: Names): string =>
   `The network works again, but Mnesia keeps two databases: one on ${and(own)}, one on ${and(peers)}.`;
 
 /** A node that starts while another of its side runs could take its tables from that side. */
-const restartLines = (side: Names): Names => [
-  ...side.map((name) => `  ${commandToType('stop-node', [name], { 'allow-unavailable-queues': true })}`),
-  ...side.map((name) => `  ${commandToType('start-node', [name])}`),
-];
+const restartLines = (side: Names): Names =>
+  (side.some(containerOfNode)
+    ? [
+        ...side.map((node) => commandToType('stop_app', [], { node })),
+        ...side.map((node) => commandToType('start_app', [], { node })),
+      ]
+    : [
+        ...side.map((name) => commandToType('stop-node', [name], { 'allow-unavailable-queues': true })),
+        ...side.map((name) => commandToType('start-node', [name])),
+      ]
+  ).map((line) => `  ${line}`);
 
 export function partitioned({ name }: NodeFacts, own: Names, peers: Names): Incident {
   const incident = {
@@ -77,7 +84,7 @@ export function partitioned({ name }: NodeFacts, own: Names, peers: Names): Inci
     evidence: [divergence(own, peers)],
   };
   const loss = `The smaller side must restart. It loses ${sideLoses}.\nQuorum queues and streams of both sides keep every confirmed message.`;
-  if (own.length > 1)
+  if (own.length > 1 || containerOfNode(name))
     return { ...incident, advice: [loss, 'Stop all its nodes before you start one:', ...restartLines(own)].join('\n') };
   const advice = `${loss}\nTo list the losses and restart it: ${commandToType('repair-node', [name])}`;
   return { ...incident, advice, remedy: 'restart' };
@@ -210,20 +217,25 @@ export function renamed({ name }: NodeFacts, { hostNames, others, directory }: M
       `Its data is still in ${directory}.`,
       `RabbitMQ names a node after its host, so the service ${twin === undefined ? 'would start an empty node' : `runs the empty node ${twin}`} instead.`,
     ],
-    advice: [
-      ...(twin === undefined ? [] : [`Stop that node, ${commandOnMachine(name, ['systemctl', 'stop', brokerUnit])}`]),
-      `Restore the host name, ${commandOnMachine(name, ['hostnamectl', 'set-hostname', hostOf(name)])}`,
-      `Or keep the new host name, and set NODENAME=${name} in /etc/rabbitmq/rabbitmq-env.conf. ${hostOf(name)} must still resolve.`,
-      `Then start it: ${commandToType('start-node', [name])}`,
-    ].join('\n'),
+    advice: containerOfNode(name)
+      ? `Create its container again, with the same volume and the host name ${hostOf(name)}.`
+      : [
+          ...(twin === undefined
+            ? []
+            : [`Stop that node, ${commandOnMachine(name, ['systemctl', 'stop', brokerUnit])}`]),
+          `Restore the host name, ${commandOnMachine(name, ['hostnamectl', 'set-hostname', hostOf(name)])}`,
+          `Or keep the new host name, and set NODENAME=${name} in /etc/rabbitmq/rabbitmq-env.conf. ${hostOf(name)} must still resolve.`,
+          `Then start it: ${commandToType('start-node', [name])}`,
+        ].join('\n'),
   };
 }
 
-export const cookie = ({ name }: NodeFacts, peers: Names): Incident => ({
+export const cookie = ({ name, machine }: NodeFacts, peers: Names): Incident => ({
   ...{ node: name, cause: 'cookie', evidence: [] },
   message: `is down for the other nodes: its Erlang cookie differs from that of ${and(peers)}`,
-  advice:
-    'Copy their /var/lib/rabbitmq/.erlang.cookie to its machine (owner rabbitmq, mode 400), and restart its broker.',
+  advice: machine?.cookieSetting
+    ? `Set ${machine.cookieSetting} to their cookie, and restart its broker.`
+    : 'Copy their /var/lib/rabbitmq/.erlang.cookie to its machine (owner rabbitmq, mode 400), and restart its broker.',
 });
 
 export const bootFailure = ({ name }: NodeFacts, { bootFailure: reason, bootLoop }: MachineFacts): Incident => ({
@@ -231,7 +243,7 @@ export const bootFailure = ({ name }: NodeFacts, { bootFailure: reason, bootLoop
   cause: 'boot-failure',
   evidence: bootLoop ? ['systemd restarts it again and again.'] : [],
   message: `is down, and its last start failed${reason === undefined ? '' : `: ${reason}`}`,
-  advice: `See its log: ${commandToType('doctor', [name])}\nCorrect the cause, then start it: ${commandToType('start-node', [name])}`,
+  advice: `See its log: ${commandToType('doctor', [name])}\n${containerOfNode(name)?.kind === 'pod' ? 'Correct the cause. Kubernetes then starts it.' : startAdvice(name, 'Correct the cause, then start it')}`,
 });
 
 export function deadContainer({ name }: NodeFacts, { phase, message, advice }: DeadContainer): Incident {
@@ -293,7 +305,7 @@ export function lostMajority(node: NodeFacts, { names, members }: Side): Inciden
     ],
     advice: [
       ...(wanted.length === 0 ? [] : ['Bring the others back if you can, because that loses nothing:']),
-      ...wanted.map((name) => `  ${commandToType('start-node', [name])}`),
+      ...wanted.map((name) => startAdvice(name, '  ')),
       goneForGoodAdvice(names, members),
     ].join('\n'),
   };
@@ -302,14 +314,16 @@ export function lostMajority(node: NodeFacts, { names, members }: Side): Inciden
 export const unreached = ({ name, unseen: reason }: NodeFacts, survivor: string, members: Names): Incident => ({
   ...{ node: name, cause: 'unreached' },
   message: `is down, and its machine cannot be checked. Without it, ${survivor} has no majority`,
-  evidence: reason === undefined ? [] : [`SSH reports: ${reason}`],
+  evidence: reason === undefined ? [] : [`${containerOfNode(name) ? 'Its engine' : 'SSH'} reports: ${reason}`],
   advice: `Bring its machine back if you can, because that loses nothing.\n${goneForGoodAdvice([survivor], members)}`,
 });
 
 export function givenUp(node: NodeFacts, survivor: string): Incident {
   const { name, machine } = node;
   const isUp = hasBroker(node);
-  const stop = commandOnMachine(name, ['systemctl', 'stop', machine?.unit ?? brokerUnit]);
+  const stop = containerOfNode(name)
+    ? commandToType('stop_app', [], { node: name })
+    : commandOnMachine(name, ['systemctl', 'stop', machine?.unit ?? brokerUnit]);
   const rejoin = commandToType('repair-node', [name], { node: survivor, 'sync-cookie': true });
   return {
     ...{ node: name, cause: 'given-up', forbidsStart: true },
@@ -340,7 +354,7 @@ export const applicationStopped = ({ name }: NodeFacts): Incident => ({
 
 export const starting = ({ name }: NodeFacts): Incident => ({
   ...{ node: name, cause: 'starting', message: 'is down, and its broker is starting', evidence: [] },
-  advice: `Wait until it has started: ${commandToType('start-node', [name])}`,
+  advice: `Wait until it has started: ${containerOfNode(name) ? commandToType('await_startup', [], { node: name }) : commandToType('start-node', [name])}`,
 });
 
 export function stopped(
@@ -368,7 +382,7 @@ const ifGone = (name: string, minority: Side | undefined): string =>
 const blindAdvice = (name: string, minority: Side | undefined): string =>
   [
     'Do not use start_app, force_boot or reset before you know.',
-    `Start it, which checks its machine first: ${commandToType('start-node', [name])}`,
+    startAdvice(name, 'Start it, which checks its machine first'),
     ifGone(name, minority),
   ].join('\n');
 
@@ -379,7 +393,7 @@ export function unseen({ name, refusesLogin, unseen: reason }: NodeFacts, peers:
       ...{ node: name, cause: 'unclear' },
       message: `answers, but refuses the login that ${subject(peers, 'accepts', 'accept')}, and is down for them`,
       evidence: [`It has other users, so it may have lost its data. ${without} for certain.`],
-      advice: `Do not reset it before you know. Examine it from a machine with SSH access: ${commandToType('doctor', [name])}`,
+      advice: `Do not reset it before you know. Examine it from a machine with ${containerOfNode(name) ? 'access to its container' : 'SSH access'}: ${commandToType('doctor', [name])}`,
     };
   }
   return {

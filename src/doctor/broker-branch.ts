@@ -1,10 +1,13 @@
-import { type Branch, type Diagnosis, failure, ok, skipped } from '../checks/diagnosis.js';
+import { listNodes } from '../api/nodes.js';
+import { type Branch, type Diagnosis, failure, ok, skipped, warning } from '../checks/diagnosis.js';
 import { withDiskUse } from '../checks/disk-use.js';
 import type { HealthFinding } from '../checks/finding.js';
+import { checkMemoryLimit } from '../checks/memory-limit.js';
 import { askEach, type NamedNode } from '../checks/node-queries.js';
 import { alarmFinding, clusterAlarms } from '../checks/resources.js';
 import { checkReportedVhosts, checkVhosts } from '../checks/vhosts.js';
 import type { Node } from '../cluster/cluster.js';
+import { figuresByTool } from '../status/node-figures.js';
 
 /** Who answers at a node's API: the node itself, any member, or none. */
 export type HttpRoute = 'own' | 'shared' | 'none';
@@ -25,6 +28,20 @@ export async function checkBroker(node: Node, route: HttpRoute): Promise<Branch>
     check('vhosts', 'all are running', route === 'own' ? checkVhosts : checkReportedVhosts),
   ]);
   return { title: 'its broker', items: items.flat() };
+}
+
+/** Checks that the memory alarm comes before the kernel kills the broker. */
+export async function checkAlarmThreshold(node: Node, answersHttp: boolean): Promise<Diagnosis> {
+  const { name } = node;
+  const { found, unchecked } = await askEach([{ name, node }], async (member) => {
+    const rows = answersHttp ? await listNodes(node.api, ['name', 'mem_limit', 'os_pid']) : [];
+    const row = rows.find((one) => one.name === name && one.mem_limit !== undefined);
+    return checkMemoryLimit(member, row ?? (await figuresByTool(node)));
+  });
+  const [[finding], [unknown]] = [found, unchecked];
+  if (unknown !== undefined) return skipped('memory-limit', `not checked: ${unknown.error.message}`);
+  if (finding !== undefined) return warning('memory-limit', `the node ${finding.message}`, finding.advice);
+  return ok('memory-limit', 'no limit of the kernel is below the memory alarm');
 }
 
 async function findAlarms(member: NamedNode): Promise<readonly HealthFinding[]> {

@@ -16,7 +16,7 @@ import { folded } from '../format/prose.js';
 import type { Result } from '../format/result.js';
 import { visible, visibleJson } from '../format/visible.js';
 import { hideInReport } from '../hide-secrets.js';
-import { checkBroker } from './broker-branch.js';
+import { checkAlarmThreshold, checkBroker } from './broker-branch.js';
 import { withIncident, withoutCookieCopy, withReplicas } from './incident-branch.js';
 import { checkRefusedClients } from './refused-clients.js';
 
@@ -137,12 +137,18 @@ async function examineOne(
       : skipped('clients', 'not checked: this needs the log of a running node');
   const shared = entry ?? (here.items.some(({ name }) => name === 'own HTTP') ? node.address : undefined);
   const route = shared === undefined ? 'own' : 'shared';
-  const broker = await checkBroker(shared ? withApi(node, shared) : node, answersHttp ? route : 'none');
+  const asked = shared ? withApi(node, shared) : node;
+  const [broker, threshold] = await Promise.all([
+    checkBroker(asked, answersHttp ? route : 'none'),
+    target?.machine.probe?.service === 'active'
+      ? checkAlarmThreshold(asked, answersHttp)
+      : skipped('memory-limit', 'not checked: this needs the process of a running node'),
+  ]);
   const branches = [
     ...(target === undefined ? [] : [checkMachine(node.name, target.machine)]),
     ...(between ? [between] : []),
     here,
-    broker,
+    { ...broker, items: [...broker.items, threshold] },
     { title: 'its clients', items: [clients] },
   ];
   // What else fails for a dead container is a symptom, and its advice would mislead.

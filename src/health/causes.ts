@@ -98,7 +98,8 @@ function findingOf(
   const { cause, message, advice } = incident;
   const isPlain = !concernsCluster(incident);
   // A node of the config file that is not a member must be added, too.
-  if (isPlain && first.check === 'members') return undefined;
+  if (isPlain && first.check === 'members')
+    return cause === 'boot-failure' ? { ...first, advice: `It ${message}.\n${first.advice}` } : undefined;
   if (cause === 'unknown' && first.check !== 'running') return undefined;
   if (cause === 'stopped' && first.node === incident.node) return { ...first, cause, advice };
   const isApart = cause === 'cut-off' || cause === 'partitioned';

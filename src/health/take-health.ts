@@ -8,6 +8,7 @@ import { checkDeprecatedFeatures, checkFeatureFlags } from '../checks/features.j
 import { type CheckName, mergeOutcomes, type Outcome, type Thresholds } from '../checks/finding.js';
 import { checkListeners } from '../checks/listeners.js';
 import { checkMembership } from '../checks/membership.js';
+import { checkMemoryLimits } from '../checks/memory-limit.js';
 import { eachNode } from '../checks/node-queries.js';
 import { checkNamedQueues, checkQueues, type NamedQueues } from '../checks/queues.js';
 import { checkMetadataStore, checkQuorumOfNodes } from '../checks/quorum.js';
@@ -33,6 +34,7 @@ import { factsForCauses, withCauses } from './causes.js';
 import { findRuns, runUnderWay, withRunAdvice } from './current-run.js';
 import { findGivenUp, givenUpOnMachines, withGivenUp } from './given-up.js';
 import { checkConnectionLimits, checkLockOut, withMigrationAdvice } from './lock-out.js';
+import { membersFirst, overlookedNodes, unseenCluster, withToolViews } from './other-views.js';
 import { type HealthReport, healthReport, type NodeHealth } from './report.js';
 import { withToolFigures } from './without-statistics.js';
 
@@ -40,6 +42,7 @@ import { withToolFigures } from './without-statistics.js';
 const groups: readonly (readonly [readonly CheckName[], (snapshot: Snapshot) => Promise<Outcome>])[] = [
   [['reach', 'members', 'running', 'partitions', 'maintenance'], checkMembership],
   [['alarms', 'memory', 'disk', 'file-descriptors'], checkResources],
+  [['memory-limit'], checkMemoryLimits],
   [['listeners'], (snapshot) => checkListeners(askedDirectly(snapshot))],
   [['vhosts'], checkVhostsOfCluster],
   [['leaders', 'mirrors', 'queue-length', 'unacknowledged'], checkQueues],
@@ -80,17 +83,16 @@ export async function checkNodes(
   options: HealthOptions,
   onMachines?: GivenUp,
 ): Promise<HealthReport> {
-  const { limits, apiOnly, queues } = options;
+  const { limits, apiOnly, queues, diagnoses = false } = options;
   const skip = skippedChecks(options);
   const named: typeof groups = queues ? [[['queues', 'consumers'], (all) => checkNamedQueues(all, queues)]] : [];
-  const asked = await askNodesVia(known, entry);
+  const all = [...known, ...(await overlookedNodes(cluster, known, apiOnly))];
+  const asked = await askNodesVia(all, entry, async (answers) =>
+    apiOnly ? answers : withToolViews(answers, !diagnoses),
+  );
   const recorded = onMachines ?? (await findGivenUp(asked));
   const givenUp = recorded?.nodes ?? [];
-  const nodes = await withToolFigures(
-    asked.filter(({ name }) => !givenUp.includes(name)),
-    apiOnly,
-    skip,
-  );
+  const nodes = await withToolFigures(membersFirst(asked.filter(({ name }) => !givenUp.includes(name))), apiOnly, skip);
   throwIfNoneCanBeAsked(nodes);
   const snapshot: Snapshot = { cluster, limits, nodes, apiOnly };
   const wanted = [...named, ...groups].filter(([checks]) => checks.some((check) => !skip.includes(check)));
@@ -102,7 +104,6 @@ export async function checkNodes(
   ]);
   const others = mergeOutcomes([...outcomes, { found: [], notChecked: notAsked(nodes) }]);
   const { found, notChecked } = mergeOutcomes([checkLockOut(runs, others), others]);
-  const { diagnoses = false } = options;
   const facts = await factsForCauses(found, { ...snapshot, nodes: asked }, { skipped: skip, diagnoses, givenUp });
   const record = recorded ?? givenUpOnMachines(facts);
   // While the survivor is down, the checks may have judged the second cluster of the nodes that it gave up.
@@ -113,7 +114,11 @@ export async function checkNodes(
   const measurable = options.diagnoses && !skip.includes('alarms') ? nodes : [];
   const measured = await Promise.all(explained.map((finding) => withDiskUse(finding, measurable)));
   const advised = withVhostsFirst(measured).map((one) => withMigrationAdvice(withRunAdvice(one, runs), runs));
-  const outcome = { found: withGivenUp(advised, { record, repair, facts, asked }), notChecked };
+  const unseen = unseenCluster(nodes).notChecked;
+  const outcome = {
+    found: withGivenUp(advised, { record, repair, facts, asked }),
+    notChecked: [...unseen, ...notChecked.filter(({ check }) => !unseen.some((one) => one.check === check))],
+  };
   const [first] = answering(nodes);
   return healthReport({
     cluster: cluster.name,
@@ -126,12 +131,16 @@ export async function checkNodes(
 }
 
 /** The checks that the user has skipped, switched off by their threshold, or not asked for. */
-export const skippedChecks = ({ skip, limits, queues }: HealthOptions): readonly string[] => [
-  ...skip,
-  ...thresholdNames.filter((name) => limits[name].warning === undefined),
-  ...(queues ? [] : ['queues']),
-  ...(queues?.minConsumers ? [] : ['consumers']),
-];
+export function skippedChecks({ skip, limits, queues }: HealthOptions): readonly string[] {
+  const off = [...skip, ...thresholdNames.filter((name) => limits[name].warning === undefined)];
+  return [
+    ...off,
+    // It shares the login of that check, and must not cause one by itself.
+    ...(off.includes('clock') ? ['memory-limit'] : []),
+    ...(queues ? [] : ['queues']),
+    ...(queues?.minConsumers ? [] : ['consumers']),
+  ];
+}
 
 /** Returns the nodes of the config file plus, if any node answers, the members. */
 async function everyNode(cluster: Cluster): Promise<readonly Node[]> {

@@ -87,7 +87,10 @@ export function engineState({ State, Config }: Inspected): ContainerState {
 }
 
 const ending = (code: number | undefined, wasOutOfMemory: boolean): string =>
-  wasOutOfMemory ? 'been killed for lack of memory' : `exited with code ${code}`;
+  wasOutOfMemory ? 'been killed for lack of memory' : `exited with code ${code}${code === 137 ? killed : ''}`;
+
+/** An engine does not always notice that the kernel killed a process. */
+const killed = ' (killed, after a slow stop or for lack of memory)';
 
 interface Explained {
   readonly reason?: string;

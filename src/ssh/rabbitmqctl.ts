@@ -3,7 +3,7 @@ import type { PassThroughResult, Sink } from '../format/result.js';
 import type { Host, Output } from './host.js';
 import { commandName } from './redact.js';
 import { runPastSudo, type SudoOptions } from './sudo/run-past-sudo.js';
-import { requiresTty, ttyRequired } from './sudo.js';
+import { noRootInContainer, requiresTty, ttyRequired } from './sudo.js';
 import {
   pluginChangeScript,
   startErrorPattern,
@@ -29,8 +29,10 @@ const changesPlugins = (tool: string, args: readonly string[]): boolean =>
 
 const pluginCommands = /^(enable|disable|set|list|is_enabled|directories|help)$/;
 
-const pluginFileHint = (host: string): string =>
-  `The user that ran the tool on ${host} cannot write to the directory of that file. With RabbitMQ's own packages, only root can.
+const pluginFileHint = ({ name: host, container }: Host): string =>
+  container
+    ? `That file is read-only in ${host}. Change the plugins where the container is defined.\n`
+    : `The user that ran the tool on ${host} cannot write to the directory of that file. With RabbitMQ's own packages, only root can.
 Log in as root (ssh.user), or allow it in /etc/sudoers.d on the host: USER ALL=(ALL) NOPASSWD: ALL
 `;
 
@@ -46,7 +48,7 @@ export async function runTool(
 ): Promise<Output> {
   const output = await runPastSudo(host, toolArgv(tool, args, sudo), { toleratesText: true, ...options });
   const startError = findStartError(output.stderr, output.code);
-  if (startError !== undefined) throw explainStartError(host.name, tool, startError);
+  if (startError !== undefined) throw explainStartError(host, tool, startError);
   return output;
 }
 
@@ -76,10 +78,9 @@ export function passTool(
       const isEndless = rest.isEndless ?? (args.includes('log_tail_stream') || args.includes('consume_event_stream'));
       const { code } = await runPastSudo(host, toolArgv(tool, args, sudo), { ...rest, onOutput, isEndless });
       const startError = findStartError(held.text, code);
-      if (startError !== undefined) throw explainStartError(host.name, tool, startError);
+      if (startError !== undefined) throw explainStartError(host, tool, startError);
       await held.release();
-      if (/enabled.plugins.file.*eacces/i.test(pluginErrors))
-        await sink('stderr', Buffer.from(pluginFileHint(host.name)));
+      if (/enabled.plugins.file.*eacces/i.test(pluginErrors)) await sink('stderr', Buffer.from(pluginFileHint(host)));
       return code;
     },
   };
@@ -101,7 +102,7 @@ async function checkStart(
     ...(env === undefined ? {} : { env }),
   });
   const startError = findStartError(stderr, code);
-  if (startError !== undefined) throw explainStartError(host.name, tool, startError);
+  if (startError !== undefined) throw explainStartError(host, tool, startError);
 }
 
 /**
@@ -176,7 +177,9 @@ function findStartError(stderr: string, code: number): string | undefined {
   return code === startFailureCode && !last.startsWith(startFailurePrefix) ? undefined : last;
 }
 
-function explainStartError(host: string, tool: string, startError: string): CliError {
+function explainStartError(target: Host, tool: string, startError: string): CliError {
+  const host = target.name;
+  if (target.container !== undefined && startError.endsWith('sudo-missing')) return noRootInContainer(target.container);
   const tags = /environment variable/.test(startError) ? 'NOPASSWD:SETENV:' : 'NOPASSWD:';
   const sudoersHint = `Allow it in /etc/sudoers.d on the host: USER ALL=(rabbitmq) ${tags} /usr/lib/rabbitmq/bin/*, /usr/bin/kill\nOr log in as a user with that permission (ssh.user), or as rabbitmq.`;
   switch (startError) {
@@ -186,7 +189,9 @@ function explainStartError(host: string, tool: string, startError: string): CliE
       });
     case `${startFailurePrefix} rabbitmq-missing`:
       return new MissingNodeTool(`${host} has no ${tool}: not found in /usr/lib/rabbitmq/bin or in PATH`, {
-        hint: 'Is RabbitMQ installed on that machine, or does it run in a container (exec = ["docker", "exec", "-i", NAME])?\nFor an unpacked archive, set RABBITMQ_HOME there to the directory that contains sbin.',
+        hint: target.container
+          ? "Does the exec prefix name RabbitMQ's container?"
+          : 'Is RabbitMQ installed on that machine, or does it run in a container (exec = ["docker", "exec", "-i", NAME])?\nFor an unpacked archive, set RABBITMQ_HOME there to the directory that contains sbin.',
       });
     case `${startFailurePrefix} sudo-missing`:
       return new MissingProgram(`${host} has no sudo, and ${tool} must run as the user rabbitmq`, {

@@ -37,7 +37,7 @@ async function runScript(
   throw sudoError(host.name, errorLine, argv[0] ?? '', instead === undefined ? '' : `\n${instead}`);
 }
 
-const noRootInContainer = (container: Container): CliError =>
+export const noRootInContainer = (container: Container): CliError =>
   new MissingProgram(`this needs root, but commands in ${containerText(container)} run as another user`, {
     hint:
       container.kind === 'pod'

@@ -11,6 +11,7 @@ export type NodeFigures = Pick<
   ClusterNode,
   | 'mem_used'
   | 'mem_limit'
+  | 'os_pid'
   | 'disk_free'
   | 'disk_free_limit'
   | 'db_dir'
@@ -35,6 +36,7 @@ export async function figuresByTool(node: Node): Promise<NodeFigures> {
   const { data_directory: directory, config_files: configs, log_files: logs, active_plugins: plugins } = status;
   return {
     ...Object.fromEntries(Object.entries(figures).filter(([, value]) => typeof value === 'number')),
+    ...(typeof status.pid === 'number' && { os_pid: String(status.pid) }),
     ...(typeof directory === 'string' && { db_dir: directory }),
     ...(Array.isArray(configs) && { config_files: configs.map(String) }),
     ...(Array.isArray(logs) && { log_files: logs.map(String) }),

@@ -32,6 +32,8 @@ export interface Facts {
   readonly heldUp?: CliError;
   /** Seconds that its clock is ahead. */
   readonly ahead?: number;
+  /** The output of memory-limit.sh. */
+  readonly cgroup?: string;
   /** The answers of the node tools, by command. */
   readonly tools?: Readonly<
     Record<string, { readonly code: number; readonly stdout?: string; readonly stderr?: string }>
@@ -88,7 +90,8 @@ export function nodeOf(name: string, members: readonly string[], facts: Facts = 
   if (silent !== undefined) api.request = async () => Promise.reject(silent);
   const run = async (argv: readonly string[]) => {
     const ended = { stderr: '', code: 0, seconds: 0 };
-    if (argv[0] === 'date') return { ...ended, stdout: `${(Date.now() / 1000 + (facts.ahead ?? 0)).toFixed(9)}\n` };
+    const time = (Date.now() / 1000 + (facts.ahead ?? 0)).toFixed(9);
+    if (argv.includes('/proc')) return { ...ended, stdout: `${time}\n${facts.cgroup ?? 'limit max\nend\n'}` };
     const command = Object.keys(facts.tools ?? {}).find((word) => argv.includes(word));
     if (command === undefined) throw new CheckFailed(`${name} has no such tool`, { node: name });
     return { stdout: '', ...ended, ...facts.tools?.[command] };

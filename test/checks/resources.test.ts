@@ -76,7 +76,7 @@ test.each([
   ['channel-churn', 'channel_created_details'],
 ])('%s is not checked without a number in %s', async (check, field) => {
   for (const missing of [undefined, null, 'unknown']) {
-    const report = await healthOf([{ row: { [field]: missing } }]);
+    const report = await healthOf([{ row: { [field]: missing } }], { skip: ['memory-limit'] });
     expect(report.notChecked).toMatchObject([{ check, node: 'rabbit@mq1' }]);
     expect(report.passed).not.toContain(check);
   }

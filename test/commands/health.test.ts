@@ -37,9 +37,9 @@ const long = {
 test('exits with 0 and counts the passed checks', async () => {
   const { code, stdout } = await health({});
   expect(code).toBe(0);
-  expect(stdout.split('\n')[0]).toBe('lab: ok, 1 of 1 node run, 1 not checked');
+  expect(stdout.split('\n')[0]).toBe('lab: ok, 1 of 1 node run, 2 not checked');
   expect(stdout).toContain('24 checks passed: reach, members,');
-  expect(stdout).toContain('not checked\n  · clock: this check needs SSH, which --api-only forbids\n');
+  expect(stdout).toContain('\n  · clock: this check needs SSH, which --api-only forbids\n');
 });
 
 test('exits with 1 on a warning, and escapes control characters in names', async () => {
@@ -53,7 +53,7 @@ test('exits with 2 on a critical finding, and lists the worst first', async () =
   const { code, stdout } = await health({ ...long, ...alarm });
   expect(code).toBe(2);
   expect(stdout).toMatch(
-    /^lab: critical, .*1 critical, 1 warning, 1 not checked\n\n {2}✗ alarms rabbit@mq1: .*\n( {6}.*\n)+\n {2}! queue-length/,
+    /^lab: critical, .*1 critical, 1 warning, 2 not checked\n\n {2}✗ alarms rabbit@mq1: .*\n( {6}.*\n)+\n {2}! queue-length/,
   );
 });
 
@@ -96,7 +96,10 @@ test('JSON', async () => {
       { check: 'alarms', level: 'critical', node: name, message: expect.any(String), advice: expect.any(String) },
       { check: 'queue-length', level: 'warning', node: null, value: 2000, names: ['a\x1b[31m|b'] },
     ],
-    not_checked: [{ check: 'clock', node: null }],
+    not_checked: [
+      { check: 'memory-limit', node: null },
+      { check: 'clock', node: null },
+    ],
   });
 });
 

@@ -49,7 +49,7 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
     expect({ code, bad }).toEqual({ code: 0, bad: [] });
     expect(items.map(({ name }) => name)).toEqual([
       ...['SSH', 'root', 'package', 'cookie', 'disk', 'service', 'epmd', 'clock', 'log'],
-      ...[first.node, 'cookie', 'name', 'port', 'HTTP', 'user', 'proxy', 'alarms', 'vhosts', 'clients'],
+      ...[first.node, 'cookie', 'name', 'port', 'HTTP', 'user', 'proxy', 'alarms', 'vhosts', 'memory-limit', 'clients'],
     ]);
     const { code: plain, stdout } = await operator.run('doctor', second.name);
     expect({ plain, stdout }).toEqual({ plain: 0, stdout: expect.stringContaining('No check failed.') });

@@ -14,7 +14,7 @@ afterAll(() => rmSync(directory, { recursive: true }));
 function hashOf(content: string): string {
   const file = join(directory, 'cookie');
   writeFileSync(file, content);
-  const program = `cookie_file=$1${script('ssh/scripts/read-cookie.sh')}hash_cookie`;
+  const program = `cookie_file=$1${script('ssh/scripts/cookie-in-use.sh')}find_cookie; echo "$cookie_hash"`;
   return execFileSync('sh', ['-c', program, 'sh', file], { encoding: 'utf8' }).trim();
 }
 
@@ -28,4 +28,23 @@ it('ignores a line end and the white space after it', () => {
 
 it.each(['AB ', ' AB', 'AB \n', 'A\nB', '\nAB', 'AB\nmore', 'AB\n\t'])('does not take %j for AB', (content) => {
   expect(hashOf(content)).not.toBe(hashOf('AB'));
+});
+
+const sha256 = (text: string) => createHash('sha256').update(text).digest('hex');
+
+it.each([
+  ['', '', '', sha256('FILE')],
+  ['RABBITMQ_ERLANG_COOKIE=a b/', 'ERLANG_COOKIE=other', 'RABBITMQ_ERLANG_COOKIE', sha256('a b/')],
+  ['', 'export RABBITMQ_ERLANG_COOKIE="AB" # shared', 'RABBITMQ_ERLANG_COOKIE', sha256('AB')],
+  ['RABBITMQ_ERLANG_COOKIE=AB\nERL_FLAGS=-setcookie CD', '', 'RABBITMQ_ERLANG_COOKIE', sha256('AB')],
+  ['RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-setcookie CD +S 1', '', '-setcookie', sha256('CD')],
+  ['', "SERVER_START_ARGS='+S 1 -setcookie CD'", '-setcookie', sha256('CD')],
+  ['', '# SERVER_START_ARGS="-setcookie CD"', '', sha256('FILE')],
+  ['', 'ERLANG_COOKIE=$(cat /run/secret)', 'RABBITMQ_ERLANG_COOKIE', ''],
+])('finds the cookie in use with the environment %j and the settings %j', (environment, settings, setting, hash) => {
+  writeFileSync(join(directory, 'cookie'), 'FILE');
+  writeFileSync(join(directory, 'env'), `${settings}\n`);
+  const variables = 'cookie_file=$1/cookie env_file=$1/env environment=$2';
+  const program = `${variables}${script('ssh/scripts/cookie-in-use.sh')}find_cookie; echo "$cookie_setting,$cookie_hash"`;
+  expect(execFileSync('sh', ['-c', program, 'sh', directory, environment]).toString()).toBe(`${setting},${hash}\n`);
 });

@@ -75,6 +75,11 @@ function readinessFindings(joining: JoiningNode, options: RunOptions): readonly 
   const others = view?.members.filter((name) => name !== member.name) ?? [];
   const [other] = others;
   if (other === undefined) return [];
+  const common = joining.memberMachines.map((peer) => peer.member.name).filter((name) => others.includes(name));
+  if (common.length > 0) {
+    const message = `counts ${joinNames(common)} as a member, but is not listed there. It may have the only copy of your data, so do not remove or reset it. To find the cause: ${commandToType('health')}`;
+    return [findingFor(joining, 'blocker', message)];
+  }
   const remove = commandToType('remove-node', [member.name], { node: other });
   return [
     findingFor(
@@ -119,7 +124,8 @@ function data(joining: JoiningNode): readonly RunFinding[] {
       : [
           {
             ...findingFor(joining, 'blocker', `joining deletes its queues and their messages: ${names}`),
-            override: 'data-loss',
+            // The member of a cluster cannot join, whatever is allowed.
+            ...((joining.view?.members.length ?? 0) < 2 && { override: 'data-loss' as const }),
           },
         ];
   const replaced = [
@@ -162,6 +168,11 @@ function cookie(joining: JoiningNode, copied: boolean): readonly RunFinding[] {
     ];
   }
   if (machine.cookie === theirs) return [];
+  const setting = [machine, ...memberMachines.slice(0, 1)].find((view) => view.cookieSetting !== undefined);
+  if (setting !== undefined) {
+    const message = `its Erlang cookie differs from the cluster cookie, and ${setting.cookieSetting} sets that of ${setting.member.name}: give the node the cluster cookie, and restart it`;
+    return [findingFor(joining, 'blocker', message)];
+  }
   const others = joining.probe?.others ?? [];
   if (others.length > 0) return [findingFor(joining, 'blocker', sharedCookie(others))];
   if (copied)

@@ -1,13 +1,12 @@
 # $1 is the node. Prints the facts for `doctor`, one per line.
 node=$1
 . ssh/scripts/locate-broker.sh
-. ssh/scripts/read-cookie.sh
+. ssh/scripts/cookie-in-use.sh
 locate_broker
 printf '%s\n' "User=$broker_user" "CookieFile=$cookie_file" "EnvironmentFile=$env_file" "LogDirectory=$log_dir"
-if [ -f "$cookie_file" ]; then
-  echo "CookieOwner=$(stat -L -c '%U %a' "$cookie_file")"
-  [ ! -r "$cookie_file" ] || echo "CookieHash=$(hash_cookie)"
-fi
+[ ! -f "$cookie_file" ] || echo "CookieOwner=$(stat -L -c '%U %a' "$cookie_file")"
+find_cookie
+printf '%s\n' "CookieHash=$cookie_hash" "CookieSetting=$cookie_setting"
 if [ -n "$archive" ]; then
   printf '%s\n' "Archive=$archive" "Version=$(archive_version)"
 else

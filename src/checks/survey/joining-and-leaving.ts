@@ -119,6 +119,8 @@ export interface MachineView {
   readonly member: Member;
   /** SHA-256 of its Erlang cookie; undefined when it has none. */
   readonly cookie: string | undefined;
+  /** The variable or option that sets the cookie in place of the file. */
+  readonly cookieSetting?: string | undefined;
   readonly plugins: readonly string[];
   /** The node's distribution port according to epmd; defaults to 25672. */
   readonly port: number;
@@ -146,6 +148,7 @@ export async function inspectMachine(
   return {
     member,
     cookie: valuesOf('cookie')[0] || undefined,
+    cookieSetting: valuesOf('cookie-setting')[0] || undefined,
     plugins: valuesOf('plugins')[0]?.match(/\w+/g) ?? [],
     port: Number(valuesOf('port')[0]) || 25672,
     unknown: valuesOf('unknown'),

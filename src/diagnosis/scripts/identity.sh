@@ -1,7 +1,7 @@
 # $1 is the node. Prints what its machine and its data say about who the node is, one fact per line.
 node=$1
 . ssh/scripts/locate-broker.sh
-. ssh/scripts/read-cookie.sh
+. ssh/scripts/cookie-in-use.sh
 locate_own_broker
 data=$data_dir
 printf 'directory %s\n' "$data"
@@ -10,7 +10,8 @@ for part in quorum coordination; do [ ! -d "$data/$part" ] || echo "raft $part";
 sed -n '2s/^/lock /p' "/var/lib/rabbitctl/locks/$node" 2>/dev/null
 for name in "$(hostname)" "$(hostname -s 2>/dev/null)" "$(hostname -f 2>/dev/null)"; do echo "hostname $name"; done
 echo "named $(path_in_settings NODENAME '')"
-[ ! -r "$cookie_file" ] || echo "cookie $(hash_cookie)"
+find_cookie
+printf '%s\n' "cookie $cookie_hash" "cookie-setting $cookie_setting"
 # The runtime parameter internal_cluster_id is plain text in Mnesia's tables and logs, and in Khepri's Raft files.
 timeout 20 grep -rhaos 'rabbitmq-cluster-id-[A-Za-z0-9_-]\{22\}' -- \
   "$data"/rabbit_runtime_parameters.* "$data"/*.LOG "$data/coordination" | sort -u | sed 's/^/cluster /'

@@ -59,6 +59,19 @@ test('refuses a member of another cluster', async () => {
   expect(found).not.toHaveProperty('override');
 });
 
+test('offers no removal and no override if the cluster may have lost the data that the node has', async () => {
+  const view = { members: ['rabbit@mq1', 'rabbit@mq4'], running: {}, partitioned: [] };
+  const joining = newcomer({ view, data: { queues: [{ name: 'orders', vhost: '/' }], users: [], vhosts: [] } });
+  const found = [...(await check('newcomer', joining)), ...(await check('newcomer-data', joining))];
+  expect(found.map(({ level }) => level)).toEqual(['blocker', 'blocker']);
+  expect(JSON.stringify(found)).not.toMatch(/remove-node|data-loss/);
+});
+
+test('does not copy a cookie file that a setting replaces', async () => {
+  const own = machine('rabbit@mq4', { cookie: 'c2', cookieSetting: 'RABBITMQ_ERLANG_COOKIE' });
+  expect(await levels('cookie', newcomer({ machine: own }), { ...restart(), syncCookie: true })).toEqual(['blocker']);
+});
+
 test('blocks on queues, and reports users and virtual hosts', async () => {
   const data = { queues: [{ name: 'orders', vhost: '/shop' }], users: ['alice'], vhosts: ['/shop'] };
   expect(await check('newcomer-data', newcomer({ data }))).toMatchObject([

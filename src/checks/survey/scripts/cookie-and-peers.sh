@@ -2,9 +2,10 @@
 # missing.
 node=$1; shift
 . ssh/scripts/locate-broker.sh
-. ssh/scripts/read-cookie.sh
+. ssh/scripts/cookie-in-use.sh
 locate_own_broker
-[ ! -r "$cookie_file" ] || echo "cookie $(hash_cookie)"
+find_cookie
+printf '%s\n' "cookie $cookie_hash" "cookie-setting $cookie_setting"
 echo "plugins $(tr -d '\n' 2>/dev/null <"$plugins_file")"
 echo "port $(epmd -names 2>/dev/null | sed -n "s/^name $head at port //p")"
 while [ $# -gt 1 ]; do
