@@ -54,15 +54,15 @@ export function describeContainer(
     failed: [wasOutOfMemory ? outOfMemoryAdvice : `See its log: ${logCommand(container)}`, correct],
     missing: [
       kind === 'pod'
-        ? `Check its name in ssh.exec, and the replicas of its StatefulSet: ${engine('get', 'pods,statefulsets')}`
-        : `Check its name in ssh.exec, or create it again with its volume. List the containers: ${engine('ps', '-a')}`,
+        ? `Check its name in the exec prefix, and the replicas of its StatefulSet: ${engine('get', 'pods,statefulsets')}`
+        : `Check its name in the exec prefix, or create it again with its volume. List the containers: ${engine('ps', '-a')}`,
     ],
   }[phase].join('\n');
   const message = `${containerText(container)} ${text}${reason === undefined ? '' : `: ${reason}`}`;
   return { phase, message, advice, ...(excerpt !== '' && { excerpt }) };
 }
 
-export const outOfMemoryAdvice =
+const outOfMemoryAdvice =
   'Raise its memory limit, or set vm_memory_high_watermark.absolute to about 60 % of that limit.';
 
 export const logCommand = (container: Container): string =>

@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
 import { seconds } from '../cli/flags/input.js';
-import { hideInLog } from '../cli/support/log-lines.js';
+import { consoleStream, hideInLog } from '../cli/support/log-lines.js';
 import type { Result } from '../format/result.js';
 
 export default class LogTailStream extends NodeToolCommand<typeof LogTailStream> {
@@ -14,9 +14,6 @@ export default class LogTailStream extends NodeToolCommand<typeof LogTailStream>
   static override examples = ['rabbitctl -n rabbit@mq2 log_tail_stream --duration 60'];
 
   override async run(): Promise<Result> {
-    const { node, settings, signal } = this.context;
-    const { containerWithLog, followConsole } = await import('../cluster/console-log.js');
-    const container = settings.apiOnly.value ? undefined : await containerWithLog(node);
-    return hideInLog(container ? followConsole(container, this.flags.duration, signal) : this.nodeTool());
+    return hideInLog((await consoleStream(this.context, this.flags.duration)) ?? this.nodeTool());
   }
 }

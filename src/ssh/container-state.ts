@@ -8,7 +8,7 @@ export interface ContainerState {
   readonly phase: 'running' | 'starting' | 'blocked' | 'paused' | 'stopped' | 'failed' | 'missing';
   /** Text that follows the container's name: `has exited with code 1`. */
   readonly text: string;
-  /** The kernel ended its last process for lack of memory. Only Kubernetes still knows that after a restart. */
+  /** The kernel ended its last process for lack of memory. */
   readonly wasOutOfMemory?: boolean;
   /** The init container that keeps the pod from starting. */
   readonly init?: string;
@@ -147,7 +147,7 @@ function statusState({ state = {}, lastState, restartCount = 0 }: Status): Conta
   const { running, waiting, terminated } = state;
   const end = terminated ?? lastState?.terminated;
   const wasOutOfMemory = end?.reason === 'OOMKilled';
-  if (running !== undefined) return { phase: 'running', text: 'runs', wasOutOfMemory };
+  if (running !== undefined) return { phase: 'running', text: 'runs' };
   if (waiting !== undefined && waiting.reason !== 'CrashLoopBackOff') {
     const isOnItsWay = ['ContainerCreating', 'PodInitializing'].includes(waiting.reason ?? '');
     return { phase: isOnItsWay ? 'starting' : 'blocked', text: `waits to start${reasonText(waiting)}` };

@@ -1,4 +1,6 @@
-import type { PassThroughResult } from '../../format/result.js';
+import type { Node } from '../../cluster/cluster.js';
+import type { Settings } from '../../config/settings.js';
+import { type PassThroughResult, type Result, value } from '../../format/result.js';
 import { hideSecrets } from '../../hide-secrets.js';
 
 /** Hides the secrets in a broker's log, line by line: it logs a refused URI with its password. */
@@ -20,6 +22,38 @@ export function hideInLog(tool: PassThroughResult): PassThroughResult {
       }
     },
   };
+}
+
+interface LogContext {
+  readonly node: Node;
+  readonly settings: Settings;
+  readonly outputFormat: 'text' | 'json' | 'erlang';
+  readonly signal: AbortSignal;
+}
+
+/** Returns the last lines of a container's log. Undefined if the node tool can show the node's log. */
+export async function consoleTail(
+  { node, settings, outputFormat }: LogContext,
+  count: number,
+): Promise<Result | undefined> {
+  if (node.host.container === undefined || settings.apiOnly.value) return undefined;
+  const { containerWithLog, lastConsoleLines } = await import('../../cluster/console-log.js');
+  const container = await containerWithLog(node);
+  if (container === undefined) return undefined;
+  const text = await lastConsoleLines(container, count);
+  const lines = text === '' ? [] : text.replace(/\n$/, '').split('\n').map(hideSecrets);
+  return value(outputFormat === 'text' ? lines.join('\n') : lines);
+}
+
+/** Like `consoleTail`, for the new lines. It hides no secrets. */
+export async function consoleStream(
+  { node, settings, signal }: LogContext,
+  seconds: number | undefined,
+): Promise<PassThroughResult | undefined> {
+  if (node.host.container === undefined || settings.apiOnly.value) return undefined;
+  const { containerWithLog, followConsole } = await import('../../cluster/console-log.js');
+  const container = await containerWithLog(node);
+  return container && followConsole(container, seconds, signal);
 }
 
 function hideInLines(bytes: Buffer): Buffer {
