@@ -39,7 +39,9 @@ export function describeContainer(
   const { reason, excerpt } = log === undefined ? { reason: undefined, excerpt: '' } : explainFailedBoot(log);
   const { kind, name } = container;
   const engine = (...words: readonly string[]) => commandOnEngine(container, words);
-  const start = (lead: string) => startAdvice(node, lead, container);
+  // start-node cannot start a container whose command does not name the broker.
+  const start = (lead: string) =>
+    kind === 'pod' ? startAdvice(node, lead, container) : `${lead}: ${engine('start', name)}`;
   const events = `See its events: ${engine('describe', 'pod', name)}`;
   const replace = `\nA StatefulSet may not update a broken pod. If the old one stays, delete it: ${engine('delete', 'pod', name)}`;
   const correct =

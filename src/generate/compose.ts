@@ -110,7 +110,8 @@ function composeFile(options: ComposeOptions): string {
   const hosts = hostsOf(options);
   const published = (port: number) => formatEndpoint({ address: options['bind-address'], port });
   const service = (host: string, index: number) => ({
-    image: imageOf(options),
+    // rolling-upgrade sets this variable in .env.
+    image: imageOf({ ...options, version: `\${RABBITMQ_VERSION:-${options.version}}` }),
     container_name: host,
     hostname: host,
     command: ['sh', '-ec', startScript],

@@ -46,7 +46,10 @@ export async function askEngine(container: Container, argv: readonly string[]): 
 
 /** Whether stopping and starting the container stops and starts its broker. A stop deletes a container of `run --rm`. */
 export const isBrokerContainer = ({ Path, Args, HostConfig }: ContainerFacts): boolean =>
-  [Path, ...(Args ?? [])].some((word) => word.includes('rabbitmq-server')) && HostConfig.AutoRemove !== true;
+  [Path, ...(Args ?? [])].some((word) => becomesBroker.test(word)) && HostConfig.AutoRemove !== true;
+
+/** A shell script must end with `exec`, or the broker does not get the engine's signal to stop. */
+const becomesBroker = /(^|\bexec [^\n;&|]*?)\S*rabbitmq-server\s*$/;
 
 /** Whether the broker has ended its boot. It may start a node tool only if `mayAskTool`. */
 export type BootCheck = (mayAskTool: boolean) => Promise<boolean>;

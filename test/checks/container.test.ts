@@ -107,10 +107,10 @@ describe('the reason why a container does not run', () => {
   });
 
   it.each([
-    [{ Status: 'exited', ExitCode: 0 }, 'stopped', 'start-node'],
+    [{ Status: 'exited', ExitCode: 0 }, 'stopped', 'docker start'],
     [{ Status: 'exited', ExitCode: 137, OOMKilled: true }, 'failed', 'Raise its memory limit'],
     [{ Status: 'restarting', ExitCode: 1 }, 'failed', 'docker logs --tail 100 mq1'],
-    [{ Status: 'created', Error: 'port is already allocated' }, 'blocked', 'start-node'],
+    [{ Status: 'created', Error: 'port is already allocated' }, 'blocked', 'docker start'],
     [{ Status: 'paused' }, 'paused', 'docker unpause mq1'],
   ])('of a container: %j', async (State, phase, advice) => {
     const dead = await explain('docker exec -i mq1', { inspect: [{ State }], logs: failedBoot });

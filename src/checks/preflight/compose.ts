@@ -1,4 +1,6 @@
-import { CliError, Interrupted } from '../../errors.js';
+import { commandOnEngine } from '../../advice.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { CheckFailed, CliError, Interrupted } from '../../errors.js';
 import { type Container, engineOf } from '../../ssh/container.js';
 import { askEngine, type ContainerFacts, inspectContainer } from '../../ssh/container-broker.js';
 import { hasImage, versionInTag } from '../../ssh/packages/compose.js';
@@ -58,7 +60,7 @@ async function findingsOf(
   }
   const lost = lostVariables(facts, JSON.parse(imageEnv) ?? [], before.services[service]?.environment ?? {});
   const ifMeant = `If you want that change, apply it first, to one node at a time: ${project.commandToType('up', '-d', '--no-deps', service)}`;
-  const directory = view?.find((node) => node.name === name)?.db_dir ?? '/var/lib/rabbitmq/mnesia';
+  const directory = view?.find((node) => node.name === name)?.db_dir ?? usualDirectory;
   const problems = [
     isOverridden &&
       `your shell exports ${versionVariable}, which overrides ${envFile}: a later docker compose up would go back to that version. Unset it, also in the shell's profile`,
@@ -68,6 +70,7 @@ async function findingsOf(
       `its container has the image ${facts.Config.Image}, but the project gives ${old} for that version. Correct ${files}.\n${ifMeant}`,
     lost.length > 0 &&
       `a new container would lose or change ${joinNames(lost)}. If a value came from a shell, put it into ${envFile}.\n${ifMeant}`,
+    await wayBackProblem(container, facts, installed?.version ?? ''),
     hostNameProblem(facts, after, project),
     volumeProblem(facts, after, project, directory),
   ].flatMap((message) => (message ? [blocker(message)] : []));
@@ -79,6 +82,37 @@ async function findingsOf(
       ? []
       : [warning(`${image} is not on ${container.machine.name}: the run pulls and checks it before it stops a node`)]),
   ];
+}
+
+const usualDirectory = '/var/lib/rabbitmq/mnesia';
+
+/** The project's files may have changed since the plan. Throws CheckFailed if a new container would start empty. */
+export async function assertKeepsData({ name, node }: Member, version: string): Promise<void> {
+  const { container } = node.host;
+  if (container === undefined) return;
+  const facts = await inspectContainer(container);
+  const project = new ComposeProject(container, facts);
+  const config = await project.config(version);
+  const mounts = (facts.Mounts ?? []).filter(({ Type }) => Type === 'volume' || Type === 'bind');
+  const holdsUsual = mounts.some(({ Destination }) => `${usualDirectory}/`.startsWith(`${Destination}/`));
+  const directories = holdsUsual
+    ? [usualDirectory]
+    : mounts.flatMap(({ Type, Destination }) => (Type === 'volume' ? Destination : []));
+  const problem =
+    hostNameProblem(facts, config, project) ??
+    directories.map((directory) => volumeProblem(facts, config, project, directory)).find(Boolean);
+  if (problem) throw new CheckFailed(`${name} cannot be recreated: ${problem}`, { node: name });
+}
+
+/** A pull moves a tag such as `4-management`, and an abort would then not bring the old version back. */
+function wayBackProblem(container: Container, { Config, Image }: ContainerFacts, version: string) {
+  return hasImage(container, Config.Image, version).then(
+    () => undefined,
+    (error: unknown) => {
+      if (!(error instanceof CheckFailed)) throw error;
+      return `${error.message}, so an abort could not go back. Give the tag back to its image: ${commandOnEngine(container, ['tag', Image, Config.Image])}`;
+    },
+  );
 }
 
 /** The engine adds some variables itself. */

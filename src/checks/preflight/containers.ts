@@ -12,15 +12,18 @@ export function insteadOnPods({ name, action }: ManagedBroker, pod: Container, {
   const lead = 'Kubernetes stops and starts pods, and rabbitctl does not.';
   if (isUpgrade(kind)) {
     const [to = 'VERSION'] = /^\d+\.\d+(\.\d+)?/.exec(rabbitVersion(target ?? '')) ?? [];
-    const image = `${pod.inPod ?? 'rabbitmq'}=rabbitmq:${to}-management`;
+    const image = `${pod.inPod ?? 'rabbitmq'}=IMAGE`;
     return [
       `${lead} See what the upgrade would break: ${commandToType('check-upgrade', [], { to })}`,
-      `Then change the image: ${commandOnEngine(pod, ['set', 'image', set, image])}`,
+      `Then change to your image of ${to}: ${commandOnEngine(pod, ['set', 'image', set, image])}`,
       'With the Cluster Operator, change spec.image of the RabbitmqCluster instead',
     ].join('\n');
   }
   if (kind === 'restart') return `${lead} To restart them: ${commandOnEngine(pod, ['rollout', 'restart', set])}`;
-  if (kind !== 'restart-node') return `${lead} Change the number of replicas of ${set} instead`;
+  if (kind === 'stop-cluster' || kind === 'start-cluster')
+    return `${lead} Change the number of replicas of ${set} instead`;
+  if (kind === 'backup') return `${lead} Omit --cold, and take snapshots of the volumes`;
+  if (kind !== 'restart-node') return lead;
   if (action === 'start') return `${lead} See its state: ${commandOnEngine(pod, ['describe', 'pod', pod.name])}`;
   return action === 'stop'
     ? `${lead} To take the node out of service: ${commandToType('drain-node', [name])}`

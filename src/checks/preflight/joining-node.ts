@@ -153,6 +153,11 @@ function version(joining: JoiningNode, versions: readonly string[]): readonly Ru
 function cookie(joining: JoiningNode, copied: boolean): readonly RunFinding[] {
   const { machine, memberMachines } = joining;
   if (machine === undefined) return [];
+  const hidden = [machine, ...memberMachines].find((view) => view.cookieSetting && view.cookie === undefined);
+  if (hidden !== undefined) {
+    const message = `the Erlang cookies are not compared, because a shell expression sets ${hidden.cookieSetting} of ${hidden.member.name}`;
+    return [findingFor(joining, 'warning', message)];
+  }
   const cookies = new Set(memberMachines.map((peer) => peer.cookie));
   const [theirs] = cookies;
   if (cookies.size > 1 || theirs === undefined) {

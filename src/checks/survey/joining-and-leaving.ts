@@ -117,8 +117,10 @@ export async function readNodeData(member: Member): Promise<JoiningNodeData> {
 /** The facts about a machine that determine whether its node can cluster with others. */
 export interface MachineView {
   readonly member: Member;
-  /** SHA-256 of its Erlang cookie; undefined when it has none. */
+  /** SHA-256 of the Erlang cookie in use; undefined if there is none, or if only the broker's shell can expand it. */
   readonly cookie: string | undefined;
+  /** SHA-256 of its cookie file, which a setting may have replaced. */
+  readonly fileCookie?: string | undefined;
   /** The variable or option that sets the cookie in place of the file. */
   readonly cookieSetting?: string | undefined;
   readonly plugins: readonly string[];
@@ -148,6 +150,8 @@ export async function inspectMachine(
   return {
     member,
     cookie: valuesOf('cookie')[0] || undefined,
+    fileCookie:
+      valuesOf('cookie-file')[0] ?? (valuesOf('cookie-setting')[0] ? undefined : valuesOf('cookie')[0] || undefined),
     cookieSetting: valuesOf('cookie-setting')[0] || undefined,
     plugins: valuesOf('plugins')[0]?.match(/\w+/g) ?? [],
     port: Number(valuesOf('port')[0]) || 25672,

@@ -115,8 +115,8 @@ async function newRun({ flags }: RepairInput, input: OperationInput, word: strin
       other !== node && !isGivenUp(other, facts) && (listsNode(other, name) || compareData(node, [other]) === 'same'),
   );
   const peer = largestSide(peers, facts)?.nodes.find((other) => other !== node);
-  if (remedy === 'rejoin' && peer && !peer.view && input.cluster.nodes.some(({ host }) => host.container)) {
-    throw new CheckFailed(`${name} ${message}, but the repair needs the HTTP API of ${peer.name}`, {
+  if (remedy === 'rejoin' && !peer?.view && input.cluster.nodes.some(({ host }) => host.container)) {
+    throw new CheckFailed(`${name} ${message}, but the repair needs the HTTP API of another member`, {
       node: name,
       hint: 'Nothing was changed. Give each node its own url in the config file. For pods, set port_forward = true in place of the url.',
     });

@@ -24,8 +24,14 @@ export async function fitToContainer({ name, node }: Member, repair: RepairOptio
 export const cookieOfContainer =
   ({ member, machine, memberMachines }: JoiningNode): Check =>
   () => {
-    const differs = machine !== undefined && memberMachines.some(({ cookie }) => cookie !== machine.cookie);
+    const differs =
+      machine?.cookie !== undefined && memberMachines.some(({ cookie }) => cookie && cookie !== machine.cookie);
     const message = `its Erlang cookie differs from that of the members\nStart ${member.node.host.name} with their cookie, for example in RABBITMQ_ERLANG_COOKIE, and try again.`;
     const found = differs ? [{ level: 'blocker', node: member.name, message } as const] : [];
-    return toVerdicts('cookie', found, 'the same Erlang cookie everywhere', machine !== undefined);
+    return toVerdicts(
+      'cookie',
+      found,
+      'the same Erlang cookie everywhere',
+      [machine, ...memberMachines].every((one) => one?.cookie),
+    );
   };

@@ -165,6 +165,16 @@ export async function setDataAside(context: NodeContext, how: 'move' | 'copy', p
   context.note(`its data is kept in ${aside}: remove that folder once you no longer need it`);
 }
 
+/** Renames the run's folder, so that the data is copied again. Throws CheckFailed. */
+export async function retireCopy({ member, engine, note }: NodeContext): Promise<void> {
+  const { aside, isSetAside } = await findData(member, engine.run);
+  if (!isSetAside) return;
+  const older = `${aside}-${engine.clock.now()}`;
+  const { code, stderr } = await changeData(member.node, ['mv', '-T', '--', aside, older], { deadline: 60_000 });
+  if (code !== 0) throw new CheckFailed(`${aside} cannot be renamed`, { node: member.name, hint: stderr.trim() });
+  note(`it has run again since the copy of its data, which is now in ${older}`);
+}
+
 /** Notes in the run's folder that the cluster has forgotten the node. Throws CheckFailed. */
 export async function markShutOut({ member, engine }: NodeContext): Promise<void> {
   const { aside } = await findData(member, engine.run);

@@ -1,3 +1,4 @@
+import { isApplicationRunning } from '../../checks/views.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import { nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
@@ -80,7 +81,15 @@ function repairTurn(engine: Engine): Turn<RepairFacts> {
   const inPlace = isInPlace(engine);
   return {
     steps: inPlace ? inPlaceSteps : repairSteps[remedyOf(engine)],
-    look: ({ member }) => findData(member, engine.run),
+    look: async (context) => {
+      const found = await findData(context.member, engine.run);
+      const runsAloneAgain =
+        inPlace &&
+        found.isShutOut &&
+        !(await readJoinFacts(context)).isMember &&
+        (await isApplicationRunning(context.member));
+      return runsAloneAgain ? { ...found, isShutOut: false } : found;
+    },
     isBegun: ({ isSetAside }) => isSetAside,
     touchesIn: onlyStarts(engine) ? 'start' : keepsRunning ? 'shrink' : inPlace ? 'stop-app' : 'stop',
     stopped: async ({ context: { state } }) =>

@@ -23,6 +23,7 @@ import {
   markShutOut,
   queuesOnlyInData,
   readDataContents,
+  retireCopy,
   setDataAside,
   withoutStreamsOf,
 } from './node-data.js';
@@ -197,7 +198,11 @@ const coordinatorReturns: RepairStep = {
 const leaveInPlace: readonly RepairStep[] = [
   // An earlier attempt has stopped the application, and the diagnosis would name only that.
   { ...gate, applies: ({ member }) => isApplicationRunning(member) },
-  always('stop-app', (context) => runStepTool(context, context.member, 'rabbitmqctl', 'stop_app')),
+  always('stop-app', async (context) => {
+    // A restart of the container has let clients in again.
+    if (await isApplicationRunning(context.member)) await retireCopy(context);
+    await runStepTool(context, context.member, 'rabbitmqctl', 'stop_app');
+  }),
   // The copy comes first, because Khepri resets a node that it can reach when it forgets it.
   always('set-aside', async (context) => {
     await assertNoOwnQueues(context);

@@ -193,7 +193,7 @@ async function surveyData(subject: Subject, probe: BrokerProbe) {
   const { member, node, names, options } = subject;
   const peers = names.filter((name) => name !== node.name).map((name) => ({ name, port: 25672 }));
   const places = await readDataPlaces(member);
-  const [isRestored, misplaced, machine, { cookie, unknown }, occupant] = await Promise.all([
+  const [isRestored, misplaced, machine, { fileCookie: cookie, unknown }, occupant] = await Promise.all([
     isDataRestored(member, { sha256: node.data?.sha256 ?? '' }),
     findMisplacedData(member, node, places),
     readStoppedMachine(member),

@@ -1,3 +1,5 @@
+import { assertKeepsData } from '../../checks/preflight/compose.js';
+import { memberNamed } from '../../cluster/runs/member.js';
 import { runClusterState } from '../../runs/engine/engine.js';
 import { turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
@@ -65,6 +67,8 @@ export const rollingUpgrade: Procedure = {
       soak,
     ],
     prepare: async (facts, contextIn) => {
+      const { engine, member, plan } = contextIn('gate');
+      if (engine.plan.options.byEngine && !facts.onTarget) await assertKeepsData(member, plan.from);
       await rollingTurn.prepare?.(facts, contextIn);
       const isHalfWay = facts.phase !== 'untouched' && !facts.onTarget && facts.jobs.install.state !== 'running';
       if (isHalfWay) await stageAgain(contextIn('install'));
@@ -75,7 +79,11 @@ export const rollingUpgrade: Procedure = {
     // Rebalances the leaders, verifies the cluster and releases the lock.
     await runFinalSteps(engine);
   },
-  planRollback: planUpgradeRollback,
+  planRollback: async (engine, node) => {
+    const member = memberNamed(engine, node.name);
+    if (engine.plan.options.byEngine && member) await assertKeepsData(member, node.from);
+    return planUpgradeRollback(engine, node);
+  },
   releaseNode: async (engine, member, node) => {
     if (putsFile(engine)) await endRecord(engine, member);
     await releaseUpgradedNode(engine, member, node);

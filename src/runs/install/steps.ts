@@ -153,7 +153,7 @@ async function configure(context: NodeContext): Promise<void> {
   for (const line of lines) context.note(line);
   const [from] = peers;
   if (from === undefined) await runScript(member, 'cannot create the Erlang cookie', newCookieScript, []);
-  else await copyCookie({ from, sha256: (await inspectMachine(from, [])).cookie }, member);
+  else await copyCookie({ from, sha256: (await inspectMachine(from, [])).fileCookie }, member);
   await runScript(member, 'cannot record its progress', configuredScript, ownerOf(context));
 }
 

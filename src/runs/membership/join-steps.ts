@@ -189,7 +189,7 @@ async function installCookie(context: NodeContext): Promise<void> {
   if (target.cookie !== source.cookie) {
     await engine.lock.check();
     await runJob(context, 'stop', member.service.stopArgv);
-    await copyCookie({ from, sha256: source.cookie }, member);
+    await copyCookie({ from, sha256: source.fileCookie }, member);
     context.note(`now has the Erlang cookie of ${from.name}`);
   }
   // Also covers an earlier attempt that ended between stop and start.

@@ -6,6 +6,7 @@ node=$1; shift
 locate_own_broker
 find_cookie
 printf '%s\n' "cookie $cookie_hash" "cookie-setting $cookie_setting"
+[ -z "$cookie_setting" ] || [ ! -r "$cookie_file" ] || echo "cookie-file $(print_cookie | sha256sum | cut -d' ' -f1)"
 echo "plugins $(tr -d '\n' 2>/dev/null <"$plugins_file")"
 echo "port $(epmd -names 2>/dev/null | sed -n "s/^name $head at port //p")"
 while [ $# -gt 1 ]; do
