@@ -24,7 +24,7 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
     lines: [
       httpTo('every node', 'administrator'),
       rootSshTo('every node'),
-      'apt or dnf on the nodes, with repositories that have the version; or custom commands (--install-command)',
+      'apt or dnf on the nodes, with repositories that have the version; Docker Compose; or custom commands (--install-command)',
     ],
   };
   static override guide = 'docs/upgrade.md';

@@ -8,6 +8,8 @@ import { DataError, FileError, UsageError } from '../errors.js';
 import { writingFile } from '../file-error.js';
 import { type Result, value } from '../format/result.js';
 import { makePrivateDirectory } from '../make-folder.js';
+import { versionInTag } from '../ssh/packages/compose.js';
+import { versionVariable } from '../ssh/packages/compose-project.js';
 import { quoteWords } from '../ssh/quote.js';
 import { fileResult, formatEndpoint } from './file-text.js';
 import {
@@ -44,6 +46,7 @@ export async function runCompose({ args, flags, outputFormat, note }: ComposeCon
   addAdministrator(objects, flags.admin, password);
   const files = {
     'compose.yaml': composeFile(flags),
+    '.env': `${header}${versionVariable}=${versionInTag(imageOf(flags)) ?? flags.version}\n`,
     'rabbitmq.conf': brokerSettings(flags),
     enabled_plugins: `[${pluginsOf(flags).join(',')}].\n`,
     'definitions.json': definitionsText(objects),
@@ -110,8 +113,7 @@ function composeFile(options: ComposeOptions): string {
   const hosts = hostsOf(options);
   const published = (port: number) => formatEndpoint({ address: options['bind-address'], port });
   const service = (host: string, index: number) => ({
-    // rolling-upgrade sets this variable in .env.
-    image: imageOf({ ...options, version: `\${RABBITMQ_VERSION:-${options.version}}` }),
+    image: withVersionVariable(imageOf(options)),
     container_name: host,
     hostname: host,
     command: ['sh', '-ec', startScript],
@@ -131,6 +133,13 @@ function composeFile(options: ComposeOptions): string {
   });
   const services = Object.fromEntries(hosts.map((host, index) => [host, service(host, index)]));
   return header + yamlText({ services, volumes: Object.fromEntries(hosts.map((host) => [host, {}])) });
+}
+
+/** `rolling-upgrade` changes the image through this variable. */
+function withVersionVariable(image: string): string {
+  const [version, at] = [versionInTag(image), image.lastIndexOf(':') + 1];
+  if (version === undefined) return image;
+  return `${image.slice(0, at)}\${${versionVariable}:?}${image.slice(at + version.length)}`;
 }
 
 function brokerSettings(options: ComposeOptions): string {

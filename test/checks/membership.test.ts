@@ -215,3 +215,9 @@ test('reports that the user may not see runs', async () => {
   expect(report.run).toBeUndefined();
   expect(report.findings[0]?.advice).toMatch(/policymaker.*\nStart it: rabbitctl start-node rabbit@mq2/);
 });
+
+test('does not advise to revive a node that was drained and has not booted since', async () => {
+  const view = [row(mq1), row(mq2), row(mq3, { running: false, being_drained: true })];
+  const { findings } = await healthOf([{ view }, { view }, { silent: refused }]);
+  expect(findings.filter(({ node }) => node === mq3).map(({ check }) => check)).toEqual(['running']);
+});

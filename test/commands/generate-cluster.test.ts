@@ -47,9 +47,10 @@ test('compose: the config file leads to the published ports', async () => {
   );
   expect(parseValid(stdout, 'generate compose').nodes).toHaveLength(5);
   expect(parse(read('compose.yaml')).services.mq5).toMatchObject({
-    image: `rabbitmq:\${RABBITMQ_VERSION:-4.1}-management`,
+    image: `rabbitmq:\${RABBITMQ_VERSION:?}-management`,
     ports: ['127.0.0.1:5676:5672', '127.0.0.1:8004:15672'],
   });
+  expect(read('.env')).toMatch(/^RABBITMQ_VERSION=4\.1$/m);
   const settings = await run(['--config', join(directory, 'rabbitctl.toml'), '-n', 'mq5', 'settings']);
   expect(settings.stdout).toContain('http://127.0.0.1:8004');
 });

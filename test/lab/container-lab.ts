@@ -36,6 +36,8 @@ function containerLabUnavailable(): string | undefined {
 export class ContainerLab {
   /** The user's home and working directory. The engine sees it under the same path. */
   readonly home: string;
+  /** Variables that the user has exported. */
+  readonly exported: NodeJS.ProcessEnv = {};
   readonly #env: NodeJS.ProcessEnv;
   #keeper: ReturnType<typeof spawn> | undefined;
 
@@ -81,6 +83,7 @@ export class ContainerLab {
   get environment(): NodeJS.ProcessEnv {
     return {
       ...this.#env,
+      ...this.exported,
       ...{ HOME: this.home, LANG: 'C.UTF-8', RABBITCTL_CONFIG: join(this.home, 'config.toml') },
       PATH: `${join(this.home, 'bin')}:${process.env.PATH}`,
     };

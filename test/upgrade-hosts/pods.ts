@@ -1,4 +1,4 @@
-// What the sweeps on Kubernetes share: the blocks of docs/containers.md, and clients that count their messages.
+// What the sweeps in containers share: the blocks of docs/containers.md, and clients that count their messages.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
@@ -62,10 +62,18 @@ export async function underTraffic(lab: ContainerLab, target: string, work: () =
     typed(lab, `kubectl -n shop get ${target} -o jsonpath='{.spec.clusterIP}{.status.podIP}'`),
     typed(lab, "kubectl -n shop get secret mq-default-user -o go-template='{{.data.password | base64decode}}'"),
   ]);
-  const [program = '', ...rest] = lab.argvOf([
-    ...[process.execPath, labFile('traffic.cjs')],
-    ...['3000', `amqp://ops:${password}@${address}`],
-  ]);
+  // Without the probe and the hook, a rollout is an outage of about two minutes.
+  await withClient(lab, [`amqp://ops:${password}@${address}`], 40, work);
+}
+
+/** Like `underTraffic`, for a client that tries these URLs in turn. `longestPause` is in seconds. */
+export async function withClient(
+  lab: ContainerLab,
+  urls: readonly string[],
+  longestPause: number,
+  work: () => Promise<unknown>,
+): Promise<void> {
+  const [program = '', ...rest] = lab.argvOf([process.execPath, labFile('traffic.cjs'), '3000', ...urls]);
   const client = spawn(program, rest, { env: lab.environment, stdio: ['ignore', 'pipe', 'inherit'] });
   const [printed, ended] = [text(client.stdout), once(client, 'close')];
   try {
@@ -80,6 +88,5 @@ export async function underTraffic(lab: ContainerLab, target: string, work: () =
   console.log(`traffic: ${await printed}`);
   expect(lost).toBe(0);
   expect(confirmed).toBeGreaterThan(100);
-  // Without the probe and the hook, a rollout is an outage of about two minutes.
-  expect(Math.max(...pauses, silentAtEnd)).toBeLessThan(40);
+  expect(Math.max(...pauses, silentAtEnd)).toBeLessThan(longestPause);
 }

@@ -19,6 +19,7 @@ export function insteadOnPods({ name, action }: ManagedBroker, pod: Container, {
       'With the Cluster Operator, change spec.image of the RabbitmqCluster instead',
     ].join('\n');
   }
+  if (kind === 'backup') return `${lead} Omit --cold, and take snapshots of the volumes`;
   if (kind === 'restart') return `${lead} To restart them: ${commandOnEngine(pod, ['rollout', 'restart', set])}`;
   if (kind === 'stop-cluster' || kind === 'start-cluster')
     return `${lead} Change the number of replicas of ${set} instead`;
@@ -33,14 +34,14 @@ export function insteadOnPods({ name, action }: ManagedBroker, pod: Container, {
 /** Says why a run does not use the container's engine, if its kind or an option is the reason. */
 export function insteadOnContainers(container: Container, options: RunOptions): string | undefined {
   const { kind, target: to } = options;
-  if (kind === 'upgrade-all-at-once' || kind === 'upgrade-via' || options.partOf !== undefined)
+  if (kind === 'upgrade-all-at-once' || options.via !== undefined)
     return `With Compose, upgrade one node at a time and one hop at a time: ${commandToType('rolling-upgrade', ['plan'], { to })}`;
   if (kind === 'stop-cluster' || kind === 'start-cluster') {
     const verb = kind === 'stop-cluster' ? 'stop' : 'start';
     return `Use its engine: ${commandOnEngine(container, [verb, container.name])}`;
   }
-  const option = optionNeedingMachine(options);
-  return option && `rabbitctl does that only without ${option}`;
+  const option = kind === 'backup' ? '--cold' : optionNeedingMachine(options);
+  return option && `Omit ${option}, which does not work while a container is stopped`;
 }
 
 /** Returns an option that works on a node's files or packages while its broker is down. */

@@ -51,7 +51,7 @@ export function composePackages(container: Container): PackageManager {
 
 /** Returns `4.1` for `rabbitmq:4.1-management`. */
 export const versionInTag = (image: string): string | undefined =>
-  /:(\d+(?:\.\d+){0,2}(?:-(?:alpha|beta|rc)\.\d+)?)(?:-[\w.-]*)?$/.exec(image)?.[1];
+  /^[^@]*:(\d+(?:\.\d+){0,2}(?:-(?:alpha|beta|rc)\.\d+)?)(?:-[\w.-]*)?$/.exec(image)?.[1];
 
 /** Whether the engine has the image. Throws CheckFailed if another version of RabbitMQ is in it. */
 export async function hasImage(container: Container, image: string, version: string): Promise<boolean> {
