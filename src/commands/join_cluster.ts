@@ -44,7 +44,7 @@ export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
       this.nodeTool(),
       note,
       (output) =>
-        shortNameHint(node.name, args.member, cluster.nodes) ?? joinFailureHint(node.name, args.member, output),
+        shortNameHint(node.name, args.member, cluster.listedNames) ?? joinFailureHint(node.name, args.member, output),
     );
     return {
       ...join,
@@ -68,12 +68,12 @@ const unpreparedWarning = (node: string): string =>
   `warning: ${node} was not prepared for the join, because eval failed or is not permitted. If it was reset before, and uses Khepri on a version before 4.3, it may not survive a restart. Check it with a login that has root: ${commandToType('doctor', [node])}`;
 
 /** The node tool takes a word without `@` for a node on its own host, although `-n` takes it for a host. */
-function shortNameHint(node: string, member: string, configured: readonly Node[]): string | undefined {
+function shortNameHint(node: string, member: string, configured: readonly string[] = []): string | undefined {
   if (member.includes('@')) return undefined;
-  const named = configured.filter(({ name }) => name !== node && `${hostOf(name)}.`.startsWith(`${member}.`));
+  const named = configured.filter((name) => name !== node && `${hostOf(name)}.`.startsWith(`${member}.`));
   const [only] = named;
   if (only === undefined || named.length > 1) return undefined;
-  return `${member} is named ${only.name}: ${commandToType('join_cluster', [only.name], { node })}`;
+  return `${member} is named ${only}: ${commandToType('join_cluster', [only], { node })}`;
 }
 
 /** Returns a hint if the node could not reach the member, or undefined if the node tool's message is enough. */

@@ -43,6 +43,11 @@ withContainerLab('docker', 'the Compose project of the manual', (lab) => {
     await expectBacklog();
   });
 
+  test('join_cluster names the node of a host', async () => {
+    expect((await attempt('rabbitctl -n mq2 join_cluster mq1')).text).toContain('join_cluster rabbit@mq1');
+    await type('rabbitctl -n mq2 start_app');
+  });
+
   test('a plan names what a new container would lose, and no secret', async () => {
     const faults = compose
       .replace('    hostname: mq1\n', '')
