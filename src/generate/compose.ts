@@ -8,8 +8,7 @@ import { DataError, FileError, UsageError } from '../errors.js';
 import { writingFile } from '../file-error.js';
 import { type Result, value } from '../format/result.js';
 import { makePrivateDirectory } from '../make-folder.js';
-import { versionInTag } from '../ssh/packages/compose.js';
-import { versionVariable } from '../ssh/packages/compose-project.js';
+import { versionInTag, versionVariable } from '../ssh/packages/image-tag.js';
 import { quoteWords } from '../ssh/quote.js';
 import { fileResult, formatEndpoint } from './file-text.js';
 import {

@@ -86,6 +86,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'format/visible.ts',
     'file-error.ts',
     'make-folder.ts',
+    'ssh/packages/image-tag.ts',
     'ssh/quote.ts',
   ],
   operations: ['runs/', ...belowRuns],

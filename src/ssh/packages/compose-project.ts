@@ -4,9 +4,6 @@ import type { ContainerFacts } from '../container-broker.js';
 import { quoteWords } from '../quote.js';
 import { script } from '../script.js';
 
-/** The variable from which a Compose file takes the version in the image's tag. */
-export const versionVariable = 'RABBITMQ_VERSION';
-
 /** The part of `docker compose config` that the checks read. `environment` holds secrets. */
 export interface ComposeConfig {
   readonly services: Readonly<Record<string, ComposeService | undefined>>;

@@ -1,7 +1,8 @@
 import { CheckFailed, DataError, Defect, Unavailable } from '../../errors.js';
 import { type Container, engineOf } from '../container.js';
 import { askEngine, type ContainerFacts, inspectContainer } from '../container-broker.js';
-import { ComposeProject, versionVariable } from './compose-project.js';
+import { ComposeProject } from './compose-project.js';
+import { versionInTag, versionVariable } from './image-tag.js';
 import type { PackageManager } from './package-manager.js';
 
 /**
@@ -48,10 +49,6 @@ export function composePackages(container: Container): PackageManager {
     hold: async () => {},
   };
 }
-
-/** Returns `4.1` for `rabbitmq:4.1-management`. */
-export const versionInTag = (image: string): string | undefined =>
-  /^[^@]*:(\d+(?:\.\d+){0,2}(?:-(?:alpha|beta|rc)\.\d+)?)(?:-[\w.-]*)?$/.exec(image)?.[1];
 
 /** Whether the engine has the image. Throws CheckFailed if another version of RabbitMQ is in it. */
 export async function hasImage(container: Container, image: string, version: string): Promise<boolean> {

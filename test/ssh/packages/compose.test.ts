@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { fillTemplate } from '../../../src/ssh/packages/command.js';
-import { versionInTag } from '../../../src/ssh/packages/compose.js';
+import { versionInTag } from '../../../src/ssh/packages/image-tag.js';
 import { script } from '../../../src/ssh/script.js';
 import { seeded, textOf } from '../../properties.js';
 
