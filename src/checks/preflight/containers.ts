@@ -19,7 +19,6 @@ export function insteadOnPods({ name, action }: ManagedBroker, pod: Container, {
       'With the Cluster Operator, change spec.image of the RabbitmqCluster instead',
     ].join('\n');
   }
-  if (kind === 'backup') return `${lead} Omit --cold, and take snapshots of the volumes`;
   if (kind === 'restart') return `${lead} To restart them: ${commandOnEngine(pod, ['rollout', 'restart', set])}`;
   if (kind === 'stop-cluster' || kind === 'start-cluster')
     return `${lead} Change the number of replicas of ${set} instead`;
