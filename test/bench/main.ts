@@ -18,7 +18,7 @@ import { hasGoal, tableOfGoals } from './goals.js';
 import { longTableRow, serveQueues } from './long-table.js';
 import { prepareHost } from './measure.js';
 import { Programs } from './programs.js';
-import { fillWithQueues, withQuorumQueues } from './queues.js';
+import { fillWithQueues, withReplicatedQueues } from './queues.js';
 import { fixedRows, restartRow, rowsWithConnections, rowsWithQueues } from './rows.js';
 import { measureScale } from './scale/measure-scale.js';
 import { type Measured, type Row, sideBySide } from './side-by-side.js';
@@ -60,7 +60,7 @@ async function measureCommands(): Promise<void> {
     await measure([longTableRow(programs, server.url)]).finally(server.close);
     const plan = programs.ours('rolling-restart', 'plan').npm;
     const restart = restartRow(programs, lab, () => until('a plan without blockers', plan, { every: 1000 }));
-    if (wanted([restart]).length > 0) await withQuorumQueues(lab, () => measure([restart]));
+    if (wanted([restart]).length > 0) await withReplicatedQueues(lab, () => measure([restart]));
     for (const connections of values.connections.split(',').map(Number)) {
       const rows = wanted(rowsWithConnections(programs, connections));
       if (rows.length === 0) continue;

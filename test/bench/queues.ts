@@ -14,13 +14,14 @@ export async function fillWithQueues(lab: Lab, count: number): Promise<void> {
   await until(`${count} queues`, async () => (await counted(lab)) >= count);
 }
 
-/** Runs `work` while the cluster has ten quorum queues. */
-export async function withQuorumQueues(lab: Lab, work: () => Promise<void>): Promise<void> {
-  const paths = Array.from({ length: 10 }, (_, index) => `queues/%2F/bench-quorum-${index}`);
-  const queue = JSON.stringify({ durable: true, arguments: { 'x-queue-type': 'quorum' } });
-  for (const path of paths) await ask(lab, 'PUT', path, queue);
+/** Runs `work` while the cluster has ten quorum queues and a stream. */
+export async function withReplicatedQueues(lab: Lab, work: () => Promise<void>): Promise<void> {
+  const types = [...Array<string>(10).fill('quorum'), 'stream'];
+  const queues = types.map((type, index) => ({ type, path: `queues/%2F/bench-${type}-${index}` }));
+  for (const { type, path } of queues)
+    await ask(lab, 'PUT', path, JSON.stringify({ durable: true, arguments: { 'x-queue-type': type } }));
   await work();
-  for (const path of paths) await ask(lab, 'DELETE', path);
+  for (const { path } of queues) await ask(lab, 'DELETE', path);
 }
 
 /** Uses the queue list, because the totals in the overview come from statistics and lag. */

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
+import { declareAndPublish } from '../traffic/declare-again.js';
 import { startTraffic } from '../traffic/traffic.js';
 import { freshCluster, installedOn, startsOn, type Versions } from './cluster-of-lab.js';
 import { printShare } from './own-share.js';
@@ -21,6 +22,15 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
     operator.withTrial = runsTier('ci');
   });
   beforeAll(() => hurryTrials(lab().hosts));
+  // `npm run bench:upgrade` runs this tier. A stream's replica returns later than those of quorum queues.
+  beforeAll(async () => {
+    if (!runsTier('all')) return;
+    const { hosts, username, password } = lab();
+    const host = hosts[0] as LabHost;
+    await declareAndPublish({ address: host.address, username, password }, 'traffic.stream', 'stream');
+    await operator.awaitUnblocked('rolling-restart', 'plan');
+    return () => host.ctl('delete_queue', 'traffic.stream');
+  });
   afterAll(() => operator?.leave());
 
   test('plan touches nothing and says what would be done', async () => {

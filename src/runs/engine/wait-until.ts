@@ -63,7 +63,8 @@ export async function waitUntil(ask: Poll, options: PollOptions): Promise<void> 
       // A slow poll describes the past, so only one that began after the limit can end the wait.
       limit.check(askedAt, reasonOf(answer), typeof answer === 'string' ? undefined : answer.hint);
     }
-    await limit.sleep(pause, signal);
+    // A success is confirmed soon, however long the wait for it was.
+    await limit.sleep(answer === true ? Math.min(500, pause) : pause, signal);
     pause = answer === true ? Math.min(500, every) : Math.min(every, pause * 1.5);
   }
 }

@@ -5,14 +5,15 @@ import { counted } from '../../format/prose.js';
 import type { ToolNode } from '../../queues/ask-queues.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { isRetryableAfterStart, type Remaining } from '../engine/wait-until.js';
-import { type LaggingReplica, listLaggingReplicas } from './replica-lag.js';
+import { compareReplicas, type LaggingReplica } from './replica-lag.js';
 
 /**
  * Waits until the node's replicas have the positions that their leaders had at the first poll. The targets stay fixed,
  * because a replica of a busy queue is always a little behind. Throws TimedOut if a whole time limit passes without
- * progress, and CheckFailed if the node keeps failing to compare them.
+ * progress, and CheckFailed if the node keeps failing to compare them. Resolves to true if the last measurement also
+ * proved that no replica is in its initial sync.
  */
-export async function awaitPositions({ engine, member, wait, warn }: NodeContext): Promise<void> {
+export async function awaitPositions({ engine, member, wait, warn }: NodeContext): Promise<boolean> {
   const lag = new LagTracker(member.node);
   let blindPolls = 0;
   let isHopeless = false;
@@ -41,10 +42,13 @@ export async function awaitPositions({ engine, member, wait, warn }: NodeContext
     return rest;
   };
   await wait(ask, { every: 5000, helps: (error) => !isHopeless && isRetryableAfterStart(error) });
+  return lag.isSynchronised;
 }
 
 /** Follows the replicas of a node that were behind at the first measurement. */
 export class LagTracker {
+  /** As in the last `ReplicaComparison`. */
+  isSynchronised = false;
   #pending: readonly LaggingReplica[] | undefined;
 
   constructor(readonly node: ToolNode) {}
@@ -58,11 +62,12 @@ export class LagTracker {
     return (this.#pending ?? []).every((replica) => lagOf(replica) === undefined);
   }
 
-  /** Returns undefined once all have caught up. Throws the errors of `listLaggingReplicas`. */
+  /** Returns undefined once all have caught up. Throws the errors of `compareReplicas`. */
   async measure(progressed: () => void, expected = 0): Promise<Remaining | undefined> {
     const before = this.#pending;
     if (before?.length === 0) return undefined;
-    const now = await listLaggingReplicas(this.node, expected);
+    const { lagging: now, isSynchronised } = await compareReplicas(this.node, expected);
+    this.isSynchronised = isSynchronised;
     const pending = before === undefined ? now : stillBehind(before, now);
     this.#pending = pending;
     if (before !== undefined && isProgress(before, pending)) progressed();

@@ -198,27 +198,21 @@ const namesOf = (nodes: readonly { readonly name: string }[]): string =>
 
 /**
  * Waits until all replicas are back: several polls in a row show no critical queue, no queue without a leader and no
- * alarm. Then waits until the node's replicas have what they missed.
+ * alarm. Before the last poll, waits until the node's replicas have what they missed.
  */
 export const awaitCatchup: Step = {
   state: 'await-catchup',
   isDone: () => false,
   perform: async (context) => {
+    const { engine, member, peers, wait } = context;
     const whyBehind = mirrorSynchroniser(context);
-    let passed = 0;
-    const ask = async (): Promise<PollAnswer> => {
-      const before = passed;
-      passed = 0; // also if the poll throws
-      const answer = await hasCaughtUp(context, whyBehind);
-      if (answer !== true) return answer;
-      // Starting the node tool takes far longer than the rest of a poll. Its answer is live, so only the last poll asks.
-      if (before + 1 >= catchupPolls && (await initialSyncPending(context.member)))
-        return 'new replicas are still synchronising';
-      passed = before + 1;
-      return true;
-    };
-    await context.wait(ask, { every: 2000, times: catchupPolls });
-    if (context.peers.length > 0 && !isFullStop(context.engine)) await awaitPositions(context);
+    const ask = () => hasCaughtUp(context, whyBehind);
+    await wait(ask, { every: 1000, times: catchupPolls - 1 });
+    // A start of the node tool takes far longer than a poll, so the measurement also asks about the initial sync.
+    const isSynchronised = peers.length > 0 && !isFullStop(engine) && (await awaitPositions(context));
+    if (!isSynchronised)
+      await wait(async () => !(await initialSyncPending(member)) || 'new replicas are still synchronising');
+    if ((await ask().catch(asUnknown)) !== true) await wait(ask, { every: 1000, times: catchupPolls });
   },
 };
 

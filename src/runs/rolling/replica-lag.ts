@@ -15,11 +15,17 @@ export interface LaggingReplica {
   readonly target: number | undefined;
 }
 
+export interface ReplicaComparison {
+  readonly lagging: readonly LaggingReplica[];
+  /** No replica of a quorum queue is in its initial sync. False also if the node could not tell. */
+  readonly isSynchronised: boolean;
+}
+
 /**
  * Compares all replicas on a node with their leaders, in one call of the node tool. Throws the errors of `Node.tool`,
  * and CheckFailed, also if the node knows of fewer replicas than `expected`.
  */
-export async function listLaggingReplicas(node: ToolNode, expected = 0): Promise<readonly LaggingReplica[]> {
+export async function compareReplicas(node: ToolNode, expected = 0): Promise<ReplicaComparison> {
   const expression = script('runs/rolling/scripts/replica-lag.erl').replace(/\n\s*/g, ' ').trim();
   const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', expression], {
     quiet: true,
@@ -34,13 +40,15 @@ export async function listLaggingReplicas(node: ToolNode, expected = 0): Promise
   const compared = Number(/^compared (\d+)$/m.exec(stdout)?.[1] ?? 0);
   if (compared < expected)
     throw new CheckFailed(`${node.name} knows only ${compared} of its ${expected} replicas`, { node: node.name });
-  return [...stdout.matchAll(/^behind (\S+) (\S+) (\S+) (\S+)$/gm)].map(([, module, key = '', position, target]) => {
+  const lines = [...stdout.matchAll(/^behind (\S+) (\S+) (\S+) (\S+)$/gm)];
+  const lagging = lines.map(([, module, key = '', position, target]): LaggingReplica => {
     const [vhost = '', name = ''] = Buffer.from(key, 'base64')
       .toString()
       .split(/\0(.*)/s);
     const type = module === 'rabbit_stream_queue' ? 'stream' : 'quorum';
     return { key, vhost, name, type, position: positionOf(position), target: positionOf(target) };
   });
+  return { lagging, isSynchronised: /^initial_sync_done$/m.test(stdout) };
 }
 
 const positionOf = (word = ''): number | undefined => (/^\d+$/.test(word) ? Number(word) : undefined);

@@ -1,4 +1,5 @@
 import type { Output } from '../../../src/ssh/host.js';
+import { compareVersions } from '../../../src/versions/capabilities.js';
 import { toolTakesOut } from './invariants.js';
 import { changeMembership, changeReplica, membershipCommands } from './membership-tools.js';
 import { mirrorCriticalOn, quorumCriticalOn } from './queues.js';
@@ -84,7 +85,8 @@ function laggingReplicas(world: World, node: SimulatedNode): string {
     .filter(({ members }) => members.includes(node.name) && node.caughtUpAt > world.timeline.now())
     .map(({ name }) => `behind rabbit_quorum_queue ${btoa(`/\0${name}`)} 5 10\n`);
   const { length } = world.queues.filter(({ members }) => members.includes(node.name));
-  return `${lines.join('')}compared ${length}\nreplicas_compared\n`;
+  const isSynchronised = compareVersions(versionOf(node), '3.13.0') >= 0 && node.caughtUpAt <= world.timeline.now();
+  return `${lines.join('')}${isSynchronised ? 'initial_sync_done\n' : ''}compared ${length}\nreplicas_compared\n`;
 }
 
 /** The status rows of a queue's replicas. A replica that has not caught up has half of the log. */

@@ -4,7 +4,7 @@ import { type Clock, systemClock } from '../../../src/clock.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import { waitUntil } from '../../../src/runs/engine/wait-until.js';
 import { awaitPositions, LagTracker } from '../../../src/runs/rolling/await-positions.js';
-import { listLaggingReplicas } from '../../../src/runs/rolling/replica-lag.js';
+import { compareReplicas } from '../../../src/runs/rolling/replica-lag.js';
 import { seeded } from '../../properties.js';
 
 type Position = number | 'unknown';
@@ -97,8 +97,8 @@ test('the override waives what cannot be measured, and no measured lag', async (
 
 test('reads any queue name', async () => {
   const property = fc.asyncProperty(fc.string({ unit: 'binary' }), fc.nat(), async (name, position) => {
-    const found = await listLaggingReplicas(nodeSaying([behind(name, position, 'unknown')]));
-    expect(found).toMatchObject([{ vhost: 'shop', name, position, target: undefined }]);
+    const found = await compareReplicas(nodeSaying([behind(name, position, 'unknown')]));
+    expect(found.lagging).toMatchObject([{ vhost: 'shop', name, position, target: undefined }]);
   });
   await fc.assert(property, seeded(200));
 });

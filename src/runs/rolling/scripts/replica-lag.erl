@@ -63,5 +63,7 @@ io:put_chars([io_lib:format("behind ~s ~s ~p ~p~n", [Type, base64:encode(<<Vhost
   Target <- [TargetOf(Type, Name, Members)],
   Position <- [PositionOf(Name, Pid, Target)],
   Position =:= unknown orelse Target =:= unknown orelse Position < Target]),
+% check_if_new_quorum_queue_replicas_have_finished_initial_sync makes this call. It fails before 3.13, and for a dead replica.
+try rabbit_quorum_queue:list_with_local_promotable_for_cli() of [] -> io:format("initial_sync_done~n"); _ -> ok catch _:_ -> ok end,
 io:format("compared ~b~n", [length(Queues)]),
 replicas_compared.
