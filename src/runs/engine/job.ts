@@ -36,6 +36,8 @@ export async function runJob(
   const { member, engine } = context;
   const name = jobName(engine, job, member.name);
   const begin = jobStarter(context, name, argv, mayBegin, isRunning);
+  // These two end within seconds, so a longer pause would be a large part of them.
+  const every = job === 'stop' || job === 'start' ? 500 : 1000;
   let code: number | undefined;
   await context.wait(
     async () => {
@@ -44,7 +46,7 @@ export async function runJob(
       code = now.state === 'absent' ? 1 : now.code;
       return now.state === 'running' ? `${job} is in progress` : true;
     },
-    { every: 1000, helps: (error) => error instanceof Unavailable || error instanceof TimedOut },
+    { every, helps: (error) => error instanceof Unavailable || error instanceof TimedOut },
   );
   if (code === 0) return;
   const output = await member.launcher.output(name);
