@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { imageVersions, withContainerLab } from '../lab/container-lab.js';
 import { until } from '../lab/until.js';
-import { block, expectReplicas, repairAdvice, typed, withClient } from './pods.js';
+import { block, expectReplicas, labFile, repairAdvice, typed, withClient } from './pods.js';
 
 const machineWords = /\b(SSH|sudo|apt|dnf|systemd|systemctl|journalctl)\b/;
 
@@ -105,10 +105,21 @@ withContainerLab('docker', 'the Compose project of the manual', (lab) => {
     await type('rabbitctl stop-node mq2 --yes');
     expect(await type("docker inspect -f '{{.State.Status}}' mq2")).toBe('exited\n');
     const { text } = await attempt('rabbitctl health');
-    const [advice = text] = /rabbitctl .*start-node \S+$/m.exec(text) ?? [];
-    expect(advice).toMatch(/^rabbitctl/);
-    expect(await type(advice)).toContain('started');
-    await type('rabbitctl -n mq2 check_running');
+    const [advice = text] = /docker start \S+$/m.exec(text) ?? [];
+    expect(advice).toBe('docker start mq2');
+    await type(advice);
+    await until('mq2 to run', () => type('rabbitctl -n mq2 check_running'), { every: 3000 });
+  });
+
+  test('a run pauses for a client that the console log shows as refused', async () => {
+    await until('a plan', () => type('rabbitctl restart-node plan mq2'), { every: 3000 });
+    const { code, text } = await attempt(`rabbitctl restart-node mq2 --yes >run.log 2>&1 & run=$!
+until grep -q 'drain: ' run.log || ! kill -0 $run; do sleep 0.2; done
+node '${labFile('traffic.cjs')}' 600 amqp://billing:wrong@127.0.0.1:5671 >/dev/null & client=$!
+wait $run || code=$?; kill $client; cat run.log; exit $code`);
+    expect(code, text).toBe(75);
+    expect(text).toMatch(/Paused in watch-clients.*billing/s);
+    await type('rabbitctl restart-node resume --yes');
   });
 
   test('doctor explains a misspelt setting', async () => {
