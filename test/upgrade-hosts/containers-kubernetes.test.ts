@@ -38,7 +38,8 @@ withContainerLab('kubernetes', 'the StatefulSet of the manual', (lab) => {
   });
 
   test('a backlog goes into a quorum queue and a stream over forwarded AMQP', async () => {
-    const line = (body: number) => `${JSON.stringify({ version: 1, payload: `${body}`, properties: { delivery_mode: 2 } })}\n`;
+    const line = (body: number) =>
+      `${JSON.stringify({ version: 1, payload: `${body}`, properties: { delivery_mode: 2 } })}\n`;
     await type(
       'rabbitctl declare_queue backlog --queue-type quorum; rabbitctl declare_queue events --queue-type stream',
     );
