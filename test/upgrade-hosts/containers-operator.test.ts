@@ -41,7 +41,7 @@ withContainerLab('kubernetes', "pods like the operator's", (lab) => {
       (await lab().type('rabbitctl health')).stdout.includes('runs as a member with metadata');
     await until('the first pod to follow the others', isStray, { every: 3000 });
     await type(`${await repairAdvice(lab())} --yes >run.log 2>&1 &
-until grep -q 'forget: ' run.log || ! kill -0 $!; do sleep 0.2; done; kill -9 $! || cat run.log >&2`);
+until grep -q 'forget: ' run.log || ! kill -0 $!; do sleep 0.2; done; kill -9 $! || cat run.log >&2; wait`);
     await type('rabbitctl repair-node resume --yes');
     await awaitHealthy(lab());
     await expectReplicas(lab(), 'orders');
