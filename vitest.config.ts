@@ -39,7 +39,7 @@ const maxWorkers = process.env.RABBITCTL_LABS === undefined ? 3 : 1;
 
 export default defineConfig({
   test: {
-    setupFiles: ['test/without-colour-settings.ts'],
+    setupFiles: ['test/without-colour-settings.ts', 'test/without-earlier-containers.ts'],
     reporters: ['default', './test/count-reporter.ts', ...(journal ? [new JournalReporter(journal)] : [])],
     // All projects share the workers, so that no worker waits for a project's last file. `LongestFirst` sets the order.
     maxWorkers,

@@ -84,6 +84,9 @@ const containers = new Map<string, Container | undefined>();
 export const noteContainer = (node: string, container: Container | undefined): void =>
   void containers.set(node, container);
 
+/** For a process that serves several invocations, as a test does. */
+export const forgetContainers = (): void => containers.clear();
+
 export const containerOfNode = (node: string): Container | undefined => containers.get(node);
 
 /** For messages that know only an address. */

@@ -7,9 +7,10 @@ it.each(['cluster', 'config'])(
   (name) => {
     const folder = new URL(`../../src/${name}/`, import.meta.url);
     const heavy =
-      /^import (?!type)[^;]*from '(\.\.\/ssh\/|[^']*\/tool-call\.js|\.\.\/api\/(client\.js|transport)|smol-toml)/m;
-    // tool-call.ts imports the SSH code, so it counts as heavy itself.
-    const files = readdirSync(folder).filter((file) => file.endsWith('.ts') && file !== 'tool-call.ts');
+      /^import (?!type)[^;]*from '(\.\.\/ssh\/(?!container\.js)|[^']*\/(tool-call|console-log)\.js|\.\.\/api\/(client\.js|transport)|smol-toml)/m;
+    // These two import the SSH code, so they count as heavy themselves. ssh/container.ts imports nothing.
+    const lazy = ['tool-call.ts', 'console-log.ts'];
+    const files = readdirSync(folder).filter((file) => file.endsWith('.ts') && !lazy.includes(file));
     expect(files.filter((file) => heavy.test(readFileSync(new URL(file, folder), 'utf8')))).toEqual([]);
   },
 );

@@ -77,3 +77,6 @@ export const mayBeStopped = (kind: RunKind): kind is StopKind => kind === 'stop-
 /** Whether the run installs another version, node by node or with one outage. */
 export const isUpgrade = (kind: RunKind): kind is 'upgrade' | 'upgrade-all-at-once' =>
   kind === 'upgrade' || kind === 'upgrade-all-at-once';
+
+/** True if such a run needs nothing from a container while it is stopped. */
+export const worksByEngine = (kind: RunKind): boolean => ['upgrade', 'restart', 'restart-node'].includes(kind);

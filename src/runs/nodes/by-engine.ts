@@ -3,18 +3,16 @@ import { isApplicationRunning } from '../../checks/views.js';
 import { hasBooted } from '../../cluster/booted.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
+import { worksByEngine } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { asUnknown, ConfigError } from '../../errors.js';
 import { containerBroker, inspectContainer, isBrokerContainer } from '../../ssh/container-broker.js';
 import { composePackages } from '../../ssh/packages/compose.js';
 
-/** The kinds of run that need nothing from a container while it is stopped. */
-const kinds: readonly RunOptions['kind'][] = ['upgrade', 'restart', 'restart-node'];
-
 /** Sets `byEngine` if the user has chosen no other way, and every broker is the main program of a container. */
 export async function chooseEngine(cluster: Cluster, options: RunOptions, only?: readonly Node[]): Promise<RunOptions> {
   const isPossible =
-    options.packages === 'auto' && kinds.includes(options.kind) && optionNeedingMachine(options) === undefined;
+    options.packages === 'auto' && worksByEngine(options.kind) && optionNeedingMachine(options) === undefined;
   if (!isPossible || !(only ?? cluster.nodes).some(({ host }) => host.container)) return options;
   const answers = await Promise.all(
     (only ?? (await cluster.members())).map(({ host: { container } }) =>
