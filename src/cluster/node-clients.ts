@@ -14,11 +14,13 @@ import type { Host, SshSettings } from '../ssh/host.js';
 export function createNodeHost(settings: NodeSettings, options: ProcessContext): Host {
   const { host, exec, exactOutput } = settings.ssh;
   const needsExactOutput = exactOutput.value === true;
-  const machine = lazyHost(machineName(settings.ssh), options.signal, async () => {
+  // After Ctrl-C, one more command must reach the machine, to end the program in the container.
+  const unsignalled = lazyHost(machineName(settings.ssh), undefined, async () => {
     if (options.openHost) return options.openHost(settings);
     if (host.value === undefined) return (await import('../ssh/local.js')).localHost(options.debug);
     return (await import('../ssh/ssh-host.js')).openHost(sshSettings(host.value, settings.ssh, options));
   });
+  const machine = lazyHost(unsignalled.name, options.signal, async () => unsignalled);
   const prefix = exec.value;
   const container = prefix && containerOf(prefix, machine);
   const { portForward } = settings.api;
@@ -32,7 +34,9 @@ export function createNodeHost(settings: NodeSettings, options: ProcessContext):
   const name = container ? containerText(container) : prefix.join(' ');
   const isEvident = container !== undefined && host.value === undefined;
   const inside = lazyHost(isEvident ? name : `${name} on ${machine.name}`, options.signal, async () =>
-    options.openHost ? machine : (await import('../ssh/prefixed-host.js')).prefixedHost(machine, prefix, options.debug),
+    options.openHost
+      ? machine
+      : (await import('../ssh/prefixed-host.js')).prefixedHost(unsignalled, prefix, options.debug),
   );
   const ports =
     portForward &&
