@@ -199,8 +199,10 @@ export async function forgotten(scene: IncidentScene): Promise<void> {
   expect(flat(blocked)).toContain('in them: only-here (classic) --allow-data-loss');
   await follow('repair-node', report, 0, '--yes', ...offeredOptions(blocked));
   expect(await takeKeptQueues(scene, away)).toContain('QUEUE: only-here');
-  expect(await scene.api(peer, 'GET', 'queues/%2F/events')).toMatchObject({
-    members: expect.arrayContaining([away.node]),
+  // On 3.13, HTTP has a stream's replicas only as a sample.
+  await until('the stream to list the node', async () => {
+    const { members } = (await scene.api(peer, 'GET', 'queues/%2F/events')) as { members?: string[] };
+    return members?.includes(away.node);
   });
   await scene.api(peer, 'DELETE', 'queues/%2F/events');
   await scene.expectHealthy(away);
