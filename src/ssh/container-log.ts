@@ -70,7 +70,7 @@ export const logWords = ({ name, inPod }: Container, options: readonly string[])
   name,
 ];
 
-/** The log of a pod's container before its last restart. Undefined if there is none. */
+/** Reads what a pod's container logged before its last restart. Returns undefined if Kubernetes gives no such log. */
 export async function readPreviousLog(container: Container, window: LogWindow) {
   if (container.kind !== 'pod') return undefined;
   return readContainerLog(container, { ...window, previous: true }).catch((error: unknown) => {

@@ -21,6 +21,16 @@ withContainerLab('kubernetes', "pods like the operator's", (lab) => {
     await type('rabbitctl declare_queue events --queue-type stream');
   });
 
+  test('the advice for a memory alarm above the limit works', async () => {
+    // RabbitMQ keeps its alarm below this setting.
+    await type("rabbitctl -n mq-server-1 eval 'application:unset_env(rabbit, total_memory_available_override_value).'");
+    await type('rabbitctl -n mq-server-1 set_vm_memory_high_watermark absolute 4GiB');
+    const advised = async () =>
+      /rabbitctl .*set_vm_memory_high_watermark .*$/m.exec((await lab().type('rabbitctl health')).stdout)?.[0];
+    await type(await until('the finding', advised, { seconds: 40, every: 2000 }));
+    await awaitHealthy(lab());
+  });
+
   test('with Khepri, a pod that got the metadata back gets the stream coordinator too', () =>
     underTraffic(lab(), 'pod/mq-server-1', async () => {
       await loseVolume(lab(), 'mq-server-0');

@@ -36,19 +36,23 @@ export async function loseVolume(lab: ContainerLab, pod: string): Promise<void> 
   });
 }
 
-/** Returns the `repair-node` command that `health` prints. */
-export const repairAdvice = (lab: ContainerLab): Promise<string> =>
-  until(
+/** Returns the `repair-node` command that `health` prints. No report before it may advise joining a node. */
+export async function repairAdvice(lab: ContainerLab): Promise<string> {
+  const reports: string[] = [];
+  const advice = await until(
     'health to advise a repair',
     async () => {
       const { stdout } = await lab.type('rabbitctl health');
-      expect(stdout).not.toContain('add-node');
-      const [advice] = /rabbitctl .*repair-node \S+$/m.exec(stdout) ?? [];
-      if (advice === undefined) throw new Error(stdout);
-      return advice;
+      reports.push(stdout);
+      const [line] = /rabbitctl .*repair-node \S+$/m.exec(stdout) ?? [];
+      if (line === undefined) throw new Error(stdout);
+      return line;
     },
     { seconds: 120, every: 3000 },
   );
+  expect(reports.join('\n')).not.toContain('add-node');
+  return advice;
+}
 
 /** Expects that each of the three nodes has a running replica of the quorum queue. */
 export async function expectReplicas(lab: ContainerLab, queue: string): Promise<void> {

@@ -117,7 +117,7 @@ export async function readNodeData(member: Member): Promise<JoiningNodeData> {
 /** The facts about a machine that determine whether its node can cluster with others. */
 export interface MachineView {
   readonly member: Member;
-  /** SHA-256 of the Erlang cookie in use; undefined if there is none, or if only the broker's shell can expand it. */
+  /** SHA-256 of the Erlang cookie in use. Undefined if the node has no cookie, or if a shell expression sets the cookie. */
   readonly cookie: string | undefined;
   /** SHA-256 of its cookie file, which a setting may have replaced. */
   readonly fileCookie?: string | undefined;
