@@ -9,7 +9,8 @@ import { prepare, root } from './prepare.mjs';
 
 // Only a whole tier has a time budget to report.
 if (process.argv.length === 2) process.env.RABBITCTL_TESTS_STARTED ??= String(Date.now() / 1000);
-await prepare();
+// `test/sweeps.ts` builds once for all its files.
+if (!process.env.RABBITCTL_IS_BUILT) await prepare();
 batchScheduling();
 const child = spawn(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', ...process.argv.slice(2)], {
   cwd: root,

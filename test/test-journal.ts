@@ -1,10 +1,12 @@
 // Lets a sweep that takes hours be stopped and continued. CONTRIBUTING.md ("Tests") describes RABBITCTL_TEST_JOURNAL.
+import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { Reporter, SerializedError, TestCase, TestModule, TestSpecification, Vitest } from 'vitest/node';
 
 /** One line of the journal. A line without `test` is the result of a whole file. */
 interface Entry {
   readonly at: string;
+  readonly commit: string;
   readonly file: string;
   readonly test?: string;
   readonly state: string;
@@ -24,8 +26,15 @@ export function passedFiles(journal: string | undefined): ReadonlySet<string> {
   return passed;
 }
 
+/** `1e51da7d`, with `-dirty` if files were edited since. */
+export function currentCommit(): string {
+  const { stdout } = spawnSync('git', ['describe', '--always', '--dirty', '--exclude=*'], { encoding: 'utf8' });
+  return stdout?.trim() || 'unknown';
+}
+
 /** Appends each result as soon as it is known; vitest prints failures only at the end of a run. */
 export class JournalReporter implements Reporter {
+  private readonly commit = currentCommit();
   private selectsTests = false;
   private isCancelled = false;
 
@@ -69,6 +78,7 @@ export class JournalReporter implements Reporter {
   ): void {
     const entry: Entry = {
       at: new Date().toISOString(),
+      commit: this.commit,
       ...result,
       seconds: Math.round((of.diagnostic()?.duration ?? 0) / 1000),
       errors: errors.map(({ message, stack, diff }) => [stack ?? message, diff].filter(Boolean).join('\n')),

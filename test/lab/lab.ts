@@ -22,6 +22,8 @@ export interface LabOptions {
   readonly hosts?: number;
   /** Names the hosts PREFIX1, PREFIX2 … Letters only; mq by default. Concurrent labs need different prefixes. */
   readonly prefix?: string;
+  /** Extends the prefix while another lab has it, for example one of another test run. */
+  readonly extendsPrefix?: boolean;
   /** Whether all hosts have the same Erlang cookie; shared by default. */
   readonly cookies?: 'shared' | 'different';
   /** Also serves the management API over TLS on port 15671, with the lab's own CA. */
@@ -96,9 +98,10 @@ export function findLab(prefix: string): Lab | undefined {
 
 /** Writes the record, which reserves the prefix, the host names and the subnet. */
 function claim(options: LabOptions, base: { directory: string; version: string }): Promise<LabRecord> {
-  const { suite, hosts = 3, prefix = 'mq', cookies = 'shared', tls = false } = options;
-  if (!/^[a-z]{1,8}$/.test(prefix)) throw new Error(`"${prefix}" is no prefix: one to eight small letters`);
+  const { suite, hosts = 3, prefix: wanted = 'mq', cookies = 'shared', tls = false } = options;
   return withLock(claimLock, async () => {
+    const prefix = options.extendsPrefix ? freePrefix(wanted) : wanted;
+    if (!/^[a-z]{1,8}$/.test(prefix)) throw new Error(`"${prefix}" is no prefix: one to eight small letters`);
     const taken = allRecords().find((other) => other.prefix === prefix);
     if (taken) throw new Error(`a lab with prefix ${prefix} is up (${taken.suite}): npm run lab -- down ${prefix}`);
     const subnet = await freeSubnet();
@@ -121,6 +124,8 @@ function claim(options: LabOptions, base: { directory: string; version: string }
     return record;
   });
 }
+
+const freePrefix = (prefix: string): string => (readRecord(prefix) ? freePrefix(`${prefix}${prefix[0]}`) : prefix);
 
 async function start(lab: LabRecord, report: Report, bare: boolean): Promise<void> {
   await makeLoginKey(lab.prefix);

@@ -105,7 +105,7 @@ export async function startLab(
     }
   }
   try {
-    const fresh = await upLab({ suite, hosts, prefix: lab ? freePrefix(prefix) : prefix, bare, report });
+    const fresh = await upLab({ suite, hosts, prefix, extendsPrefix: true, bare, report });
     if (!bare) await Promise.all(fresh.hosts.map((host) => host.calmTools()));
     return { lab: fresh, end: fresh.down };
   } catch (error) {
@@ -113,9 +113,4 @@ export async function startLab(
     report(error.message);
     return undefined;
   }
-}
-
-/** Extends the prefix while another lab has it, for example one of another test run. */
-function freePrefix(prefix: string): string {
-  return readRecord(prefix) ? freePrefix(`${prefix}${prefix[0]}`) : prefix;
 }

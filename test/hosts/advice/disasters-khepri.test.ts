@@ -1,4 +1,6 @@
-import { withLab } from '../../lab/with-lab.js';
+import { withOwnLab } from '../../lab/with-own-lab.js';
 import { disasters } from './disasters.js';
 
-withLab('forky', 'damaged data and a lost majority with Khepri', (lab) => disasters(lab));
+withOwnLab({ suite: 'forky', hosts: 3, prefix: 'dk' }, 'damaged data and a lost majority with Khepri', (lab) =>
+  disasters(lab),
+);
