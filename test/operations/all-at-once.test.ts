@@ -2,6 +2,7 @@ import { rmSync } from 'node:fs';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { recordedRuns } from '../../src/runs/records/journal.js';
 import { runsTier } from '../tiers.js';
+import { finishKilledRun } from './simulation/killed-at-any-step.js';
 import { crash, powerOff, powerOn } from './simulation/machine.js';
 import { endedOf, openScene, patch, type Scene, series, statesOf } from './simulation/scene.js';
 import { serves, type WorldShape } from './simulation/world.js';
@@ -63,7 +64,11 @@ describe.each([
       for (let step = 60; ; step += runsTier('all') ? 23 : 97) {
         const scene = open(shape);
         if (!(await scene.use('run', { killedAt: step })).killed) break;
-        if (scene.world.parameters.size < 2) continue;
+        if (scene.world.parameters.size < 2) {
+          await finishKilledRun(scene, `step ${step}`, scene.one);
+          expectAllOn(scene, shape.new);
+          continue;
+        }
         const ending = await scene.use(`${action} --take-over`, {}, step % 2 === 0 ? scene.one : scene.other);
         expect(ending, `step ${step}: ${scene.world.story.slice(-12).join('\n')}`).toMatchObject({
           code: action === 'resume' ? 0 : 76,
@@ -83,7 +88,7 @@ describe.each([
       expect((await scene.use('run')).code).toBe(75);
       expect(endedOf(scene)).toContain('The outage has begun');
       if (!(await scene.use('abort', { killedAt: step })).killed || scene.world.parameters.size < 2) break;
-      await scene.use(`${action} --take-over`);
+      expect((await scene.use(`${action} --take-over`)).code, endedOf(scene)).toBe(action === 'resume' ? 0 : 76);
       expectAllOn(scene, action === 'resume' ? shape.new : shape.old);
     }
   });

@@ -1,5 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
 import { checkAborted, checkDone } from './final-checks.js';
+import { finishKilledRun } from './killed-at-any-step.js';
 import { openScene, patch, type Scene, type SceneOptions, series } from './scene.js';
 
 vi.mock('node:fs/promises', () => import('./files-at-once.js'));
@@ -56,14 +58,8 @@ describe.each([
       if (whole === 0) return 'ended before';
       expect(killed).toBe(true);
       await scene.sleep(step % 3 === 0 ? 0 : step % 50);
-      // Without a journal, at most the lock remains.
-      const [first, second] = Math.floor(step / stride) % 2 === 0 ? [scene.one, scene.other] : [scene.other, scene.one];
-      const again = first === scene.one ? 'resume' : 'resume --take-over';
-      let { code } = await scene.use(scene.world.parameters.size === 0 ? 'run' : again, {}, first);
-      if (code !== 0)
-        ({ code } = await scene.use(scene.world.parameters.size < 2 ? 'run' : 'resume --take-over', {}, second));
-      if (code !== 0 && scene.world.parameters.size < 2) return 'went on';
-      expect(code, `step ${step}\n${scene.world.story.slice(-60).join('\n')}`).toBe(0);
+      const desk = Math.floor(step / stride) % 2 === 0 ? scene.one : scene.other;
+      await finishKilledRun(scene, `step ${step}`, desk, desk === scene.one ? 'resume' : 'resume --take-over');
       checkDone(scene.world, asked, held, true);
       return 'went on';
     });
@@ -78,9 +74,11 @@ describe.each([
       if (ending.code === 0) return 'ended before';
       // A running stop, installation or start finishes first.
       await scene.sleep(400);
-      if (scene.world.parameters.size < 2) return 'went on';
-      const { code } = await scene.use('abort --take-over');
-      expect(code, `step ${step}\n${scene.world.story.slice(-60).join('\n')}`).toBe(76);
+      // Without a lock, the run has not begun or is over: there is nothing to abort, and nothing may be left to undo.
+      if (scene.world.parameters.has(lockParameter)) {
+        const { code } = await scene.use('abort --take-over');
+        expect(code, `step ${step}\n${scene.world.story.slice(-60).join('\n')}`).toBe(76);
+      }
       checkAborted(scene.world, asked, held);
       return 'went on';
     });

@@ -1,4 +1,6 @@
 import { expect } from 'vitest';
+import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
+import type { Action, Desk } from './operator.js';
 import type { Scene } from './scene.js';
 
 /**
@@ -14,14 +16,28 @@ export async function killedAtAnyStep(
     const scene = open();
     const { code } = await scene.use('run', { killedAt: step });
     if (code === 0) break;
-    const locked = scene.world.parameters.size === 2;
-    const { code: then, error } = locked
-      ? await scene.use('resume --take-over', {}, elsewhere ? scene.other : scene.one)
-      : await scene.use('run');
-    // A kill that leaves only one of the lock and the plan needs manual repair.
-    if (scene.world.parameters.size !== 1) expect({ step, code: then, error }).toEqual({ step, code: 0 });
+    await finishKilledRun(scene, `step ${step}`, elsewhere ? scene.other : scene.one);
     expect(scene.world.violations, `step ${step}`).toEqual([]);
-    if (then === 0) expectDone?.(scene);
+    expectDone?.(scene);
     scene.end();
+  }
+}
+
+/**
+ * Continues a killed run as the messages advise, and expects each command to succeed. A run that has its lock but no
+ * plan yet is aborted. Without a lock, the run has not begun or is over, so it is started again.
+ */
+export async function finishKilledRun(
+  scene: Scene,
+  where: string,
+  desk: Desk,
+  resume: Action = 'resume --take-over',
+): Promise<void> {
+  const { parameters, story } = scene.world;
+  const isLocked = parameters.has(lockParameter);
+  const actions: readonly Action[] = isLocked && parameters.size > 1 ? [resume] : ['run'];
+  for (const action of isLocked && parameters.size === 1 ? (['abort --take-over', 'run'] as const) : actions) {
+    const { code } = await scene.use(action, {}, desk);
+    expect(code, `${where}\n${story.slice(-60).join('\n')}`).toBe(action.startsWith('abort') ? 76 : 0);
   }
 }
