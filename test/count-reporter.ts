@@ -1,5 +1,6 @@
-import type { Reporter, TestModule, TestRunEndReason } from 'vitest/node';
-import { budgets, currentTier } from './tiers.js';
+import type { Reporter, TestCase, TestModule, TestRunEndReason } from 'vitest/node';
+import { labUnavailable } from './lab/debian-packages.js';
+import { budgets, currentTier, runsTier } from './tiers.js';
 
 /**
  * Prints the final summary: failures, the slowest files, the number of parity rows, and last the line
@@ -9,7 +10,7 @@ export default class CountReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], errors: readonly unknown[], reason: TestRunEndReason): void {
     let passed = 0;
     let failed = errors.length;
-    const skipped: string[] = [];
+    const skipped: (string | undefined)[] = [];
     const rows: string[] = [];
     const failures = errors.map((error) => `outside of tests: ${(error as Error).message}`);
     const differences = new Set<number>();
@@ -25,7 +26,14 @@ export default class CountReporter implements Reporter {
         else if (state === 'failed') {
           failed++;
           failures.push(`${module.relativeModuleId}: ${test.fullName}: ${thrown[0]?.message}`);
-        } else skipped.push(test.fullName);
+        } else skipped.push(lackOf(test));
+      }
+    }
+    if (mustRunHosts()) {
+      for (const lack of new Set(skipped.filter((lack) => lack !== undefined && !isBeyondLabs(lack)))) {
+        failed++;
+        failures.push(`tests on real nodes were skipped because ${lack}`);
+        process.exitCode = 1;
       }
     }
     // A failed setup produces no failed test to count.
@@ -42,12 +50,24 @@ export default class CountReporter implements Reporter {
   }
 }
 
-/** Counts the skipped tests, also by the reason that `withLab` and `withOwnLab` put into their names. */
-function skippedLines(names: readonly string[]): string {
-  const reasons = names.flatMap((name) => /: skipped, (this machine .*?)(?: > |$)/.exec(name)?.[1] ?? []);
-  const count = (reason: string) => reasons.filter((other) => other === reason).length;
-  const lines = [...new Set(reasons)].map((reason) => `  ${count(reason)} because ${reason}`);
-  return [`${names.length} skipped`, ...lines].join('\n');
+/** What the machine lacks for a skipped test. `withLab` and its like put it into the name, a parity row into the note. */
+function lackOf(test: TestCase): string | undefined {
+  const result = test.result();
+  if (result.state === 'skipped' && result.note?.startsWith('this machine ')) return result.note;
+  return /: skipped, (this machine .*?)(?: > |$)/.exec(test.fullName)?.[1];
+}
+
+/** From the tier `ci` on, a machine that can run hosts must run them all, unless the user has chosen the labs. */
+const mustRunHosts = (): boolean =>
+  runsTier('ci') && process.env.RABBITCTL_LABS === undefined && labUnavailable() === undefined;
+
+/** The container labs need a kind of machine that many who can run hosts do not have. */
+const isBeyondLabs = (lack: string): boolean => /cgroup v1|x86-64/.test(lack);
+
+function skippedLines(lacks: readonly (string | undefined)[]): string {
+  const count = (lack: string) => lacks.filter((other) => other === lack).length;
+  const lines = [...new Set(lacks)].flatMap((lack) => (lack ? `  ${count(lack)} because ${lack}` : []));
+  return [`${lacks.length} skipped`, ...lines].join('\n');
 }
 
 /** For a whole tier, `.ci/run` or `test/run.mjs` gives the start time, in seconds since 1970. */
