@@ -5,7 +5,7 @@ const tiers = ['quick', 'ci', 'all'] as const;
 export type Tier = (typeof tiers)[number];
 
 /** Minutes that a whole run may take on two cores. */
-export const budgets: Readonly<Partial<Record<Tier, number>>> = { quick: 8, ci: 40 };
+export const budgets: Readonly<Partial<Record<Tier, number>>> = { quick: 8, ci: 45 };
 
 /** Host test files that `npm test` runs, by the start of their path below test/. They use RabbitMQ 4.0.5 only. */
 export const quickFiles = ['hosts/main-job.test.ts', 'upgrade-hosts/patch-upgrade.test.ts'];
@@ -40,12 +40,15 @@ export const sweepFiles = [
   'hosts/boot-definitions.test.ts',
   'hosts/booting.test.ts',
   'hosts/certificate-files.test.ts',
+  'hosts/compose-file.test.ts',
   'hosts/delete-vhost.test.ts',
   'hosts/doctor-faults.test.ts',
   'hosts/drop-in.test.ts',
   'hosts/ended-elsewhere.test.ts',
   'hosts/examples.test.ts',
   'hosts/forget-offline.test.ts',
+  'hosts/generate.test.ts',
+  'hosts/generated-cluster.test.ts',
   'hosts/join-refusals.test.ts',
   'hosts/keepalived.test.ts',
   'hosts/lifecycle.test.ts',
@@ -56,8 +59,8 @@ export const sweepFiles = [
   'hosts/migrate-queues-crash.test.ts',
   'hosts/migrate-queues-scale.test.ts',
   'hosts/moved-messages.test.ts',
-
   'hosts/plugin-clients.test.ts',
+  'hosts/prometheus-alerts.test.ts',
   'hosts/reverse-proxy.test.ts',
   'hosts/second-broker.test.ts',
   'hosts/stored-runs.test.ts',
@@ -71,7 +74,6 @@ export const sweepFiles = [
   'upgrade-hosts/containers-',
   'upgrade-hosts/install.test.ts',
   'upgrade-hosts/khepri-release.test.ts',
-  'upgrade-hosts/kill.test.ts',
   'upgrade-hosts/lab-',
   'upgrade-hosts/matrix-',
   'upgrade-hosts/migrated-release.test.ts',

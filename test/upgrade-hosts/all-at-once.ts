@@ -1,10 +1,9 @@
 import { expect } from 'vitest';
 import type { StateName } from '../../src/cluster/runs/state-name.js';
 import type { RunEvent } from '../../src/runs/records/event.js';
-import { asAdministrator } from '../hosts/as-administrator.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
-import { countMessages, publishAll } from '../traffic/messages-kept.js';
+import { fillBacklog } from './backlog.js';
 import { installedOn } from './cluster-of-lab.js';
 import { toldBy, type UpgradeOperator } from './upgrade-operator.js';
 
@@ -37,20 +36,9 @@ export async function killInEach(
 
 /** Fills one queue of each type with confirmed messages, and expects all of them after `work`. */
 export async function withKeptMessages(lab: Lab, types: readonly string[], work: () => Promise<void>): Promise<void> {
-  const ask = asAdministrator(lab, firstHost(lab));
-  const broker = { address: firstHost(lab).address, username: lab.username, password: lab.password };
-  for (const type of types) {
-    await ask('PUT', `queues/%2F/kept.${type}`, {
-      durable: true,
-      arguments: type === 'mirrored' ? {} : { 'x-queue-type': type },
-    });
-    await publishAll(broker, `kept.${type}`, 200);
-  }
+  const expectKept = await fillBacklog(lab, firstHost(lab), types);
   await work();
-  for (const type of types) {
-    expect(await countMessages(broker, `kept.${type}`, { expected: 200, isStream: type === 'stream' }), type).toBe(200);
-    await ask('DELETE', `queues/%2F/kept.${type}`);
-  }
+  await expectKept();
 }
 
 /** Expects each host to have this package version, and no hold, lock file or stop record. */

@@ -1,4 +1,5 @@
 // The story of docs/upgrade-from-3.md. Apart from the upgrade itself, the operator types only printed commands.
+
 import { expect, test } from 'vitest';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import { Operator } from '../hosts/operator.js';
@@ -12,6 +13,7 @@ import { withOwnLab } from '../lab/with-own-lab.js';
 import { runsTier } from '../tiers.js';
 import { countMessages, publishAll } from '../traffic/messages-kept.js';
 import { startTraffic } from '../traffic/traffic.js';
+import { expectServed, migrationGapLimit } from './traffic-through.js';
 
 const vhosts = ['/', 'shop'];
 const backlog = 500;
@@ -38,10 +40,10 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'story' }, 'from 3.13.7 with mirro
     const reports = (await Promise.all(traffic.map((lane) => lane.stop()))).flat();
     if (story.status === 'rejected') throw story.reason;
 
-    for (const { confirmed, missing, longestGap } of reports) {
+    for (const report of reports) {
+      const { confirmed, missing, longestGap } = report;
       process.stdout.write(`  ${confirmed} confirmed, ${missing.length} missing, longest gap ${longestGap} ms\n`);
-      expect(missing).toEqual([]);
-      expect(confirmed).toBeGreaterThan(100);
+      expectServed(report, migrationGapLimit);
     }
     for (const vhost of vhosts)
       expect(await countMessages(brokerFor(vhost), 'backlog', { expected: backlog, isStream: false })).toBe(backlog);

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { withLab } from '../lab/with-lab.js';
-import { type MiddleNode, middleNode, statesOf } from './middle-node.js';
+import { runsTier } from '../tiers.js';
+import { type MiddleNode, middleNode } from './middle-node.js';
 import { expectDone } from './run-with-fault.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
@@ -21,8 +22,8 @@ withLab('trixie', 'kill -9 during the turn of a node', (lab) => {
     middle?.end();
   });
 
-  const groups = roundRobin(statesOf('trixie'), 4);
-  test.each(groups)('repeats nothing after kills at the start of %s, %s, %s and %s', async (...states) => {
+  test('repeats nothing and loses no message after kills in drain, stop, install and await-catchup', async () => {
+    const states = ['drain', 'stop', 'install', 'await-catchup'];
     const resume = ['rolling-upgrade', 'resume', '--yes'];
     for (const [index, state] of states.entries())
       await middle.killedAt(operator, { event: 'state', state }, index === 0 ? middle.upgrade : resume);
@@ -30,7 +31,7 @@ withLab('trixie', 'kill -9 during the turn of a node', (lab) => {
     await middle.expectDoneOnce();
   });
 
-  test('refuses another user, who can then take over the abandoned run', async () => {
+  test.runIf(runsTier('all'))('refuses another user, who can then take over the abandoned run', async () => {
     await middle.killedAt(operator, { event: 'state-done', state: 'stop' });
     const other = new UpgradeOperator(lab());
     try {
@@ -42,7 +43,3 @@ withLab('trixie', 'kill -9 during the turn of a node', (lab) => {
     }
   });
 });
-
-/** Deals the states round-robin into `groups` groups, so that the states of one group are far apart. */
-const roundRobin = (states: readonly string[], groups: number): readonly (readonly string[])[] =>
-  Array.from({ length: groups }, (_, first) => states.filter((_state, index) => index % groups === first));

@@ -80,29 +80,46 @@ withOwnLab({ suite: 'bookworm', hosts: 3, prefix: 'fb' }, 'a full stop with a RA
     const { node: ram } = firstHost(lab());
     operator.withTrial = true;
     await withKeptMessages(lab(), ['classic', 'mirrored', 'quorum', 'stream'], () =>
-      withTraffic(lab(), true, async () => {
-        await operator.awaitUnblocked(...argv, 'plan');
-        const events = await killInEach(operator, argv, [
-          ...(['stage', 'trial', 'export', 'gate', 'hook-before', 'block-publish', 'await-empty', 'remember'] as const),
-          ...([
-            'stop',
-            'prove-down',
-            'backup',
-            'install',
-            'start',
-            'await-boot',
-            'await-rejoin',
-            'await-catchup',
-          ] as const),
-          ...(['hook-after', 'flags', 'rebalance', 'verify', 'release'] as const),
-        ]);
-        expectDone(await operator.run(...resume));
-        const nodesIn = (state: string) => [
-          ...new Set(events.flatMap((event) => (event.event === 'state' && event.state === state ? [event.node] : []))),
-        ];
-        expect(nodesIn('stop')[0]).toBe(ram);
-        expect(nodesIn('start')).toEqual(nodesIn('stop').toReversed());
-      }),
+      withTraffic(
+        lab(),
+        true,
+        async () => {
+          await operator.awaitUnblocked(...argv, 'plan');
+          const events = await killInEach(operator, argv, [
+            ...([
+              'stage',
+              'trial',
+              'export',
+              'gate',
+              'hook-before',
+              'block-publish',
+              'await-empty',
+              'remember',
+            ] as const),
+            ...([
+              'stop',
+              'prove-down',
+              'backup',
+              'install',
+              'start',
+              'await-boot',
+              'await-rejoin',
+              'await-catchup',
+            ] as const),
+            ...(['hook-after', 'flags', 'rebalance', 'verify', 'release'] as const),
+          ]);
+          expectDone(await operator.run(...resume));
+          const nodesIn = (state: string) => [
+            ...new Set(
+              events.flatMap((event) => (event.event === 'state' && event.state === state ? [event.node] : [])),
+            ),
+          ];
+          expect(nodesIn('stop')[0]).toBe(ram);
+          expect(nodesIn('start')).toEqual(nodesIn('stop').toReversed());
+        },
+        // A full stop is an outage by design.
+        Number.POSITIVE_INFINITY,
+      ),
     );
     expect(await counts()).toEqual(before.map((count) => count + 1));
     expect(await ask('GET', `nodes/${ram}?columns=type`)).toEqual({ type: 'ram' });

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, test } from 'vitest';
 import { withOwnLab } from '../lab/with-own-lab.js';
-import { type MiddleNode, middleNode, statesOf } from './middle-node.js';
+import { type MiddleNode, middleNode, statesWithoutMirrors } from './middle-node.js';
 import { expectDone, runAndAct } from './run-with-fault.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
@@ -9,7 +9,7 @@ import { UpgradeOperator } from './upgrade-operator.js';
  * Tests each state of the middle node with a kill at its start, a kill at its end, and a lost SSH connection. Each
  * release has its own test file, so that the releases run in parallel.
  */
-export function describeMatrix(suite: string): void {
+export function describeMatrix(suite: string, states = statesWithoutMirrors): void {
   withOwnLab({ suite, hosts: 3, prefix: `um${suite.slice(0, 2)}` }, 'the middle node', (lab) => {
     let operator: UpgradeOperator;
     let other: UpgradeOperator;
@@ -25,7 +25,7 @@ export function describeMatrix(suite: string): void {
     });
     afterAll(() => middle?.end());
 
-    describe.each(statesOf(suite))('%s', (state) => {
+    describe.each(states)('%s', (state) => {
       test('another user takes over after a kill at its start', async () => {
         await middle.killedAt(operator, { event: 'state', state });
         expectDone(await other.run('rolling-upgrade', 'resume', '--take-over', '--yes'));

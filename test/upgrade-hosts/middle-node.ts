@@ -5,21 +5,20 @@ import { expect } from 'vitest';
 import { nodeStates } from '../../src/cluster/runs/state-name.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
+import { mirrorOnAllNodes } from '../traffic/mirror.js';
+import { fillBacklog } from './backlog.js';
 import { freshCluster, putBack, type Versions } from './cluster-of-lab.js';
 import { isAt, type Moment, touchesOf } from './run-with-fault.js';
-import type { Running, UpgradeOperator } from './upgrade-operator.js';
+import { type Running, UpgradeOperator } from './upgrade-operator.js';
 
-/** Returns the states of a node's turn in a run with hooks, a backup and a soak. */
-export function statesOf(suite: string): readonly string[] {
-  const hasMirrors = suite === 'bullseye' || suite === 'bookworm';
-  return nodeStates.filter((state) => hasMirrors || state !== 'await-mirrors');
-}
+/** The states of a node's turn in a run with hooks, a backup and a soak, in a cluster without mirrored queues. */
+export const statesWithoutMirrors: readonly string[] = nodeStates.filter((state) => state !== 'await-mirrors');
 
 /** The middle node of a cluster whose other nodes already have the target version. */
 export interface MiddleNode {
   readonly host: LabHost;
   readonly target: string;
-  /** Reinstalls the old version, and records the node's counts of starts and installations. */
+  /** Reinstalls the old version, fills a backlog, and records the node's counts of starts and installations. */
   readonly putBehind: () => Promise<void>;
   /** Runs `argv` (by default `upgrade`), and kills it when this node reaches `moment`. */
   readonly killedAt: (
@@ -29,7 +28,7 @@ export interface MiddleNode {
   ) => Promise<void>;
   /** The command line that upgrades the node. */
   readonly upgrade: readonly string[];
-  /** Expects the target version, exactly one start and one installation since `putBehind`, and no lock. */
+  /** Expects the target version, exactly one start and one installation since `putBehind`, the backlog, and no lock. */
   readonly expectDoneOnce: () => Promise<void>;
   readonly end: () => void;
 }
@@ -50,11 +49,19 @@ export async function middleNode(lab: Lab): Promise<MiddleNode> {
     ...['rolling-upgrade', '--to', versions.patch1, '--yes', '--soak', '3'],
     ...['--hook-before', 'true', '--hook-after', 'true', '--backup-dir', backups, '--cold-backup'],
   ];
+  const hasMirrors = lab.version.startsWith('3.');
+  if (hasMirrors) await mirrorOnAllNodes(first, 'kept.mirrored');
+  // The classic queue is on this node alone, so it shows any harm to the node's data.
+  const types = ['classic', 'quorum', hasMirrors ? 'mirrored' : 'stream'];
+  const planner = new UpgradeOperator(lab);
   let before = await touchesOf(host);
+  let expectBacklog: () => Promise<void> = () => Promise.reject(new Error('putBehind has not run'));
   return {
     ...{ host, target: versions.patch1, upgrade },
     putBehind: async () => {
       await putBack(host, versions.present);
+      expectBacklog = await fillBacklog(lab, host, types);
+      await planner.awaitUnblocked('rolling-upgrade', 'plan', '--to', versions.patch1);
       before = await touchesOf(host);
     },
     killedAt: async (operator, moment, argv = upgrade) => {
@@ -71,7 +78,11 @@ export async function middleNode(lab: Lab): Promise<MiddleNode> {
       });
       const { stdout } = await host.ctl('list_global_parameters', '--quiet');
       expect(stdout).not.toContain('rabbitctl_lock');
+      await expectBacklog();
     },
-    end: () => rmSync(backups, { recursive: true, force: true }),
+    end: () => {
+      planner.leave();
+      rmSync(backups, { recursive: true, force: true });
+    },
   };
 }

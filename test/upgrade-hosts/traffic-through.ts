@@ -3,8 +3,18 @@ import type { Lab } from '../lab/lab.js';
 import { mirrorOnAllNodes } from '../traffic/mirror.js';
 import { type QueueReport, startTraffic } from '../traffic/traffic.js';
 
-/** Runs `work` while messages flow through the cluster, and expects that no confirmed message is lost. */
-export async function withTraffic<T>(lab: Lab, mirrored: boolean, work: () => Promise<T>): Promise<T> {
+/** The longest gap between two confirms that a cluster in service may have, in ms. An upgrade usually causes under 1 s. */
+export const gapLimit = 30_000;
+/** The same for a virtual host whose queues are converted, which usually closes it for about 10 s. */
+export const migrationGapLimit = 120_000;
+
+/** Runs `work` while messages flow through the cluster. Expects no lost message, and no gap above `limit` (ms). */
+export async function withTraffic<T>(
+  lab: Lab,
+  mirrored: boolean,
+  work: () => Promise<T>,
+  limit = gapLimit,
+): Promise<T> {
   const [first] = lab.hosts;
   if (mirrored && first !== undefined) await mirrorOnAllNodes(first, 'traffic.mirrored');
   const traffic = await startTraffic({
@@ -26,9 +36,12 @@ export async function withTraffic<T>(lab: Lab, mirrored: boolean, work: () => Pr
       process.stdout.write(`  ${lab.suite} ${queue}: ${counts}, longest gap ${longestGap} ms\n`);
     }
   }
-  for (const { queue, missing, confirmed } of reports) {
-    expect({ queue, missing }).toEqual({ queue, missing: [] });
-    expect(confirmed).toBeGreaterThan(100);
-  }
+  for (const report of reports) expectServed(report, limit);
   return result;
+}
+
+export function expectServed({ queue, missing, confirmed, longestGap }: QueueReport, limit = gapLimit): void {
+  expect({ queue, missing }).toEqual({ queue, missing: [] });
+  expect(confirmed).toBeGreaterThan(100);
+  expect(longestGap, `the longest gap between two confirms of ${queue}, in ms`).toBeLessThan(limit);
 }

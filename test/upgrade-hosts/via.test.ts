@@ -1,4 +1,5 @@
 // The way of docs/upgrade.md: from 3.12.13 with mirrored queues to 4.3.6.
+
 import { expect, test } from 'vitest';
 import type { RunEvent } from '../../src/runs/records/event.js';
 import { asAdministrator } from '../hosts/as-administrator.js';
@@ -12,6 +13,7 @@ import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
 import { countMessages, publishAll } from '../traffic/messages-kept.js';
 import { startTraffic } from '../traffic/traffic.js';
+import { expectServed, gapLimit, migrationGapLimit } from './traffic-through.js';
 import { toldBy, UpgradeOperator } from './upgrade-operator.js';
 
 const vhosts = ['/', 'shop'];
@@ -141,7 +143,8 @@ async function underTraffic(lab: Lab, story: Record<'before' | 'upgrade', () => 
   }
   if (told.status === 'rejected') throw told.reason;
 
-  expect(reports.flatMap(({ missing }) => missing)).toEqual([]);
+  for (const [index, report] of reports.entries())
+    expectServed(report, index < vhosts.length ? migrationGapLimit : gapLimit);
   for (const { confirmed } of reports) expect(confirmed).toBeGreaterThan(1000);
   for (const vhost of vhosts)
     expect(await countMessages(brokerFor(vhost), 'backlog', { expected: backlog, isStream: false })).toBe(backlog);

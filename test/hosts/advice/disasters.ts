@@ -7,7 +7,7 @@ import { lineWithWords } from './advised-line.js';
 import { type IncidentScene, incidentScene, offeredOptions } from './incident-scene.js';
 
 /** Adds the tests. Each repair is typed as `health` prints it, killed, and resumed. */
-export function disasters(lab: () => Lab): void {
+export function disasters(lab: () => Lab, which: 'all' | 'a lost majority' = 'all'): void {
   afterAll(() => lab().reset());
   const scene = incidentScene(lab);
   // The last node is damaged, and later it is the survivor: its rebuilt replicas must have every message.
@@ -28,12 +28,14 @@ export function disasters(lab: () => Lab): void {
     }
   }
 
-  test('a damaged write-ahead log', () => damagedLog(scene));
-  test('a dead replica', async () => {
-    await deadReplica(scene);
-    await restartAndCount();
-  });
-  test('the lost machines return', { timeout: 1_500_000 }, () => lostMachinesReturn(scene));
+  if (which === 'all') {
+    test('a damaged write-ahead log', () => damagedLog(scene));
+    test('a dead replica', async () => {
+      await deadReplica(scene);
+      await restartAndCount();
+    });
+    test('the lost machines return', { timeout: 1_500_000 }, () => lostMachinesReturn(scene));
+  }
   test('a lost majority', async () => {
     const closing = await lostMajority(scene);
     await restartAndCount();
