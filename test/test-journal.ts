@@ -1,4 +1,4 @@
-// Lets a sweep that takes hours be stopped and continued. CONTRIBUTING.md ("Tests") describes RABBITCTL_TEST_JOURNAL.
+// Lets a sweep that takes hours be stopped and continued. CONTRIBUTING.md ("Sweeps") describes RABBITCTL_TEST_JOURNAL.
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { Reporter, SerializedError, TestCase, TestModule, TestSpecification, Vitest } from 'vitest/node';

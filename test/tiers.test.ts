@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
 import { neededLabs } from './lab/needed-labs.js';
+import { allSweeps, selectSweeps } from './sweep-files.js';
 import { currentTier, quickFiles, slowUnitFiles, sweepFiles, tierOf } from './tiers.js';
 
 afterEach(() => vi.unstubAllEnvs());
@@ -10,6 +11,30 @@ test('every entry of a tier names a file', () => {
   expect(
     [...quickFiles, ...slowUnitFiles, ...sweepFiles].filter((start) => !files.some((file) => file.startsWith(start))),
   ).toEqual([]);
+});
+
+test('the sweeps have each listed file, and the files that do more in their tier', () => {
+  expect(allSweeps()).toEqual(
+    expect.arrayContaining([
+      ...['test/upgrade-hosts/via.test.ts', 'test/hosts/advice/members.test.ts', 'test/hosts/migrate-queues.test.ts'],
+      ...['test/parity/lists.test.ts', 'test/operations/simulation/every-step.test.ts'],
+    ]),
+  );
+  expect(allSweeps()).not.toContain('test/hosts/tls.test.ts');
+});
+
+test('seven shares have each sweep once', () => {
+  const files = allSweeps();
+  expect([1, 2, 3, 4, 5, 6, 7].flatMap((number) => selectSweeps(files, [`${number}/7`])).toSorted()).toEqual(files);
+});
+
+test('parts of paths select sweeps in their order', () => {
+  expect(selectSweeps(['a1', 'a2', 'b1', 'b2'], ['b', '1'])).toEqual(['b1', 'b2', 'a1']);
+  expect(selectSweeps(['a1', 'a2', 'b1', 'b2'], ['b', '2/2'])).toEqual(['b2']);
+});
+
+test.each(['0/7', '8/7', '1/0', 'nothing', '--all'])('%s is refused, because it would run no sweep', (word) => {
+  expect(() => selectSweeps(['a1'], [word])).toThrow(word);
 });
 
 test('a new host test file runs in CI', () => {

@@ -6,8 +6,8 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    # New advisories appear without a commit.
-    - cron: '17 4 * * 1'
+    # A share of the sweeps, and the audit: new advisories appear without a commit.
+    - cron: '17 1 * * *'
 
 permissions:
   contents: read
@@ -38,9 +38,8 @@ jobs:
       - run: npm run test:unit
 
   real-nodes:
-    if: github.event_name != 'schedule'
     runs-on: ubuntu-latest
-    timeout-minutes: 100
+    timeout-minutes: ${{ github.event_name == 'schedule' && 300 || 100 }}
     # The test hosts need root on Debian, namespaces, and a directory that is not on overlayfs.
     container:
       image: node:20-bookworm
@@ -53,7 +52,14 @@ jobs:
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - name: Fail if the tests would skip the real nodes
         run: unshare --mount --net true && micromamba --version
-      - run: .ci/run
+      - if: github.event_name != 'schedule'
+        run: .ci/run
+      - if: github.event_name == 'schedule'
+        name: Run this weekday's seventh of the sweeps
+        run: npm ci && npm run test:sweeps -- "$(date +%u)/7"
+      - if: failure() && github.event_name == 'schedule'
+        uses: actions/upload-artifact@v4
+        with: { name: sweeps, path: .cache/sweeps, include-hidden-files: true }
 
   audit:
     runs-on: ubuntu-latest
