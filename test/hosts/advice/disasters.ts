@@ -137,6 +137,11 @@ async function lostMachinesReturn(scene: IncidentScene): Promise<void> {
   expect.soft(await scene.sh(survivor, `ls ${data}/${survivor.node}/stream`)).toContain('__k_ln_');
   await survivor.ctl('eval', '[dets:sync(Table) || Table <- dets:all()].');
   await survivor.killBroker();
+  // With Mnesia, the others can only return without the survivor if their disks say that it went down first.
+  for (const other of [first, second]) {
+    await scene.awaitSeen(other, survivor, false);
+    await other.ctl('eval', 'catch mnesia:sync_log().');
+  }
   await Promise.all([first.powerOff(), second.powerOff()]);
   await scene.sh(survivor, 'systemctl reset-failed; systemctl start --no-block rabbitmq-server');
   await scene.healthSays('is waiting for');
