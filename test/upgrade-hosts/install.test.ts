@@ -112,7 +112,11 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
       await expectInstalled(added);
       expect(await shell(added, 'apt-mark showhold')).toBe('rabbitmq-server\n');
       if (hasRamNodes) expect(await api(first, `nodes/${added.node}`)).toMatchObject({ type: 'ram' });
-      for (const type of queueTypes) expect((await api(first, `queues/%2F/${type}`)).members).toContain(added.node);
+      // The API's list of members comes from statistics, which lag.
+      for (const type of queueTypes) {
+        const status = type === 'quorum' ? 'rabbitmq-queues quorum_status' : 'rabbitmq-streams stream_status';
+        expect(await shell(first, `${status} ${type} --formatter json`), type).toContain(added.node);
+      }
       const cookie = (await shell(first, 'cat /var/lib/rabbitmq/.erlang.cookie')).trim();
       const secrets = [cookie, lab().password, defaultPassword, 'PRIVATE KEY'].join('\n');
       expect(await tryRun(['grep', '-rlFf', '-', join(operator.home, 'state')], { input: secrets })).toMatchObject({
