@@ -87,7 +87,12 @@ describe.each([
       scene.world.nodes[1]?.mishaps.add('install-fails-half');
       expect((await scene.use('run')).code).toBe(75);
       expect(endedOf(scene)).toContain('The outage has begun');
-      if (!(await scene.use('abort', { killedAt: step })).killed || scene.world.parameters.size < 2) break;
+      if (!(await scene.use('abort', { killedAt: step })).killed) break;
+      // The abort was killed while it released the lock, so its work must be done.
+      if (scene.world.parameters.size < 2) {
+        expectAllOn(scene, shape.old);
+        continue;
+      }
       expect((await scene.use(`${action} --take-over`)).code, endedOf(scene)).toBe(action === 'resume' ? 0 : 76);
       expectAllOn(scene, action === 'resume' ? shape.new : shape.old);
     }

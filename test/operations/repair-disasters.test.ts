@@ -3,6 +3,7 @@ import { Unavailable } from '../../src/errors.js';
 import { runsTier } from '../tiers.js';
 import { openDamagedLog, openDeadReplica, openLostMajority, others } from './simulation/disasters.js';
 import { broken } from './simulation/incidents.js';
+import { finishKilledRun } from './simulation/killed-at-any-step.js';
 import { crash } from './simulation/machine.js';
 import { endedOf, type Scene } from './simulation/scene.js';
 
@@ -34,7 +35,7 @@ it.each([
     if (world.parameters.size === 2 || node.outageLock !== undefined) {
       const ending = await scene.use('resume --take-over', {}, step % 2 === 0 ? scene.one : scene.other);
       expect(ending, `step ${step}: ${endedOf(scene)}`).toMatchObject({ code: 0, error: undefined });
-    } else if (killed && scene.events.length === 0) continue;
+    } else if (killed && scene.events.length === 0) await finishKilledRun(scene, `step ${step}`, scene.one);
     const end = [
       world.violations,
       world.queues[0]?.members.length,

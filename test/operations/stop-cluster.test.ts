@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { lockParameter } from '../../src/cluster/runs/lock-record.js';
 import type { RunOptions } from '../../src/cluster/runs/run-options.js';
 import type { StateName } from '../../src/cluster/runs/state-name.js';
 import { ConfigError, NotPermitted } from '../../src/errors.js';
@@ -205,9 +206,11 @@ describe('a run that dies', () => {
       const held = scene.world.parameters.size;
       const running = scene.world.nodes.some(serves);
       const action = held === 2 && running ? 'resume --take-over' : 'run';
-      // A kill that leaves only one of the lock and the plan needs manual repair.
-      if (held !== 1) expect({ step, ...(await scene.use(action, {}, scene.other)) }).toMatchObject({ step, code: 0 });
-      if (held !== 1) expect(scene.world.nodes.every(({ service }) => service === 'inactive')).toBe(true);
+      // A run that has its lock, but no plan yet, can only be aborted.
+      if (held === 1 && scene.world.parameters.has(lockParameter))
+        expect({ step, ...(await scene.use('abort --take-over', {}, scene.other)) }).toMatchObject({ step, code: 76 });
+      expect({ step, ...(await scene.use(action, {}, scene.other)) }).toMatchObject({ step, code: 0 });
+      expect(scene.world.nodes.every(({ service }) => service === 'inactive')).toBe(true);
       expect(scene.world.violations, `step ${step}`).toEqual([]);
       scene.end();
     }

@@ -12,6 +12,7 @@ import { reportToStderr as report } from '../lab/report.js';
 import { until } from '../lab/until.js';
 import { Applications } from './company/applications.js';
 import { buildCluster } from './company/cluster.js';
+import { gapLimit, migrationGapLimit } from './traffic-through.js';
 
 const way = '--to 4.3.6 --via auto --migrate-queues --khepri';
 const busyQueues = ['orders', 'orders.retry', 'payments', 'audit', 'celery'];
@@ -51,6 +52,20 @@ describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
     await expect.poll(idle, { timeout: 120_000, interval: 1000 }).toEqual([]);
   };
 
+  /** Runs `work`, and expects the publisher of `payments` never to wait `limit` ms for a confirm. */
+  const whileServing = async (limit: number, work: () => Promise<string>) => {
+    let [confirmed, since, longestGap] = [0, Date.now(), 0];
+    const watch = setInterval(() => {
+      const now = applications.notes('payments.sent').length;
+      if (now > confirmed) [confirmed, since] = [now, Date.now()];
+      longestGap = Math.max(longestGap, Date.now() - since);
+    }, 1000);
+    const output = await work().finally(() => clearInterval(watch));
+    report(`  payments: longest gap ${longestGap} ms`);
+    expect(longestGap).toBeLessThan(limit);
+    return output;
+  };
+
   test('stage 1: the applications run on 3.13.7', async () => {
     await buildCluster(lab);
     await type('await_online_nodes 3 --timeout 300');
@@ -78,14 +93,16 @@ describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
 
   test('stage 4: one command reaches 4.3.6', async () => {
     await expectWorkingApplications();
-    const output = await type(`rolling-upgrade ${way} --allow-retained-loss --skip-trial --yes`);
+    const output = await whileServing(migrationGapLimit, () =>
+      type(`rolling-upgrade ${way} --allow-retained-loss --skip-trial --yes`),
+    );
     expect(output).toContain('all steps are done, and the nodes run 4.3.6');
   });
 
   test('stage 5: the nodes restart once more', async () => {
     await expectWorkingApplications();
     await awaitUnblocked('rolling-restart plan');
-    await type('rolling-restart --yes');
+    await whileServing(gapLimit, () => type('rolling-restart --yes'));
   });
 
   test('stage 6: the unchanged applications run, and lack only what the plans announced', async () => {

@@ -56,9 +56,11 @@ withOwnLab({ suite: 'trixie', hosts: 3, prefix: 'cu' }, 'a rolling upgrade of a 
   });
 
   test("abort unmasks the package's unit if the run was killed after the start", async () => {
-    await killInEach(operator, await unblockedUpgrade(versions.patch2), ['start']);
-    const aborted = await operator.run('rolling-upgrade', 'abort', '--yes');
-    expect(aborted.code, toldBy(aborted)).toBe(76);
+    await withKeptMessages(lab(), ['quorum'], async () => {
+      await killInEach(operator, await unblockedUpgrade(versions.patch2), ['start']);
+      const aborted = await operator.run('rolling-upgrade', 'abort', '--yes');
+      expect(aborted.code, toldBy(aborted)).toBe(76);
+    });
     await expectOwnUnitOn(versions.patch2);
   });
 });

@@ -3,6 +3,7 @@ import type { LabHost } from '../lab/lab-host.js';
 import { erlangPackages, repackedPackages } from '../lab/repacked.js';
 import { bringRepositoryBack, publish, takeRepositoryDown } from '../lab/repository.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
+import { fillBacklog } from './backlog.js';
 import { abortUpgrade, expectRunning, planOf, startingOnlyOn, trialOn } from './erlang-hosts.js';
 import { expectDone, pausedIn, runAndAct } from './run-with-fault.js';
 import { hurryTrials, shellOn } from './trial-node.js';
@@ -51,10 +52,12 @@ withOwnLab({ suite: '3.12', hosts: 2, prefix: 'era', bare: true }, 'Erlang with 
   test('an upgrade picks Erlang, tries it, keeps the marks of its packages, and resumes after a kill', async () => {
     await shellOn(host, 'apt-mark hold erlang-base; apt-mark auto erlang-ssl');
     const argv = ['rolling-upgrade', '--to', '3.13.7', '--yes'];
+    const expectBacklog = await fillBacklog(lab(), host, ['classic']);
     const killed = await runAndAct(operator, argv, { event: 'packages' }, async (child) => child.kill('SIGKILL'));
     expect(killed.events).toContainEqual(trialOn('26'));
     expectDone(await operator.run('rolling-upgrade', 'resume', '--yes'));
     await expectRunning(lab().hosts, '3.13.7', '26.2.5');
+    await expectBacklog();
     expect(await shellOn(host, 'apt-mark showhold erlang-base; apt-mark showauto erlang-ssl')).toBe(
       'erlang-base\nerlang-ssl',
     );

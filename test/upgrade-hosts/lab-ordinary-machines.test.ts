@@ -50,9 +50,11 @@ withOwnLab({ suite: '3.13', hosts: 2, prefix: 'ma' }, 'a node with moved data an
 
   test('without a copy, abort rolls back a node that never started the new version', async () => {
     await shell('echo STREAM_DIR=/var/lib/rabbitmq/streams >>/etc/rabbitmq/rabbitmq-env.conf');
-    const events = await killInEach(operator, [...upgrade(), '--allow-no-way-back'], ['install']);
-    expect.soft(events).toContainEqual(expect.objectContaining({ event: 'override', override: 'no-way-back' }));
-    await abortUpgrade(operator);
+    await withKeptMessages(lab(), ['classic'], async () => {
+      const events = await killInEach(operator, [...upgrade(), '--allow-no-way-back'], ['install']);
+      expect.soft(events).toContainEqual(expect.objectContaining({ event: 'override', override: 'no-way-back' }));
+      await abortUpgrade(operator);
+    });
     await expectRunning([firstHost(lab())], '3.13.7', '26.2.5');
   });
 

@@ -65,6 +65,8 @@ test.skipIf(lacking)(title, { timeout: 7_200_000 }, async () => {
     report(`  ${name}: ${confirmed} confirmed, ${missing} missing, longest gap ${longestGap} s`);
   expect(await type('version')).toContain('4.3.6');
   expect(flows.filter(({ name, missing }) => missing > 0 && !mayLose.test(name))).toEqual([]);
+  // These gaps are between deliveries, so they include the time in which a program is started again.
+  expect(flows.filter(({ name, longestGap }) => longestGap > 180 && !mayLose.test(name))).toEqual([]);
   const routes = applications.entries().filter(({ flow, event }) => flow === 'jobs.hash' && event === 'got');
   expect(new Set(routes.map(({ key, queue }) => `${key} ${queue}`)).size, 'each key keeps its queue').toBe(12);
 });
