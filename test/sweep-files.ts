@@ -4,7 +4,7 @@ import { tierOf } from './tiers.js';
 /** The test files that do more in the tier `all` than in CI, sorted. Paths begin with `test/`. */
 export function allSweeps(): readonly string[] {
   const doesMore = (file: string) =>
-    /\b(runsTier\(|describeRows\(|env\.RABBITCTL_SCHEDULES)/.test(readFileSync(file, 'utf8'));
+    /\b(runsTier\(|describeRows\(|new UpgradeOperator\(|env\.RABBITCTL_SCHEDULES)/.test(readFileSync(file, 'utf8'));
   return readdirSync('test', { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.test.ts'))
     .map((file) => `test/${file}`)

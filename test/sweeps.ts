@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { allSweeps, selectSweeps } from './sweep-files.js';
-import { currentCommit, passedFiles } from './test-journal.js';
+import { currentCommit, noteFailedRun, passedFiles } from './test-journal.js';
 
 /** Two cores carry two labs. */
 const filesAtOnce = Number(process.env.RABBITCTL_SWEEPS_AT_ONCE ?? 2);
@@ -26,6 +26,8 @@ async function main(argv: readonly string[]): Promise<void> {
     for (const file of files) say(`${before.has(file) ? 'passed' : 'to do '}  ${file}`);
     return;
   }
+  const narrowing = Object.keys(process.env).find((name) => /^RABBITCTL_(LABS|SUITE|SCHEDULES|PARITY_\w+)$/.test(name));
+  if (narrowing) throw new Error(`${narrowing} changes what the sweeps test: unset it, or use npm test -- FILE`);
   const toDo = files.filter((file) => !before.has(file));
   say(`${toDo.length} of ${files.length} files to run; the journal is ${journal}`);
   mkdirSync(logs, { recursive: true });
@@ -46,7 +48,7 @@ async function main(argv: readonly string[]): Promise<void> {
   say(`\nOf ${files.length} files, ${skipped} were skipped and ${left} did not run to their end.`);
   if (passed < files.length) say('The same command runs the files that have not passed.');
   say(`${passed} passed, ${failed} failed`);
-  process.exitCode = failed + left > 0 ? 1 : 0;
+  process.exitCode = failed + left > 0 || passed === 0 ? 1 : 0;
 }
 
 /** Each file has its own process and labs, so that a failure cannot damage the hosts of the next file. */
@@ -56,7 +58,7 @@ async function runFile(file: string): Promise<'passed' | 'failed' | 'skipped' | 
   const log = openSync(logFile, 'w');
   const settings = { RABBITCTL_TIER: 'all', RABBITCTL_TEST_JOURNAL: journal, RABBITCTL_IS_BUILT: '1' };
   const child = spawn(process.execPath, ['test/run.mjs', file], {
-    env: { RABBITCTL_SCHEDULES: '8', ...process.env, ...settings },
+    env: { ...process.env, ...settings, RABBITCTL_SCHEDULES: '8' },
     stdio: ['ignore', log, log],
   });
   closeSync(log);
@@ -66,6 +68,7 @@ async function runFile(file: string): Promise<'passed' | 'failed' | 'skipped' | 
   stopped.signal.removeEventListener('abort', stop);
 
   const hasPassed = code === 0 && passedFiles(journal).has(file);
+  if (code !== 0 && passedFiles(journal).has(file)) noteFailedRun(journal, file, `see ${logFile}`);
   if (stopped.signal.aborted && !hasPassed) return 'stopped';
   const result = hasPassed ? 'passed' : code === 0 ? 'skipped' : 'failed';
   say(`${result}  ${file} (${Math.round((Date.now() - started) / 1000)} s)${hasPassed ? '' : `: ${logFile}`}`);

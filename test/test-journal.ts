@@ -1,5 +1,6 @@
 // Lets a sweep that takes hours be stopped and continued. CONTRIBUTING.md ("Sweeps") describes RABBITCTL_TEST_JOURNAL.
 import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { Reporter, SerializedError, TestCase, TestModule, TestSpecification, Vitest } from 'vitest/node';
 
@@ -26,10 +27,25 @@ export function passedFiles(journal: string | undefined): ReadonlySet<string> {
   return passed;
 }
 
-/** `1e51da7d`, with `-dirty` if files were edited since. */
+/** `1e51da7d`, followed by a hash of the edits since, if there are any. */
 export function currentCommit(): string {
-  const { stdout } = spawnSync('git', ['describe', '--always', '--dirty', '--exclude=*'], { encoding: 'utf8' });
-  return stdout?.trim() || 'unknown';
+  const git = (...words: string[]) => spawnSync('git', words, { encoding: 'utf8', maxBuffer: 2 ** 28 }).stdout ?? '';
+  const commit = git('rev-parse', '--short', 'HEAD').trim() || 'unknown';
+  const edits = git('diff', 'HEAD');
+  return edits === '' ? commit : `${commit}-${createHash('sha256').update(edits).digest('hex').slice(0, 6)}`;
+}
+
+/** Fails a file whose tests passed, but whose run did not: for example, because it skipped a version. */
+export function noteFailedRun(journal: string, file: string, reason: string): void {
+  const entry: Entry = {
+    at: new Date().toISOString(),
+    commit: currentCommit(),
+    file,
+    state: 'failed',
+    seconds: 0,
+    errors: [reason],
+  };
+  appendFileSync(journal, `${JSON.stringify(entry)}\n`);
 }
 
 /** Appends each result as soon as it is known; vitest prints failures only at the end of a run. */
