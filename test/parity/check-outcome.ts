@@ -2,6 +2,7 @@ import { expect } from 'vitest';
 import { compareVersions } from '../../src/versions/capabilities.js';
 import type { Outcome } from './bench.js';
 import { type Difference, differences } from './differences.js';
+import { differsByJoinedLists } from './joined-lists.js';
 import type { RecordedRow } from './recorded.js';
 import type { Row } from './row.js';
 
@@ -9,6 +10,8 @@ export interface Shown {
   readonly outcome: RecordedRow['outcome'];
   /** The index in `differences`. */
   readonly difference?: number;
+  /** The tool's output says nothing about ours, so only our own recording can show a change. */
+  readonly isUnproven?: boolean;
 }
 
 /** Classifies the outcome. Throws if the two sides differ unexpectedly. */
@@ -29,7 +32,11 @@ export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome)
   if (documented?.onlyEffect === true) expect(ours.effect, 'listed in differences.ts, but equal').not.toBe(tool.effect);
   else if (documented?.effectToo !== true) expect(ours.effect, `what is left behind${stderrs}`).toBe(tool.effect);
   if (documented !== undefined)
-    return { outcome: 'documented difference', difference: differences.indexOf(documented) };
+    return {
+      outcome: 'documented difference',
+      difference: differences.indexOf(documented),
+      isUnproven: !differsByJoinedLists(tool.printed, ours.printed),
+    };
   return { outcome: asked ? "the node's own tool" : (row.only ?? 'equal') };
 }
 

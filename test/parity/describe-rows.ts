@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { compareVersions } from '../../src/versions/capabilities.js';
 import { Operator } from '../hosts/operator.js';
 import { outputOf } from '../hosts/states.js';
@@ -7,7 +7,16 @@ import { reportToStderr } from '../lab/report.js';
 import { runsTier } from '../tiers.js';
 import { Bench, type Outcome } from './bench.js';
 import { checkOutcome, checkThroughLink, type Shown } from './check-outcome.js';
-import { answersAlike, keysOf, type RecordedRow, record, recorded, recordedAnswer, recordedRow } from './recorded.js';
+import {
+  answersAlike,
+  keysOf,
+  type RecordedRow,
+  record,
+  recorded,
+  recordedAnswer,
+  recordedRow,
+  recordedSide,
+} from './recorded.js';
 import type { Row } from './row.js';
 import { nameOf } from './row-name.js';
 import { rowsOfTier } from './rows-of-tier.js';
@@ -82,7 +91,7 @@ function describeWay(title: string, groups: RowGroups, options: RowsOptions, way
       for (const row of run.rows)
         test(nameOf(row), async ({ task, skip }) => {
           const skipReason = await run.skipReason;
-          if (skipReason) skip(skipReason);
+          if (skipReason) skip(`this machine ${skipReason}`);
           if (way !== 'rabbitctl') return run.checkThroughLink(row);
           task.meta.parity = 'failed';
           const { outcome, difference } = await run.check(row);
@@ -106,6 +115,7 @@ class SuiteRun {
   readonly #opened = promiseWithResolvers<OpenLab | undefined>();
   readonly #outcomes = new Map<Row, Promise<Outcome>>();
   readonly #keys: ReadonlyMap<Row, string>;
+  readonly #known: Readonly<Record<string, RecordedRow>>;
   readonly #passed: Record<string, RecordedRow> = {};
   #finished: Promise<void> = Promise.resolve();
 
@@ -129,10 +139,12 @@ class SuiteRun {
     this.#keys = keysOf(title, [...allReads, ...allWrites]);
     const alike = answersAlike(suite.name, earlier);
     const known = recorded(suite.name).rows;
+    this.#known = known;
     const facts = {
       suite: suite.name,
       differs: (row: Row) => !alike(this.#keys.get(row) ?? '') && hostsFor(row) <= suite.shared,
       fallsBack: (row: Row) => known[this.#keys.get(row) ?? '']?.outcome === "the node's own tool",
+      isDocumented: (row: Row) => known[this.#keys.get(row) ?? '']?.outcome === 'documented difference',
     };
     this.#reads = rowsOfTier(allReads, { ...facts, areReads: true });
     this.#writes = rowsOfTier(allWrites, { ...facts, areReads: false });
@@ -144,10 +156,10 @@ class SuiteRun {
   get skipReason(): Promise<string | undefined> {
     const { name, version } = this.suite;
     return this.#opened.promise.then((opened) => {
-      if (opened === undefined) return `Debian's mirror has no ${name}`;
+      if (opened === undefined) return `finds no ${name} on Debian's mirror`;
       const { version: has, hosts } = opened.lab;
-      if (has !== version) return `${name} has RabbitMQ ${has} now; what is recorded of it is ${version}`;
-      return hosts.length < this.#hosts ? `these rows need ${this.#hosts} hosts of ${name}` : undefined;
+      if (has !== version) return `gets RabbitMQ ${has} from ${name}, but the recordings are of ${version}`;
+      return hosts.length < this.#hosts ? `has fewer than ${this.#hosts} hosts of ${name}` : undefined;
     });
   }
 
@@ -170,14 +182,13 @@ class SuiteRun {
   }
 
   async #run({ lab, isOwn }: OpenLab): Promise<void> {
-    const known = recorded(lab.suite).rows;
     const { way } = this.#options;
     const anonymous = way === 'links-without-login';
     const links = way === 'rabbitctl' ? undefined : new Operator(lab, { hosts: lab.hosts, anonymous });
     const bench = new Bench(lab, {
       links,
       batched: this.#options.batched === true && !startsEach,
-      matchesRecording: (row, tool) => known[this.#keys.get(row) ?? '']?.tool === recordedAnswer(lab, tool),
+      matchesRecording: (row, tool) => this.#known[this.#keys.get(row) ?? '']?.tool === recordedAnswer(lab, tool),
     });
     const prepared = (this.#options.prepare?.(lab, { isOwn }) ?? Promise.resolve(async () => {})).then(async (end) => {
       if (links) outputOf('install-links', await links.run('install-links', links.home));
@@ -200,6 +211,11 @@ class SuiteRun {
   async checkThroughLink(row: Row): Promise<void> {
     const outcome = await (this.#outcomes.get(row) ?? Promise.reject(new Error('this row was not run')));
     checkThroughLink(row, this.suite.version ?? '', outcome);
+    // Without a login the lab has other users than in the recording, and the node tool gives most answers.
+    const own = this.#options.way === 'links' ? this.#known[this.#keys.get(row) ?? '']?.ours : undefined;
+    const opened = await this.#opened.promise;
+    if (own !== undefined && opened !== undefined && outcome.ours.printed !== outcome.tool.printed)
+      expect(recordedSide(row, opened.lab, outcome.ours)).toBe(own);
   }
 
   async check(row: Row): Promise<Shown> {
@@ -207,7 +223,13 @@ class SuiteRun {
     if (opened === undefined) throw new Error('no hosts');
     const outcome = await (this.#outcomes.get(row) ?? Promise.reject(new Error('this row was not run')));
     const shown = checkOutcome(row, opened.lab.version, outcome);
-    this.#passed[this.#keys.get(row) ?? ''] = recordedRow(row, opened.lab, outcome.tool, shown.outcome);
+    const key = this.#keys.get(row) ?? '';
+    const now = recordedRow(row, opened.lab, outcome, shown);
+    if (!isRecording && now.ours !== undefined) {
+      const advice = `this row differs from the tool on purpose. If this is right, set RABBITCTL_PARITY_RECORD=1:\n${outcome.ours.printed}`;
+      expect(now.ours, advice).toBe(this.#known[key]?.ours);
+    }
+    this.#passed[key] = now;
     return shown;
   }
 

@@ -6,7 +6,9 @@ import { startLiveFixtures } from './live-fixtures.js';
 
 /** Fills the first host with awkward names. Returns a function that closes the connections and removes the fixtures. */
 export async function fixtures(lab: Lab): Promise<() => Promise<void>> {
-  await blankFirstHost(lab);
+  // Some outputs are compared with recordings, so no exchange or permission of an earlier test may be left.
+  await lab.hosts[0]?.reset();
+  await awaitNodeStatistics(lab);
   const definitions = definitionsFor(lab.version);
   await ask(lab, 'POST', 'definitions', definitions);
   for (const { name } of definitions.vhosts) {

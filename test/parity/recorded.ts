@@ -3,6 +3,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Lab } from '../lab/lab.js';
+import type { Outcome, Side } from './bench.js';
+import type { Shown } from './check-outcome.js';
 import { formatterOf } from './compare.js';
 import type { Row } from './row.js';
 import { nameOf } from './row-name.js';
@@ -16,6 +18,8 @@ export interface RecordedRow {
   /** `text` if the row has no `--formatter`. */
   readonly formatter: string;
   readonly outcome: 'equal' | 'documented difference' | 'exit code' | "the node's own tool";
+  /** Our output and effects in a documented difference, where the tool cannot vouch for them. A long text is cut. */
+  readonly ours?: string;
 }
 
 export interface Recorded {
@@ -87,29 +91,38 @@ export function textOf({ version, rows }: Recorded): string {
   return `{\n "version": ${JSON.stringify(version)},\n "rows": {\n${lines.join(',\n')}\n }\n}\n`;
 }
 
-export function recordedRow(
-  row: Row,
-  lab: Lab,
-  tool: { readonly printed: string },
-  outcome: RecordedRow['outcome'],
-): RecordedRow {
+export function recordedRow(row: Row, lab: Lab, { tool, ours }: Outcome, { outcome, isUnproven }: Shown): RecordedRow {
   return {
     tool: recordedAnswer(lab, tool),
     command: commandOf(row),
     formatter: formatterOf(row.argv) || 'text',
     outcome,
+    ...(isUnproven && { ours: recordedSide(row, lab, ours) }),
   };
 }
 
-/** Hashes the output without the parts that depend on the lab, its version or the run. */
-export function recordedAnswer({ hosts, version }: Lab, { printed }: { readonly printed: string }): string {
-  const named = hosts.reduce((text, { name }, index) => text.replaceAll(name, `HOST${index + 1}`), printed);
-  const normalised = randomValues.reduce(
-    (text, [what, name]) => text.replaceAll(what, name),
-    named.replaceAll(version, 'VERSION'),
-  );
-  return createHash('sha256').update(normalised).digest('base64url').slice(0, 12);
+export function recordedSide({ recordsOnly }: Row, lab: Lab, { printed, effect }: Side): string {
+  const kept = recordsOnly === undefined ? printed : (printed.match(recordsOnly) ?? []).join('\n');
+  // The width of a table depends on the length of the hosts' names, and a password's hash on its salt.
+  const text = normalised(lab, `${kept}\n${effect}`)
+    .replace(/([ ─])\1+/g, '$1')
+    .replace(/"password_hash": ".+"/g, '"password_hash": HASH')
+    .trim();
+  // Rows were sorted while they still had their random values.
+  return text.length > 300 ? `${text.slice(0, 200)} … ${hashOf(text.split('\n').toSorted().join('\n'))}` : text;
 }
+
+/** Hashes the output without the parts that depend on the lab, its version or the run. */
+export function recordedAnswer(lab: Lab, { printed }: { readonly printed: string }): string {
+  return hashOf(normalised(lab, printed));
+}
+
+function normalised({ hosts, version }: Lab, printed: string): string {
+  const named = hosts.reduce((text, { name }, index) => text.replaceAll(name, `HOST${index + 1}`), printed);
+  return randomValues.reduce((text, [what, name]) => text.replaceAll(what, name), named.replaceAll(version, 'VERSION'));
+}
+
+const hashOf = (text: string): string => createHash('sha256').update(text).digest('base64url').slice(0, 12);
 
 /** Random values chosen by the broker or the kernel. */
 const randomValues: readonly (readonly [RegExp, string])[] = [

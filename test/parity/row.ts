@@ -34,6 +34,8 @@ export interface Row {
   /** For help and version output, which differ by design. */
   readonly only?: 'exit code';
   readonly mask?: Mask;
+  /** In a documented difference, records only these parts of our output: the rest depends on the machine. */
+  readonly recordsOnly?: RegExp;
   /** rabbitctl uses the node tool: always, or before this version. Other rows must be answered over HTTP. */
   readonly asksTool?: true | string;
   /** The required exit code, for rows where two equal failures would prove nothing. */

@@ -12,17 +12,19 @@ export interface RowFacts {
   readonly differs: (row: Row) => boolean;
   /** rabbitctl falls back to the node's own tool, which costs a second or more of CPU time. */
   readonly fallsBack: (row: Row) => boolean;
+  /** The row shows a documented difference. */
+  readonly isDocumented: (row: Row) => boolean;
 }
 
 /** The rows of one suite that the tier of this run compares, in their order. */
 export function rowsOfTier(rows: readonly Row[], facts: RowFacts): readonly Row[] {
-  const { suite, areReads, differs, fallsBack } = facts;
+  const { suite, areReads, differs, fallsBack, isDocumented } = facts;
   const tier = currentTier();
   if (tier === 'quick') return firstOfEach(rows, areReads ? commandAndFormatter : commandOf);
-  if (tier === 'all' || suite === 'trixie') return rows;
-  const different = rows.filter(differs);
+  if (tier === 'all') return rows;
+  const different = suite === 'trixie' ? rows : rows.filter(differs);
   // Where both sides print the tool's own output, one row shows that the command reaches the tool on this version.
-  const usesTool = (row: Row) => fallsBack(row) || alwaysUsesTool(commandOf(row));
+  const usesTool = (row: Row) => fallsBack(row) || (alwaysUsesTool(commandOf(row)) && !isDocumented(row));
   // CI has time only for a sample of 3.8 and 3.10.
   if (suite === 'bullseye' || suite === 'bookworm')
     return areReads

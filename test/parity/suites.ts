@@ -60,7 +60,8 @@ export function paritySuites(allVersions: boolean): readonly Suite[] {
       const taken = await takeLab(prefixes);
       return { lab: taken.lab, isOwn: false, end: taken.release };
     };
-    return { name, reason: lacksHosts(name), version: known || lab.version, shared, open };
+    const version = process.env.RABBITCTL_PARITY_RECORD === '1' ? lab.version : known || lab.version;
+    return { name, reason: lacksHosts(name), version, shared, open };
   });
 }
 

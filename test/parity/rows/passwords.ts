@@ -15,7 +15,7 @@ const tagless = { setup: [put('users/none', { password: 'p', tags: '' })] };
 const odd = 'ü "ñ"/%2F 🐇';
 
 const authenticate: readonly Row[] = [
-  { argv: ['hash_password', 's3cret'], since: '4.0.0', until: '4.1.0' },
+  { argv: ['hash_password', 's3cret'], since: '4.0.0', until: '4.1.0', mask: masks.encrypted },
   { argv: ['authenticate_user', 'old', 'p'], ...existing() },
   { argv: ['authenticate_user', 'old', 'p', '-q'], ...existing() },
   { argv: ['authenticate_user', 'old', 'p', '--formatter', 'json'], ...existing() },

@@ -9,6 +9,9 @@ const formatters: Readonly<Record<string, string | undefined>> = {
   encrypted_conf_value: '4.0.0',
 };
 
+const statusHeadings =
+  /^(exit \d+|Cluster status.*|"?(Basics|Disk Nodes|Running Nodes|Alarms)| "(cluster_name|\w+_nodes)":.*)$/gm;
+
 /** One command for each kind of output. */
 const shapes: Readonly<Record<string, Row>> = {
   'a text': { argv: ['server_version'], tool: 'rabbitmq-diagnostics' },
@@ -23,7 +26,7 @@ const shapes: Readonly<Record<string, Row>> = {
   'no rows, in one piece': { argv: ['list_policies', '-p', awkward.emptyVhost] },
   'no rows that stream': { argv: ['list_queues', '-p', awkward.emptyVhost, 'name'] },
   // The server decides the order of listeners.
-  'a map': { argv: ['cluster_status'], mask: masks.status, unordered: true },
+  'a map': { argv: ['cluster_status'], mask: masks.status, unordered: true, recordsOnly: statusHeadings },
   'facts of a term': { argv: ['alarms'], tool: 'rabbitmq-diagnostics' },
 };
 
