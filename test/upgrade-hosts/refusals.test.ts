@@ -94,16 +94,14 @@ withLab('trixie', 'a run that is refused', (lab) => {
     ]);
   });
 
-  test('a quorum queue with a stopped replica: names the queue as a transient blocker', async () => {
+  test('a quorum queue with a stopped replica: names the queue and its node, and has no override', async () => {
     undo.push(() => deleteQueue('wounded'));
     await declareQueue('wounded', {});
     await toolSays(hosts.three, 'eval', `ra:stop_server(quorum_queues, {'%2F_wounded', node()}).`);
     const found = fromCheck('quorum', await refused());
-    expect(found.map(({ node }) => node)).toEqual(expect.arrayContaining([hosts.one.node, hosts.two.node]));
-    for (const blocker of found) {
-      expect(blocker).toMatchObject({ lasting: 'transient', message: expect.stringContaining('wounded') });
-      expect(blocker).not.toHaveProperty('override');
-    }
+    expect(found).toMatchObject([{ node: hosts.three.node, message: expect.stringContaining('wounded') }]);
+    expect(JSON.stringify(found)).toContain(`repair-node ${hosts.three.node}`);
+    expect(found[0]).not.toHaveProperty('override');
   });
 
   test('a version that the repository does not have', async () => {
