@@ -41,7 +41,7 @@ withOwnLab({ suite: '3.12', hosts: 3, prefix: 'wa' }, 'from 3.12.13 to 4.3.6', (
         });
         process.stdout.write(plan);
         expect(plan).toMatch(
-          /3\.12\.13 → 3\.13\.7.*clients of shop are kept out.*khepri_db is enabled.*4\.2\.5 → 4\.3\.6/s,
+          /3\.12\.13 → 3\.13\.7.*virtual host shop\n[^\n]*are kept out.*khepri_db moves.*4\.2\.5 → 4\.3\.6/s,
         );
       },
       upgrade: async () => {
