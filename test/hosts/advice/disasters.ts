@@ -34,7 +34,9 @@ export function disasters(lab: () => Lab, which: 'all' | 'a lost majority' = 'al
       await deadReplica(scene);
       await restartAndCount();
     });
-    test('the lost machines return', { timeout: 1_500_000 }, () => lostMachinesReturn(scene));
+    test('the lost machines return', { timeout: 1_500_000 }, () =>
+      lostMachinesReturn(scene, lab().version.startsWith('3.')),
+    );
   }
   test('a lost majority', async () => {
     const closing = await lostMajority(scene);
@@ -120,7 +122,7 @@ async function lostMajority(scene: IncidentScene): Promise<string> {
 }
 
 /** The survivor hangs at boot, and the power of the others returns after the repair. Ends with three members again. */
-async function lostMachinesReturn(scene: IncidentScene): Promise<void> {
+async function lostMachinesReturn(scene: IncidentScene, usesMnesia: boolean): Promise<void> {
   const [first, second, survivor] = scene.hosts();
   const queues = ['kept-quorum', 'kept-stream', 'kept-classic'];
   const expectMessages = async (count: number) => {
@@ -137,10 +139,11 @@ async function lostMachinesReturn(scene: IncidentScene): Promise<void> {
   expect.soft(await scene.sh(survivor, `ls ${data}/${survivor.node}/stream`)).toContain('__k_ln_');
   await survivor.ctl('eval', '[dets:sync(Table) || Table <- dets:all()].');
   await survivor.killBroker();
-  // With Mnesia, the others can only return without the survivor if their disks say that it went down first.
-  for (const other of [first, second]) {
-    await scene.awaitSeen(other, survivor, false);
-    await other.ctl('eval', 'catch mnesia:sync_log().');
+  if (usesMnesia) {
+    // Without the survivor, the others boot only if the disk of one of them says that it went down last.
+    await second.powerOff();
+    for (const down of [survivor, second]) await scene.awaitSeen(first, down, false);
+    await first.ctl('eval', 'mnesia:sync_log().');
   }
   await Promise.all([first.powerOff(), second.powerOff()]);
   await scene.sh(survivor, 'systemctl reset-failed; systemctl start --no-block rabbitmq-server');
