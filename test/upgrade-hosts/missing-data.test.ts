@@ -240,7 +240,7 @@ withLab('trixie', 'operations with missing or old data', (lab) => {
       await runner.awaitUnblocked('restart-node', 'plan', spare.node);
       const ran = await runner.run('restart-node', spare.node, '--yes', '--soak', '6');
       expectDone(ran);
-      expect(ran.stdout).toContain('14 (14)');
+      expect(ran.stdout).toContain('with 14 messages. ');
     });
 
     test('remove-node keeps a node that got a queue and died after the plan', async () => {
