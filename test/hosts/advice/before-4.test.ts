@@ -29,8 +29,8 @@ withOwnLab({ suite: '3.13', hosts: 1, prefix: 'adv' }, 'the advice before an upg
   test('a refused upgrade leads to the plan of the whole way', async () => {
     await run('set_policy', 'mirrors', '^m', mirroring(), '--apply-to', 'queues');
     await run('declare_queue', 'mirrored');
-    expect(await follow('rolling-upgrade plan --to --via --migrate-queues', plan)).toContain(
-      'clients of / are kept out',
+    expect(await follow('rolling-upgrade plan --to --via --migrate-queues', plan)).toMatch(
+      /virtual host \/\n.*1 queue; clients are kept out/,
     );
     await run('delete_queue', 'mirrored');
     await run('clear_policy', 'mirrors');
