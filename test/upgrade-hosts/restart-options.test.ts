@@ -10,7 +10,7 @@ import { publish } from '../lab/repository.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
 import { installedOn, startsOn } from './cluster-of-lab.js';
-import { withTraffic } from './traffic-through.js';
+import { gapLimit, withTraffic } from './traffic-through.js';
 import { hurryTrials, shellOn } from './trial-node.js';
 import { type Ran, type Running, toldBy, UpgradeOperator } from './upgrade-operator.js';
 
@@ -18,6 +18,8 @@ const secret = 'Zebra-4711-xylophone';
 const target = '/etc/rabbitmq/conf.d/50-limits.conf';
 /** A busy test machine needs more than the default limits. */
 const patient = ['--state-timeout', 'gate=600,verify-drain=600,prove-down=600,put-settings=600,release=600'];
+/** An alarm blocks all publishers from the node's boot, through the 30 s of `watch-alarms`, until its stop. */
+const alarmGapLimit = 120_000;
 const good = `consumer_timeout = 3600000\nheartbeat = 45\ndefault_pass = ${secret}\n`;
 
 withOwnLab({ suite: '3.13', hosts: 3, prefix: 'ra' }, 'rolling-restart with work on the machines', (lab) => {
@@ -134,13 +136,21 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'ra' }, 'rolling-restart with work
   });
 
   test.each([
-    ['a port that is in use', 'listeners.tcp.first = 5672\nlisteners.tcp.second = 5673', 'a port is already in use'],
-    ['a limit that raises an alarm', 'disk_free_limit.absolute = 900000GB', 'it has a disk alarm'],
-  ])('--put gives a node its old file back after %s', async (_, lines, reason) => {
+    [
+      'a port that is in use',
+      'listeners.tcp.first = 5672\nlisteners.tcp.second = 5673',
+      'a port is already in use',
+      gapLimit,
+    ],
+    ['a limit that raises an alarm', 'disk_free_limit.absolute = 900000GB', 'it has a disk alarm', alarmGapLimit],
+  ])('--put gives a node its old file back after %s', async (_, lines, reason, limit) => {
     const host = lab().hosts[1] as LabHost;
     await shellOn(host, `systemctl is-active squatter || systemd-run --unit=squatter perl -e '${listenOn5673}'`);
-    const ran = await withTraffic(lab(), false, () =>
-      put(`${good}${lines}\n`, '--nodes', host.node, '--yes', ...patient),
+    const ran = await withTraffic(
+      lab(),
+      false,
+      () => put(`${good}${lines}\n`, '--nodes', host.node, '--yes', ...patient),
+      limit,
     );
     expect(ran.code, toldBy(ran)).toBe(75);
     expect(verdictsOf(ran, 'trial')).toMatchObject([{ level: 'ok' }]);
