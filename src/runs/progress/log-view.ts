@@ -92,7 +92,8 @@ export class LogView implements Renderer {
     const place = `${event.node ?? ''} ${event.state}`;
     const words = event.reason.replace(/\b\d+([.,]\d+)*\b/g, '0');
     const count = /\b0 of 0\b( [a-z]+\b)?/.exec(words)?.[0];
-    const reason = count ?? words;
+    // The first estimate of the time left is news.
+    const reason = count === undefined ? words : `${count} ${/, about .* left$/.test(words)}`;
     const at = Date.parse(event.time);
     const recent = (this.#waits.get(place) ?? []).filter((wait) => at - wait.at < repeatAfterMs);
     if (count === undefined && recent.length >= maxReasons) return true;
