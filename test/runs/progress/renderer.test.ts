@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
 import { openRenderer, type RendererKind } from '../../../src/runs/progress/renderer.js';
 import type { RunEvent } from '../../../src/runs/records/event.js';
+import { progressText } from '../../../src/runs/steps/shovels.js';
 import { colourLook, commands, plainLook } from './look.js';
 import { pausedRun, Script, three, wholeRun } from './recorded-run.js';
 
@@ -51,6 +52,16 @@ it('repeats a reason after 30 s, prints a new one at once, and ignores changed n
     'waiting: 2 quorum queues are still led by this node',
     'waiting: rabbit@mq2 does not see it drained',
     'waiting: rabbit@mq3 does not see it drained',
+  ]);
+});
+
+it('prints the first estimate of the time left at once', () => {
+  const script = new Script().started(three).add({ event: 'state', state: 'move-out' });
+  for (const seconds of [0, 1, 2])
+    script.add({ event: 'waiting', state: 'move-out', reason: progressText(100, 100 - seconds * 10, seconds) }, 1);
+  expect(shown(script.events).match(/waiting: .*/g)).toEqual([
+    'waiting: 0 of 100 messages moved',
+    'waiting: 10 of 100 messages moved, about 9.0 s left',
   ]);
 });
 
