@@ -55,7 +55,7 @@ export interface Lab {
   host(name: string): LabHost;
   /** Removes all network partitions. */
   heal(): Promise<void>;
-  /** Resets every broker to a blank single node, starts sshd and removes all partitions. */
+  /** Resets every broker to a blank single node, starts sshd, and removes all partitions and the locks of runs. */
   reset(): Promise<void>;
   /** Joins the other hosts to the first. They must be blank and share a cookie. */
   formCluster(): Promise<void>;
@@ -171,6 +171,7 @@ function openLab(record: LabRecord, afterDown = () => {}): Lab {
     reset: async () => {
       await heal();
       await Promise.all(hosts.map((host) => host.reset()));
+      await Promise.all(hosts.map((host) => host.run(['rm', '-rf', '/var/lib/rabbitctl/locks'])));
     },
     formCluster: () => formCluster(hosts),
     down: async () => {

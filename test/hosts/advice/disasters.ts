@@ -8,6 +8,8 @@ import { type IncidentScene, incidentScene, offeredOptions } from './incident-sc
 
 /** Adds the tests. Each repair is typed as `health` prints it, killed, and resumed. */
 export function disasters(lab: () => Lab, which: 'all' | 'a lost majority' = 'all'): void {
+  // A stream coordinator that an earlier test started on one node would add the survivor only after a minute.
+  beforeAll(() => lab().reset());
   afterAll(() => lab().reset());
   const scene = incidentScene(lab);
   // The last node is damaged, and later it is the survivor: its rebuilt replicas must have every message.

@@ -96,7 +96,7 @@ Perform = fun
     end),
     try
       rabbit_stream_coordinator:recover(),
-      whereis(rabbit_stream_coordinator) =:= undefined orelse ShrinkStreams()
+      (whereis(rabbit_stream_coordinator) =:= undefined andalso Own(rabbit_stream_queue) =:= []) orelse ShrinkStreams()
     catch _:_ -> Say(down, "~s", [base64:encode(<<"/", 0, "the stream coordinator">>)])
     end,
     %% The coordinator may never answer for a stream that has no replica, so the deletion does not wait for it.
