@@ -114,8 +114,9 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
       if (hasRamNodes) expect(await api(first, `nodes/${added.node}`)).toMatchObject({ type: 'ram' });
       // The API's list of members comes from statistics, which lag.
       for (const type of queueTypes) {
-        const status = type === 'quorum' ? 'rabbitmq-queues quorum_status' : 'rabbitmq-streams stream_status';
-        expect(await shell(first, `${status} ${type} --formatter json`), type).toContain(added.node);
+        const tool = type === 'quorum' ? 'rabbitmq-queues' : 'rabbitmq-streams';
+        const { stdout, stderr } = await first.tool(tool, [`${type}_status`, type, '--formatter', 'json']);
+        expect(stdout, stderr).toContain(added.node);
       }
       const cookie = (await shell(first, 'cat /var/lib/rabbitmq/.erlang.cookie')).trim();
       const secrets = [cookie, lab().password, defaultPassword, 'PRIVATE KEY'].join('\n');
