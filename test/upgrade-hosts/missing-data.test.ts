@@ -228,11 +228,14 @@ withLab('trixie', 'operations with missing or old data', (lab) => {
       await expectPaused(['remove-node', 'resume', '--yes'], 'their other replicas are down: three');
       await abort('remove-node');
       await disableStatistics(first, true);
-      for (const [command, check] of [
-        ['remove-node', 'majority'],
-        ['restart-node', 'quorum'],
-      ] as const)
-        expect(messagesOf(verdictsIn(await runner.run(command, 'plan', spare.node)), check)).toMatch(/majority.*three/);
+      for (const [command, check, text] of [
+        ['remove-node', 'majority', /majority.*three/],
+        ['restart-node', 'quorum', /replicas of these quorum queues do not: three/],
+      ] as const) {
+        const planned = await runner.run(command, 'plan', spare.node);
+        expect(planned.code, toldBy(planned)).toBe(69);
+        expect(messagesOf(verdictsIn(planned), check)).toMatch(text);
+      }
       await toolSays(second, 'eval', "ra:restart_server(quorum_queues, {'%2F_three', node()}).");
     });
 
