@@ -5,7 +5,7 @@ import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
 import { openToAll, speakTls } from './management-port.js';
 import { Operator } from './operator.js';
-import { ensureCluster, outputOf } from './states.js';
+import { ensureCluster, outputOf, toolSays } from './states.js';
 import { lastHosts } from './two-hosts.js';
 
 interface Item {
@@ -46,6 +46,8 @@ withLab('trixie', 'doctor with faults in ports, disks and machines', (lab: () =>
 
   test('finds a blocked distribution port and a blocked HTTP port', async () => {
     undo.push(
+      // TCP sends the dropped packets again only after a long pause. Until then, the API waits for the other node.
+      () => toolSays(second, 'eval', `pong = net_adm:ping('${first.node}').`),
       () => openPorts(first.name),
       () => openPorts(second.name),
     );
