@@ -184,7 +184,9 @@ for (const suite of runsTier('all') ? ['3.13', 'trixie', '4.2', 'forky'] : ['tri
         expect(await proceed()).toEqual({ code: 75, output: expect.stringMatching(/is full|did not take/) });
         const early = await ids(target);
         await run('resume --state-timeout move=60');
-        expect([await count(source), distinct([...early, ...(await ids(target))], 3500)]).toEqual([1, 3500]);
+        // On 3.13, a quorum queue puts returned messages at its end, so any one of them may be left.
+        const left = await ids(source);
+        expect([left.length, distinct([...early, ...(await ids(target)), ...left], 3501)]).toEqual([1, 3501]);
       });
 
       test('loses nothing in kill -9, a disk alarm and the crash of the node', async () => {
