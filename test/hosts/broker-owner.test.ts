@@ -85,8 +85,11 @@ ${variables} ./beam.copy -c 'read line <idle' -s rabbit boot >/dev/null 2>&1 & e
   });
 
   describe.runIf(runsTier('all'))('in a cluster', () => {
-    const members = async () =>
-      JSON.parse((await operator.run('-n', one.node, 'cluster_status', '--json')).stdout).running_nodes;
+    const members = async () => {
+      const { code, stdout, stderr } = await operator.run('-n', one.node, 'cluster_status', '--json');
+      expect(code, stderr).toBe(0);
+      return JSON.parse(stdout).running_nodes;
+    };
     const vhosts = () => succeed('list_vhosts', '-q');
 
     test('create-cluster copies the cookie between two homes', async () => {
