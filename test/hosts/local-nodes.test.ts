@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Finished, tryRun } from '../lab/child-process.js';
@@ -15,8 +16,9 @@ const title = `nodes of one machine${reason ? `: skipped, this machine ${reason}
 /** Each test continues from the state that the previous one left. */
 describe.skipIf(reason)(title, () => {
   let brokers: LocalBrokers;
+  let home: string;
   const run = (...argv: readonly string[]): Promise<Finished> =>
-    tryRun(programArgv(argv), { env: localEnvironment(), deadline: 200 });
+    tryRun(programArgv(argv), { env: localEnvironment(home), deadline: 200 });
   const ok = async (...argv: readonly string[]): Promise<string> => {
     const ended = await run(...argv);
     expect({ argv, ...ended }).toMatchObject({ argv, code: 0 });
@@ -30,12 +32,16 @@ describe.skipIf(reason)(title, () => {
     ).running_nodes.toSorted();
 
   beforeAll(async () => {
+    home = mkdtempSync(join(tmpdir(), 'rabbitctl-local-nodes-'));
     brokers = await startLocalBrokers(3);
     for (const [index, name] of brokers.names.entries()) {
       expect(await brokers.ctl(name, 'add_vhost', `of-node-${index + 1}`)).toMatchObject({ code: 0 });
     }
   });
-  afterAll(() => brokers?.stop());
+  afterAll(async () => {
+    await brokers?.stop();
+    rmSync(home, { recursive: true });
+  });
 
   test('a short name selects that node, not the node on port 15672', async () => {
     for (const number of [1, 2, 3]) {

@@ -72,7 +72,7 @@ export class Operator {
 }
 
 /** An environment without the agent, variables and ~/.ssh of the user who runs the tests. */
-export function localEnvironment(home = '/nonexistent'): NodeJS.ProcessEnv {
+export function localEnvironment(home: string): NodeJS.ProcessEnv {
   return { PATH: process.env.PATH, HOME: home, LANG: 'C.UTF-8' };
 }
 

@@ -92,7 +92,7 @@ it.each([
 });
 
 it.each([
-  ['failed with code 2', { edit: (text: string) => text.replace('"$create" -', '"$create" - /nonexistent') }],
+  ['failed with code 2', { edit: (text: string) => text.replace('"$create" -', '"$create" - no-such-file') }],
   ['was started', { isRunning: () => readdirSync(base()).length > 1 }],
   ['timed out after 1 s', { timeout: 1, edit: (text: string) => text.replace('write_copy() {', 'sleep 40; $&') }],
 ])('keeps no copy after "%s"', async (message, fault) => {
