@@ -36,10 +36,16 @@ withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) 
     await sampled('heavy', 50_000, 3000);
     const usual = await evaluate(`Usual = vm_memory_monitor:get_vm_memory_high_watermark(),
       vm_memory_monitor:set_vm_memory_high_watermark({absolute, vm_memory_monitor:get_rss_memory() + 150000000}), Usual.`);
-    onTestFinished(async () => void (await evaluate(`vm_memory_monitor:set_vm_memory_high_watermark(${usual}).`)));
-    await until('the statistics to have the watermark', async () => {
-      return ((await scene.ask('GET', `nodes/${scene.host.node}`)) as { mem_limit: number }).mem_limit < 1e9;
+    const sampledLimit = (isLow: boolean) =>
+      until('the statistics to have the watermark', async () => {
+        const { mem_limit } = (await scene.ask('GET', `nodes/${scene.host.node}`)) as { mem_limit: number };
+        return mem_limit < 1e9 === isLow;
+      });
+    onTestFinished(async () => {
+      await evaluate(`vm_memory_monitor:set_vm_memory_high_watermark(${usual}).`);
+      await sampledLimit(false);
     });
+    await sampledLimit(true);
     const alarms = async () =>
       (
         await scene.host.run([
