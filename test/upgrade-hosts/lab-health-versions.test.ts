@@ -16,6 +16,8 @@ for (const [suite, release] of [
 ] as const) {
   withOwnLab({ suite, hosts: 2, prefix: `hm${suite[1]}` }, `mirrors of RabbitMQ ${release}`, (lab) => {
     const cluster = pair(lab);
+    // A new node of 3.8 leaves the feature flags of its plugins off.
+    const skipped = ['--skip', 'clock,disk,feature-flags'];
 
     test('reports a mirror until it is synchronised', async () => {
       const { first, health } = cluster();
@@ -26,13 +28,13 @@ for (const [suite, release] of [
       const definition = { 'ha-mode': 'all', 'ha-sync-mode': 'manual' };
       await ask('PUT', 'policies/%2F/mirrors', { pattern: '^mirrored$', definition, 'apply-to': 'queues' });
       const report = await until('a mirror without the message', async () => {
-        const asked = await health('--skip', 'clock,disk');
+        const asked = await health(...skipped);
         return asked.findings.length > 0 && asked;
       });
       expect({ code: report.code, found: summarize(report.findings) }).toEqual({ code: 1, found: ['warning mirrors'] });
       expect(report.findings[0]?.message).toContain('mirrored');
       await toolSays(first, 'sync_queue', 'mirrored');
-      await until('the finding to disappear', async () => (await health('--skip', 'clock,disk')).findings.length === 0);
+      await until('the finding to disappear', async () => (await health(...skipped)).findings.length === 0);
     });
   });
 }

@@ -75,7 +75,7 @@ withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
     );
     await follow('set_permissions --username USER', report, { fill: { USER: 'monitor', ADMIN: lab().username } });
     expect(await run('list_permissions', '-p', 'shop')).toContain('monitor');
-    await expectGone('access', report);
+    await expectGone('cannot list the queues in shop', report);
   });
 
   test('long queues, unacknowledged messages and churn', async ({ onTestFinished }) => {
