@@ -199,7 +199,7 @@ function explainStartError(target: Host, tool: string, startError: string): CliE
       });
     case `${startFailurePrefix} no-password-beside-options`:
       return new Unavailable(`${tool} on ${host} reads a password from stdin only when it has no options`, {
-        hint: 'Omit --formatter, or configure a login for HTTP.',
+        hint: 'Omit --formatter, or configure a login for HTTP. A user name that starts with a dash always needs that login.',
       });
   }
   if (requiresTty(startError)) return ttyRequired(host, startError);

@@ -44,11 +44,13 @@ export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome)
  * Compares a row that ran under the tool's name, with stderr. No notice shows which side answered, so a documented
  * difference may be absent. Throws if the two sides differ unexpectedly.
  */
-export function checkThroughLink(row: Row, version: string, { tool, ours }: Outcome): void {
+export function checkThroughLink(row: Row, version: string, { tool, ours }: Outcome, hasLogin = true): void {
   const [theirs, here] = [tool.answer.stderr, ours.answer.stderr];
   const stderrs = `\ntool: ${theirs}\nours: ${here}`;
-  // A limit that docs/connection-reference.md states: a password does not go into the tool's arguments.
-  if (row.argv.includes('--formatter') && here.includes('reads a password from stdin only')) return;
+  if (!hasLogin && needsLogin(row, here)) {
+    expect(ours.answer.code, stderrs).toBe(69);
+    return;
+  }
   const documented = differenceOf(row, version, { tool, ours });
   if (documented === undefined) expect([ours.printed, ours.effect], stderrs).toEqual([tool.printed, tool.effect]);
   else expect([documented.oursCode, tool.answer.code], stderrs).toContain(ours.answer.code);
@@ -64,6 +66,12 @@ export function checkThroughLink(row: Row, version: string, { tool, ours }: Outc
   if (here.slice(0, 10) !== theirs.slice(0, 10)) expect(here, stderrs).toMatch(/^(Error|USAGE|\{)/);
   if (documented === undefined && keysOfError(theirs).length > 0)
     expect(Object.keys(JSON.parse(here)), stderrs).toEqual(expect.arrayContaining(keysOfError(theirs)));
+}
+
+/** Whether rabbitctl refused at a limit that docs/connection-reference.md states for the node tool. */
+function needsLogin({ argv }: Row, stderr: string): boolean {
+  if (argv[0] === 'import_definitions') return stderr.includes('can only read files on the node');
+  return (argv.includes('--formatter') || argv.includes('--')) && stderr.includes('reads a password from stdin only');
 }
 
 function differenceOf(row: Row, version: string, { tool, ours }: Outcome): Difference | undefined {

@@ -210,7 +210,7 @@ class SuiteRun {
 
   async checkThroughLink(row: Row): Promise<void> {
     const outcome = await (this.#outcomes.get(row) ?? Promise.reject(new Error('this row was not run')));
-    checkThroughLink(row, this.suite.version ?? '', outcome);
+    checkThroughLink(row, this.suite.version ?? '', outcome, this.#options.way === 'links');
     // Without a login the lab has other users than in the recording, and the node tool gives most answers.
     const own = this.#options.way === 'links' ? this.#known[this.#keys.get(row) ?? '']?.ours : undefined;
     const opened = await this.#opened.promise;
