@@ -109,6 +109,14 @@ describe('the input on stdin', () => {
     },
   );
 
+  it.each(['add_user', 'change_password', 'authenticate_user'])(
+    'cannot reach %s of 4.x beside --formatter or a name with a dash, so the command is refused',
+    async (command) => {
+      await expect(run(short, [command, '--formatter', 'json', 'bob'])).rejects.toThrow('only when it has no options');
+      await expect(run(short, [command, '--', '-bob'])).rejects.toThrow('only when it has no options');
+    },
+  );
+
   it('is read by a 4.x tool that no package installed, without sudo', async () => {
     const machine = { inPath: true, setenv: false };
     expect(await run('rabbit@mq1', ['add_user', 'bob'], machine)).toBe('add_user bob||rabbit@mq1|s3cret');

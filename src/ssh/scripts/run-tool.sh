@@ -7,7 +7,7 @@ if [ "$tool$1" = rabbitmqctl--node ] && grep -q maybe_noinput "$path"; then
   case $3:$#:$4 in
   add_user:4:* | add_user:5:--pre-hashed-password | change_password:4:* | authenticate_user:4:* | eval:3: | hash_password:3: | import_definitions:3:)
     node=$2 long=$first first=; shift 2 ;;
-  add_user:*:-* | authenticate_user:6:--f* | change_password:6:--f*) cannot no-password-beside-options ;;
+  add_user:*:-* | authenticate_user:6:--f* | change_password:6:--f* | authenticate_user:5:-- | change_password:5:--) cannot no-password-beside-options ;;
   esac
 fi
 set -- $first "$@"
