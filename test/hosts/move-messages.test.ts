@@ -184,8 +184,9 @@ for (const suite of runsTier('all') ? ['3.13', 'trixie', '4.2', 'forky'] : ['tri
         expect(await proceed()).toEqual({ code: 75, output: expect.stringMatching(/is full|did not take/) });
         const early = await ids(target);
         await run('resume --state-timeout move=60');
-        // On 3.13, a quorum queue puts refused messages at its end, so one of them may be left.
         const left = await ids(source);
+        // On 3.13, a quorum queue puts refused messages at its end, so one of them may be left.
+        if (suite !== '3.13' || type !== 'quorum') expect(left).toEqual([3500]);
         expect([left.length, distinct([...early, ...(await ids(target)), ...left], 3501)]).toEqual([1, 3501]);
       });
 
