@@ -56,8 +56,9 @@ export function checkThroughLink(row: Row, version: string, { tool, ours }: Outc
   else expect([documented.oursCode, tool.answer.code], stderrs).toContain(ours.answer.code);
   if (here === theirs) return;
   if (ours.answer.code === 0) {
-    // Only the tool may have crashed.
-    expect(here, stderrs).toBe(tool.answer.code === 0 ? theirs : '');
+    // Only the tool may have crashed, or printed Elixir's warning about the tool's own code.
+    const wanted = tool.answer.code === 0 ? theirs.replace(/^warning: .*\n( {2}\(.*\n)+\n/, '') : '';
+    expect(here, stderrs).toBe(wanted);
     return;
   }
   // The wording of an error may differ, but no note precedes it, and JSON stays one document with the same keys.
