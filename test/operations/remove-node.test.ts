@@ -50,6 +50,19 @@ it('does not take the node for gone if no other member answers', async () => {
   expect(await scene.use('run')).toMatchObject({ code: 69 });
 });
 
+it.each([
+  ['resume', 0],
+  ['abort', 76],
+] as const)('pauses while the stream coordinator keeps the node, and %s ends the run', async (subcommand, code) => {
+  const scene = open();
+  for (const node of scene.world.members) node.mishaps.add('coordinator-fails');
+  expect(await scene.use('run')).toMatchObject({ code: 75 });
+  expect(endedOf(scene)).toContain(`the stream coordinator has not removed ${mq4}: Error: {timeout, leader}`);
+  if (subcommand === 'resume') for (const node of scene.world.members) node.mishaps.clear();
+  expect(await scene.use(subcommand)).toMatchObject({ code });
+  expectGone(scene);
+});
+
 it('does nothing the second time', async () => {
   const scene = open();
   await scene.use('run');

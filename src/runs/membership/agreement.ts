@@ -6,6 +6,7 @@ import { TimedOut } from '../../errors.js';
 import { Paused } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { leaveCoordinator } from './leave-coordinator.js';
 
 /**
  * Waits until the members and the joined node all see the same cluster, fully running and unpartitioned. Ignores other
@@ -54,9 +55,9 @@ interface StaleReferences {
 }
 
 /**
- * Waits until no peer reports a reference to a forgotten node. Replica data over HTTP is up to 5 s old and differs by
- * node, and RabbitMQ reconciles streams every 30 s. Warns about streams that keep the node; throws Paused for any other
- * reference.
+ * Waits until no peer reports a reference to a forgotten node, then removes it from the stream coordinator. Replica data
+ * over HTTP is up to 5 s old and differs by node, and RabbitMQ reconciles streams every 30 s. Warns about streams that
+ * keep the node; throws Paused for any other reference.
  */
 export async function awaitForgotten(context: NodeContext): Promise<void> {
   const { engine, member } = context;
@@ -77,6 +78,7 @@ export async function awaitForgotten(context: NodeContext): Promise<void> {
       `RabbitMQ lists it as a replica of ${joinNames(streams)} until a broker with its name answers; the other replicas are not affected`,
     );
   }
+  await leaveCoordinator(context, report);
 }
 
 async function findReferences({ member, peers }: NodeContext): Promise<StaleReferences | undefined> {

@@ -36,6 +36,8 @@ export function runOwnTool(
       return json({ result: 'ok' });
     case 'eval':
       if (words.some((word) => word.includes('calls_made'))) return makeCalls(world, words.join(' '));
+      if (words.some((word) => word.includes('{Coordinator, Gone}')) && node.mishaps.has('coordinator-fails'))
+        return { code: 70, stderr: 'Error:\n{timeout, leader}' };
       if (words.some((word) => word.includes('replicas_compared'))) return { stdout: laggingReplicas(world, node) };
       if (words.some((word) => word.includes('names.dets'))) return { stdout: 'true\n' };
       if (words.some((word) => word.includes('[Members, Online]'))) return { stdout: replicaAnswers(world) };

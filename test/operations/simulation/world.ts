@@ -125,6 +125,7 @@ export type Mishap =
   | 'revive-fails'
   | 'stage-fails'
   | 'hook-fails'
+  | 'coordinator-fails'
   | 'join-fails'
   | 'join-is-cut';
 

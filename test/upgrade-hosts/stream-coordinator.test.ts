@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { toolSays } from '../hosts/states.js';
+import type { LabHost } from '../lab/lab-host.js';
+import { until } from '../lab/until.js';
+import { withOwnLab } from '../lab/with-own-lab.js';
+import { declareAndPublish } from '../traffic/declare-again.js';
+import { countMessages } from '../traffic/messages-kept.js';
+import { expectDone } from './run-with-fault.js';
+import { UpgradeOperator } from './upgrade-operator.js';
+
+const question = '{ok, Members, _} = ra:members({local, {rabbit_stream_coordinator, node()}}), Members.';
+
+for (const [suite, prefix] of Object.entries({ '4.2': 'cokhepri', '3.12': 'comnesia' })) {
+  withOwnLab({ suite, hosts: 3, prefix }, 'the stream coordinator', (lab) => {
+    test('has forgotten each node when remove-node ends, down to the last one', async ({ onTestFinished }) => {
+      await lab().formCluster();
+      const [one, two, three] = lab().hosts as [LabHost, LabHost, LabHost];
+      const operator = new UpgradeOperator(lab());
+      onTestFinished(() => operator.leave());
+      const broker = { address: one.address, username: lab().username, password: lab().password };
+      const coordinatorNodes = async () => (await toolSays(one, 'eval', question)).match(/rabbit@\w+/g)?.toSorted();
+      await declareAndPublish(broker, 'before', 'stream', 10);
+      await until('three members of the coordinator', async () => (await coordinatorNodes())?.length === 3);
+
+      for (const [leaving, ...staying] of [[three, one, two] as const, [two, one] as const]) {
+        await operator.awaitUnblocked('-n', one.node, 'remove-node', 'plan', leaving.node);
+        expectDone(await operator.run('-n', one.node, 'remove-node', leaving.node, '--yes'));
+        expect(await coordinatorNodes()).toEqual(staying.map(({ node }) => node));
+      }
+
+      expect(await one.run(['systemctl', 'restart', 'rabbitmq-server'])).toMatchObject({ code: 0 });
+      expect(await countMessages(broker, 'before', { expected: 10, isStream: true })).toBe(10);
+      for (const stream of ['before', 'after']) await declareAndPublish(broker, stream, 'stream');
+    });
+  });
+}
