@@ -68,6 +68,8 @@ export const shovelRows: readonly Row[] = [
   ...[{ until: '3.12.0' }, ...byTool].map(
     (versions): Row => ({ argv: ['shovel_status'], setup: running, mask: changed, ...versions }),
   ),
+  // This comes before the shovels that wait, because they stay listed for a while after their deletion.
+  { argv: ['shovel_status', '-q'], setup: running, mask: changed, since: '4.1.0', until: '4.1.4' },
   // Later versions do not list the shovel between retries.
   {
     ...{ argv: ['shovel_status', ...json], name: 'shovel_status of one that starts', until: '3.12.0' },
@@ -90,7 +92,6 @@ export const shovelRows: readonly Row[] = [
     ...{ ...waits, argv: ['shovel_status'], name: 'shovel_status of one that waits for an answer, as text' },
     ...{ mask: changed, ...versions },
   })),
-  { argv: ['shovel_status', '-q'], setup: running, since: '4.1.0', until: '4.1.4' },
   {
     ...{ ...waits, argv: ['shovel_status', ...json], name: 'shovel_status of one that runs and one that waits' },
     ...{ setup: [...waiting, ...running], mask: changed },
@@ -121,7 +122,7 @@ export const shovelRows: readonly Row[] = [
     argv: ['delete_shovel', 'ended'],
     name: 'delete_shovel of one that has ended',
     setup: [ended, isListed('ended', 'terminated')],
-    probes,
+    probes: [{ method: 'GET', path: `parameters/shovel/${root}/ended` }],
     until: '4.0.0',
   },
 ];
