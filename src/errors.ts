@@ -1,7 +1,17 @@
+/** The override that lets a run go past an error. The runner prints `lead` and the command, which only it knows. */
+export interface Acceptance {
+  /** The name of an option `--allow-…`, without that prefix. */
+  readonly override: string;
+  /** `To lose them and their messages`. */
+  readonly lead: string;
+}
+
 /** Optional details of an error. */
 export interface ErrorFacts {
   /** What the reader can do next: one or more short lines. */
   readonly hint?: string;
+  /** Defaults to that of the cause. */
+  readonly accept?: Acceptance | undefined;
   /** The words that should replace an option, which is named without dashes. The error then shows the whole line. */
   readonly correction?: { readonly option: string; readonly words: readonly string[] };
   /** The node that the error concerns. */
@@ -23,6 +33,7 @@ export interface ErrorFacts {
 export abstract class CliError extends Error {
   abstract readonly defaultExitCode: number;
   readonly hint: string | undefined;
+  readonly accept: Acceptance | undefined;
   readonly correction: ErrorFacts['correction'];
   readonly node: string | undefined;
   readonly details: Readonly<Record<string, unknown>>;
@@ -33,6 +44,7 @@ export abstract class CliError extends Error {
     super(message, facts.cause === undefined ? undefined : { cause: facts.cause });
     this.name = new.target.name;
     this.hint = facts.hint;
+    this.accept = facts.accept ?? (facts.cause instanceof CliError ? facts.cause.accept : undefined);
     this.correction = facts.correction;
     this.node = facts.node;
     this.details = facts.details ?? {};

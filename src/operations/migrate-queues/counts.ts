@@ -105,9 +105,9 @@ export const allowsLoss = ({ engine }: MigrationRun): boolean => acceptsLoss(eng
 
 function refuseUnlessAllowed(run: MigrationRun, message: string, explanation: string): void {
   if (allowsLoss(run)) return;
-  const resume = commandToType('migrate-queues resume', [], { 'allow-message-loss': true });
   throw new CheckFailed(message, {
-    hint: `${explanation}\nTo accept this, and let full queues drop their excess: ${resume}`,
+    hint: explanation,
+    accept: { override: 'message-loss', lead: 'To accept this, and let full queues drop their excess' },
   });
 }
 

@@ -2,7 +2,6 @@
 // instead, so the rest stays in the source. A quorum queue refuses late, and drops its excess once that policy is gone.
 
 import { isDeepStrictEqual } from 'node:util';
-import { commandToType } from '../../advice.js';
 import { hasStatisticsDisabled } from '../../api/overview.js';
 import { listPolicies } from '../../api/policies.js';
 import { listQueues, type Queue } from '../../api/queues.js';
@@ -106,16 +105,16 @@ export async function restoreOverflow(run: MigrationRun, vhost: string): Promise
     await removeWithinLimits(run, vhost);
   } catch (cause) {
     if (!(cause instanceof TimedOut)) throw cause;
-    const again = (acceptsLoss: boolean) =>
-      run.record.aborting
-        ? commandToType('migrate-queues abort', [], { 'allow-message-loss': acceptsLoss })
-        : commandToType('migrate-queues resume', [], { 'allow-message-loss': acceptsLoss });
+    const again = run.engine.commands()[run.record.aborting ? 'abort' : 'resume'];
     const hint = [
       `Clients may use ${vhost}. Until the run ends, a full queue there refuses new messages instead of dropping old ones.`,
-      `Let consumers empty the queue, or raise a limit that it exceeds. Then: ${again(false)}`,
-      `To let it drop any excess: ${again(true)}`,
+      `Let consumers empty the queue, or raise a limit that it exceeds. Then: ${again}`,
     ].join('\n');
-    throw new CheckFailed(`a length limit could still drop moved messages: ${cause.message}`, { hint, cause });
+    throw new CheckFailed(`a length limit could still drop moved messages: ${cause.message}`, {
+      hint,
+      accept: { override: 'message-loss', lead: 'To let it drop any excess' },
+      cause,
+    });
   }
 }
 

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { readGivenUp, writeGivenUp } from '../../cluster/runs/given-up.js';
 import { CheckFailed } from '../../errors.js';
 import { runJob } from '../../runs/engine/job.js';
@@ -31,7 +30,8 @@ export async function shutOut(context: NodeContext<RepairPlan>): Promise<void> {
   if (code !== 0)
     throw new CheckFailed(`${member.name} cannot shut the lost nodes out`, {
       node: member.name,
-      hint: `${stderr.trim()}\nIf its cookie cannot be replaced: ${commandToType('repair-node', ['resume'], { 'allow-old-cookie': true })}`,
+      hint: stderr.trim(),
+      accept: { override: 'old-cookie', lead: 'If its cookie cannot be replaced' },
     });
   if (cookie === 'new') context.note(`has a new Erlang cookie; the old one is in ${aside}/erlang.cookie`);
 }

@@ -130,7 +130,7 @@ async function assertNoOwnQueues({ engine, member }: NodeContext<RepairPlan>): P
   if (names.length === 0) return;
   throw new Paused('set-aside', `the data of ${member.name} has queues of its own: ${names.join(', ')}`, {
     node: member.name,
-    hint: `To set them aside with their messages: ${commandToType('repair-node', ['resume'], { 'allow-data-loss': true })}`,
+    accept: { override: 'data-loss', lead: 'To set them aside with their messages' },
   });
 }
 

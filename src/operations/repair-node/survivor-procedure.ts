@@ -79,11 +79,11 @@ async function gate(context: Context): Promise<void> {
   if (blocker === undefined) return survivor.view && saveDefinitionsEarly(context);
   const [message, ...advice] = blocker.message.split('\n');
   const { isSetAside } = await findData(member, engine.run);
-  const hint = blocker.override
-    ? `If you know that it is gone: ${commandToType('repair-node', ['resume'], { 'allow-unreached-node': true })}`
+  const facts = blocker.override
+    ? { accept: { override: 'unreached-node', lead: 'If you know that it is gone' } }
     : // Once the node may have been forced, only the last advice holds: to give the other up.
-      advice.slice(isSetAside ? -1 : 0).join('\n');
-  throw new Paused('gate', `${blocker.node} ${message}`, { hint });
+      { hint: advice.slice(isSetAside ? -1 : 0).join('\n') };
+  throw new Paused('gate', `${blocker.node} ${message}`, facts);
 }
 
 /** Mnesia needs a file before the boot. Khepri can be forced only while the boot waits for it. */
@@ -134,8 +134,10 @@ async function standAlone(context: Context): Promise<void> {
   const message = `RabbitMQ has not recovered these queues or streams: ${down.join(', ')}`;
   if (context.engine.plan.options.overrides.includes('unavailable-queues'))
     return context.warn(`${message}. Delete them and declare them again; the copy of the data keeps their files`);
-  const hint = `All others work. A long queue may still be reading its log: resume later.\nTo finish without them: ${commandToType('repair-node', ['resume'], { 'allow-unavailable-queues': true })}`;
-  throw new Paused('stand-alone', message, { hint });
+  throw new Paused('stand-alone', message, {
+    hint: 'All others work. A long queue may still be reading its log: resume later.',
+    accept: { override: 'unavailable-queues', lead: 'To finish without them' },
+  });
 }
 
 /** Without `mayDelete`, changes nothing if some queues have no copy on the node, and returns these. */
@@ -156,8 +158,10 @@ async function deleteLostQueues(context: Context, lost: readonly string[]): Prom
   if (!allowsQueueLoss(context)) {
     const down = await shrinkQueues(context);
     const others = down.length === 0 ? 'All other queues work.' : `These have no leader yet: ${joinNames(down)}.`;
-    const hint = `${others}\nTo delete the lost queues with their bindings: ${commandToType('repair-node', ['resume'], { 'allow-queue-loss': true })}`;
-    throw new Paused('stand-alone', message, { hint });
+    throw new Paused('stand-alone', message, {
+      hint: others,
+      accept: { override: 'queue-loss', lead: 'To delete the lost queues with their bindings' },
+    });
   }
   context.warn(`${message}. They are deleted: declare and bind them again`);
   await forgetLostNodes(context, true);

@@ -182,8 +182,6 @@ function unbindHint(binding: Binding): string {
   return `Delete the binding first: ${command}`;
 }
 
-const resumeWithLoss = (): string => commandToType('delete-sharded-queue', ['resume'], { 'allow-message-loss': true });
-
 const mayLoseMessages = ({ plan }: Engine): boolean => plan.options.overrides.includes('message-loss');
 
 /** Repeats the preflight's check of the routes, because clients can add some while a run waits or is paused. */
@@ -197,7 +195,8 @@ async function readCheckedTopology(engine: Engine): Promise<Topology> {
   const references = mayLoseMessages(engine) ? [] : await readReferences(cluster.api, layout);
   if (references.length > 0)
     throw new CheckFailed(referenceProblem(references), {
-      hint: `Change or delete these objects, then resume. To lose their messages and those in the shards: ${resumeWithLoss()}`,
+      hint: 'Change or delete these objects, then resume.',
+      accept: { override: 'message-loss', lead: 'To lose their messages and those in the shards' },
     });
   return found;
 }
@@ -213,7 +212,8 @@ async function awaitConsumers(engine: Engine, timeout: number): Promise<void> {
   await awaitEmptyShards(engine, 'await-empty-shards', timeout).catch((cause: unknown) => {
     if (!(cause instanceof TimedOut)) throw cause;
     throw new TimedOut(cause.message, {
-      hint: `Consume the messages, then resume. To discard them: ${resumeWithLoss()}`,
+      hint: 'Consume the messages, then resume.',
+      accept: { override: 'message-loss', lead: 'To discard them' },
       cause,
     });
   });

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { askNodeToolOrThrow } from '../../checks/node-queries.js';
 import { filledQueues, queuesWithLengths } from '../../checks/preflight/all-at-once.js';
 import { raisedAlarms } from '../../checks/resources.js';
@@ -67,10 +66,10 @@ async function awaitEmpty(engine: Engine, { node }: Member, timeout: number): Pr
   } catch (error) {
     if (!(error instanceof TimedOut) || filled.length === 0) throw error;
     if (!mayRemain) {
-      const resume = commandToType('rolling-upgrade', ['resume'], { 'allow-queued-messages': true });
       throw new CheckFailed(error.message, {
         cause: error,
-        hint: `No node was stopped. Check the consumers: a consumer that publishes on the same connection is blocked too.\nTo upgrade with these messages in their queues: ${resume}`,
+        hint: 'No node was stopped. Check the consumers: a consumer that publishes on the same connection is blocked too.',
+        accept: { override: 'queued-messages', lead: 'To upgrade with these messages in their queues' },
       });
     }
   }

@@ -113,8 +113,7 @@ function pauseUnlessDone({ outcome, reason, node, message, hint }: RunResult, { 
   if (outcome === 'done' || outcome === 'nothing-to-do') return;
   throw new Paused((reason as PauseReason | undefined) ?? state, `${title}: ${message}`, {
     ...(node !== undefined && { node }),
-    // A part that has run has printed its own hint. After refusals, a plain `resume` does not help, so it is repeated.
-    ...((outcome === 'blocked' || reason === 'watch-clients') && hint !== undefined && { hint }),
+    ...(hint !== undefined && { hint }),
   });
 }
 

@@ -7,7 +7,8 @@ import { type ClusterState, defaultTimeouts, type StateName } from '../../cluste
 import { CliError, type ErrorFacts, Interrupted, Locked } from '../../errors.js';
 import type { ClusterLock } from '../lock/run-lock.js';
 import { isMachineFailure } from '../nodes/unreachable.js';
-import type { DisplayStyle, RendererKind, Screen } from '../progress/renderer.js';
+import type { DisplayStyle, RendererKind, RunCommands, Screen } from '../progress/renderer.js';
+import type { RunAddress } from '../progress/run-commands.js';
 import type { RunEventBody } from '../records/event.js';
 import type { Plan } from '../records/plan.js';
 import type { Stopwatch } from './open-engine.js';
@@ -43,6 +44,8 @@ export interface Engine<P extends Plan = Plan> extends RunNodes {
    * last failure.
    */
   fromPeers<T>(member: Member, ask: (peer: Member) => Promise<T>): Promise<T>;
+  /** The commands that continue this run with these overrides. For a part, they are those of the whole run. */
+  commands(overrides?: readonly string[]): RunCommands;
   /** Lends the screen and the keyboard to another run, which is a part of this one. */
   withConsole<T>(work: (console: RunConsole) => Promise<T>): Promise<T>;
 }
@@ -63,6 +66,7 @@ export interface RunConsole {
   readonly renderer: RendererKind;
   readonly screen: Screen;
   readonly look: DisplayStyle;
+  readonly address?: RunAddress;
   /** Text for stdout; nothing with --json. */
   print(text: string): void;
   /** Prints the --json output of plan, status and history. */
@@ -71,6 +75,12 @@ export interface RunConsole {
 }
 
 export const allowsUnreachedNode = ({ plan }: Engine): boolean => plan.options.overrides.includes('unreached-node');
+
+/** Returns the error's hint, followed by the command that accepts the error, if an override does. */
+export function hintWithCommand(engine: Engine, { hint, accept }: CliError, action: 'resume' | 'abort'): string {
+  const command = accept && `${accept.lead}: ${engine.commands([accept.override])[action]}`;
+  return [hint, command].filter(Boolean).join('\n');
+}
 
 /** True if the node's machine fails and the operator allows skipping it. */
 export const maySkipNode = (engine: Engine, error: unknown): error is CliError =>

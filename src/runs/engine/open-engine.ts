@@ -1,10 +1,11 @@
 import { join } from 'node:path';
 import { type Clock, suspendedMs } from '../../clock.js';
-import { thisOwner } from '../../cluster/runs/lock-record.js';
+import { commandOfRun, thisOwner } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import { CliError, FileError } from '../../errors.js';
 import { hideInReport } from '../../hide-secrets.js';
 import { openRenderer, type Renderer } from '../progress/renderer.js';
+import { runCommands } from '../progress/run-commands.js';
 import type { RunEvent, RunEventBody } from '../records/event.js';
 import { Journal } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
@@ -32,7 +33,11 @@ export function openEngine(
     openedJournal ??= new Journal(console.stateDirectory, run, plan);
     return openedJournal;
   };
-  const display = new Display(openRenderer(console.renderer, console.screen, clock, console.look));
+  const commands = (overrides?: readonly string[]) =>
+    runCommands(commandOfRun(plan.options), console.address, overrides);
+  // The operator may have resumed a part with its own command.
+  const look = plan.options.partOf === undefined ? console.look : { ...console.look, commands: commands() };
+  const display = new Display(openRenderer(console.renderer, console.screen, clock, look));
   const emit = (body: RunEventBody) => {
     const event: RunEvent = { version: 1, time: new Date(clock.now()).toISOString(), run, ...hideInReport(body) };
     if (event.event !== 'waiting') {
@@ -52,6 +57,7 @@ export function openEngine(
     ...{ run, plan, cluster, members, outsiders, clock, signal, person, emit },
     stopwatch,
     spec,
+    commands,
     lock: spec.lock.open({ cluster, members, plan, record, clock }),
     confirm: (question) => withRendererSuspended(display.renderer, person, () => console.confirm(question)),
     readSecret: (prompt) => withRendererSuspended(display.renderer, true, () => console.readSecret(prompt)),

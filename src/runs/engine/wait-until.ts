@@ -56,7 +56,7 @@ export async function waitUntil(ask: Poll, options: PollOptions): Promise<void> 
     if (successes >= times) return;
     if (answer instanceof CliError) {
       report(answer.message);
-      limit.check(clock.now(), answer.message, answer.hint);
+      limit.check(clock.now(), answer.message, answer.hint, answer.accept);
     } else if (answer !== true) {
       report(reasonOf(answer));
       limit.measure(answer);
@@ -103,8 +103,9 @@ class TimeLimit {
   }
 
   /** Throws TimedOut if the limit had passed at that time. */
-  check(time: number, reason: string, hint?: string): void {
-    if (time >= this.#end) throw new TimedOut(`${this.message}: ${reason}`, hint === undefined ? {} : { hint });
+  check(time: number, reason: string, hint?: string, accept?: CliError['accept']): void {
+    if (time >= this.#end)
+      throw new TimedOut(`${this.message}: ${reason}`, { accept, ...(hint !== undefined && { hint }) });
   }
 
   async sleep(ms: number, signal: AbortSignal): Promise<void> {

@@ -1,9 +1,7 @@
-import { commandToType } from '../../advice.js';
 import { explainFailedBoot } from '../../checks/failed-boot.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
-import { commandOf } from '../../cluster/runs/run-kind.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';
 import { CheckFailed } from '../../errors.js';
 import { countQuestion } from '../../queues/message-counts.js';
@@ -198,7 +196,7 @@ async function checkBeforeReset(context: NodeContext): Promise<void> {
     if (unreached !== '')
       throw new CheckFailed(`the machine of ${view.member.name} cannot reach ${unreached}`, { node, hint });
   }
-  const { kind, overrides } = engine.plan.options;
+  const { overrides } = engine.plan.options;
   if (overrides.includes('data-loss')) return;
   const { code, stdout } = await member.node.tool('rabbitmqctl', ['eval', countMessages], {
     deadline: context.timeout * 1000,
@@ -208,7 +206,7 @@ async function checkBeforeReset(context: NodeContext): Promise<void> {
     code === 0 ? `has received messages since its first start (${stdout.trim()})` : 'cannot count its messages';
   throw new CheckFailed(`${node} ${problem}, and joining would delete them`, {
     node,
-    hint: `To delete them: ${commandToType(commandOf[kind], ['resume'], { 'allow-data-loss': true })}`,
+    accept: { override: 'data-loss', lead: 'To delete them' },
   });
 }
 

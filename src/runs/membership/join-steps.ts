@@ -7,7 +7,6 @@ import { isApplicationRunning, viewFrom } from '../../checks/views.js';
 import { prepareJoinWords } from '../../cluster/prepare-join.js';
 import { readGivenUp, writeGivenUp } from '../../cluster/runs/given-up.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { commandOf } from '../../cluster/runs/run-kind.js';
 import { type DeclaredOverrides, nodeOverrides } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { becomeKeeper, runAsKeeper, withBrokerPaths } from '../../ssh/broker-scripts.js';
@@ -80,13 +79,13 @@ const reset: Step<JoinFacts> = {
  * that the cluster's configuration imports, and a stopped application means that an earlier attempt got past this check.
  */
 async function assertNoQueues({ member, engine }: NodeContext): Promise<void> {
-  const { overrides, install, kind } = engine.plan.options;
+  const { overrides, install } = engine.plan.options;
   if (install === true || overrides.includes('data-loss') || !(await isApplicationRunning(member))) return;
   const { queues } = await readNodeData(member);
   if (queues.length === 0) return;
   throw new Paused('reset', `joining would delete the queues of ${member.name}: ${joinNames(queueNames(queues))}`, {
     node: member.name,
-    hint: `To lose them and their messages: ${commandToType(commandOf[kind], ['resume'], { 'allow-data-loss': true })}`,
+    accept: { override: 'data-loss', lead: 'To lose them and their messages' },
   });
 }
 

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { joinNames } from '../../checks/finding.js';
 import {
   isOnlyOn,
@@ -11,7 +10,6 @@ import {
   queueTitle,
 } from '../../checks/survey/queue-copies.js';
 import { isDrained, viewFrom } from '../../checks/views.js';
-import { commandOf } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
@@ -150,14 +148,14 @@ const drain: Step<LeaveFacts> = {
 
 /** Throws Paused if a queue would go with the node: one may have been declared since planning. */
 async function assertNoSoleCopies({ engine, member, state }: NodeContext, isSole: typeof isOnlyOn): Promise<void> {
-  const { overrides, kind } = engine.plan.options;
+  const { overrides } = engine.plan.options;
   if (overrides.includes('queue-loss')) return;
   const copies = await engine.fromPeers(member, (peer) => listLiveCopiesOn(member.name, peer));
   const names = copies.filter((queue) => isSole(queue, member.name)).map(queueTitle);
   if (names.length === 0) return;
   throw new Paused(state, `these queues are only on ${member.name}: ${names.join(', ')}`, {
     node: member.name,
-    hint: `To lose them and their messages: ${commandToType(commandOf[kind], ['resume'], { 'allow-queue-loss': true })}`,
+    accept: { override: 'queue-loss', lead: 'To lose them and their messages' },
   });
 }
 

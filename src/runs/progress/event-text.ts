@@ -83,6 +83,10 @@ const tones = { ok: 'faint', warning: 'active', blocker: 'bad' } as const;
 
 export type RunEndedEvent = Extract<RunEvent, { event: 'ended' }>;
 
+/** The whole run pauses too, and its last lines have the reason and the hint. */
+export const isPauseOfPart = ({ outcome }: RunEndedEvent, { isPart }: DisplayStyle): boolean =>
+  isPart === true && outcome === 'paused';
+
 export interface EndedFacts {
   readonly commands: RunCommands;
   readonly isPart?: boolean;
@@ -116,7 +120,7 @@ const outcomes = {
   aborted: 'Aborted',
 } as const;
 
-function progressLines({ nodes, outcome }: RunEndedEvent, states: ReadonlyMap<string, StateName>): string {
+export function progressLines({ nodes, outcome }: RunEndedEvent, states: ReadonlyMap<string, StateName>): string {
   const words =
     outcome === 'aborted'
       ? { ...progressLabels, 'to-do': 'as before' }
@@ -153,7 +157,7 @@ function closingParagraphs(ended: RunEndedEvent, { commands, isPart, isBrief }: 
     ...(ended.afterwards === undefined ? [] : [paragraph(afterwardsText(ended.afterwards, 'now'))]),
     ...(ended.hint === undefined ? [] : [folded(ended.hint)]),
     ...warnings.map(({ message }) => folded(`Warning: ${message}`)),
-    ...(ended.outcome === 'paused' && !isPart ? [nextStepsText(commands)] : []),
+    ...(ended.outcome === 'paused' ? [nextStepsText(commands)] : []),
     ...(ended.seconds > 0 && !goesOn ? [durationText(ended)] : []),
   ];
 }

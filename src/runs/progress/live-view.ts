@@ -5,7 +5,7 @@ import type { RunEvent } from '../records/event.js';
 import { Board } from './board.js';
 import { boardLines } from './board-lines.js';
 import { BriefMessages } from './brief-messages.js';
-import { endedTextBelowNodes, safeLines } from './event-text.js';
+import { endedTextBelowNodes, isPauseOfPart, safeLines } from './event-text.js';
 import type { DisplayStyle, Renderer, Screen } from './renderer.js';
 
 /** Minimum time in ms between frames, and the maximum while a running timer is shown. */
@@ -65,7 +65,7 @@ export class LiveView implements Renderer {
     // The last frame is never redrawn, so it can show every node.
     this.#leave(Number.POSITIVE_INFINITY);
     this.#state = 'closed';
-    if (ended === undefined) return;
+    if (ended === undefined || isPauseOfPart(ended, this.look)) return;
     const facts = { ...this.look, states: this.#board.states };
     this.screen.write(['', ...safeLines(endedTextBelowNodes(ended, facts), this.look), ''].join('\r\n'));
   }

@@ -5,7 +5,7 @@ import { clockTime, duration } from '../../format/time-text.js';
 import type { RunEvent } from '../records/event.js';
 import { Board } from './board.js';
 import { BriefMessages } from './brief-messages.js';
-import { endedText, endedTextBelowNodes, eventLines, safeLines } from './event-text.js';
+import { endedText, endedTextBelowNodes, eventLines, isPauseOfPart, progressLines, safeLines } from './event-text.js';
 import type { DisplayStyle, Renderer, Screen } from './renderer.js';
 import { ShownWarnings } from './shown-warnings.js';
 import { stateDescriptions } from './words.js';
@@ -45,6 +45,13 @@ export class LogView implements Renderer {
       this.#stopTimer = this.clock.every(1000, () => this.#showLife());
     }
     this.#board.follow(event);
+    if (event.event === 'ended' && isPauseOfPart(event, this.look)) {
+      this.#print(this.#messages.take());
+      const nodes = progressLines(event, this.#board.states);
+      if (nodes !== '') this.#print(safeLines(nodes, this.look));
+      this.close();
+      return;
+    }
     if (this.look.isBrief) this.#printBriefly(event);
     else this.#printFully(event);
     if (event.event !== 'ended') return;

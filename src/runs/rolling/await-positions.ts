@@ -20,8 +20,11 @@ export async function awaitPositions({ engine, member, wait, warn }: NodeContext
   /** The override ends a wait only if nothing is left that can be measured. */
   const unmeasured = (reason: string, advice = ''): true => {
     if (++blindPolls < maxBlindPolls || !engine.plan.options.overrides.includes('unavailable-queues')) {
-      const hint = `${advice}\nTo continue without this measurement, resume the run with --allow-unavailable-queues.`;
-      throw new CheckFailed(reason, { node: member.name, hint: hint.trim() });
+      throw new CheckFailed(reason, {
+        node: member.name,
+        hint: advice.trim(),
+        accept: { override: 'unavailable-queues', lead: 'To continue without this measurement' },
+      });
     }
     warn(`not checked whether all replicas have caught up: ${reason} (overridden by --allow-unavailable-queues)`);
     return true;

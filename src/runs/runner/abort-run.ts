@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
 import { drainedNodes, viewFrom } from '../../checks/views.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
-import { CliError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
-import { allowsUnreachedNode, type Engine, type RunConsole } from '../engine/engine.js';
+import { CheckFailed, CliError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
+import { allowsUnreachedNode, type Engine, hintWithCommand, type RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
 import { type Abort, hasTurns, type NodeAfterAbort, type Procedure, type Rollback } from '../engine/procedure.js';
@@ -46,7 +46,9 @@ export async function abortRun(
       // At a prompt, Ctrl-C raises no signal.
       if (engine.signal.aborted || error instanceof Interrupted)
         throw new Interrupted('interrupted: the run is still open', { cause: error });
-      throw error;
+      if (!(error instanceof CliError) || error.accept === undefined) throw error;
+      const hint = hintWithCommand(engine, error, 'abort');
+      throw new CheckFailed(error.message, { hint, exitCode: error.exitCode, cause: error });
     } finally {
       engine.close();
     }

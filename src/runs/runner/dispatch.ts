@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { systemClock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { commandOf, type RunKind, titleOfKind } from '../../cluster/runs/run-kind.js';
@@ -16,6 +15,7 @@ import { reachThroughAnyMember } from '../nodes/reach-cluster.js';
 import { parseNodeArguments } from '../options/node-arguments.js';
 import type { Action, OperationFlags } from '../options/operation-flags.js';
 import { historyColumns, historyRows, runReport, runReportJson, runReportText } from '../progress/history-text.js';
+import { runCommands } from '../progress/run-commands.js';
 import { outputsAreApart, ShownWarnings } from '../progress/shown-warnings.js';
 import { openRunsOf, runsOf, stateDirectory } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
@@ -140,9 +140,7 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
     new Promise((resolve) => resolve(sink(stream, Buffer.from(text)))).catch(() => outputClosed.abort());
   };
   const json = outputFormat === 'json';
-  const { node } = flags;
-  // Where several runs can be open, the advice must name the one that the user chose.
-  const chosen = input.args.run === undefined ? [] : [input.args.run];
+  const address = { run: input.args.run, node: flags.node };
   const { progress: detail = 'auto' } = flags;
   const isBrief = detail === 'auto' ? screen !== undefined : detail === 'brief';
   // Beside a final report, the plan and the progress go to stderr. Beside a stream of events, they do so on request.
@@ -169,12 +167,9 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
       isBrief,
       visible,
       shorten,
-      commands: {
-        resume: commandToType(commandOf[kind], ['resume', ...chosen], { node }),
-        abort: commandToType(commandOf[kind], ['abort', ...chosen], { node }),
-        status: commandToType(commandOf[kind], ['status', ...chosen], { node }),
-      },
+      commands: runCommands(commandOf[kind], address),
     },
+    address,
     print: json ? (text) => progress?.(hideSecrets(text)) : (text) => write('stdout')(visibleLines(hideSecrets(text))),
     printJson: (value) => write('stdout')(`${JSON.stringify(hideInReport(value))}\n`),
     detailedExitCodes: flags['detailed-exit-codes'],

@@ -1,7 +1,7 @@
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
-import { type Engine, Paused, runClusterState } from '../engine/engine.js';
+import { type Engine, hintWithCommand, Paused, runClusterState } from '../engine/engine.js';
 import { hasTurns, type TakeTurn } from '../engine/procedure.js';
 import type { RunResult } from '../records/event.js';
 import type { NodePlan } from '../records/plan.js';
@@ -131,9 +131,10 @@ async function pauseRun(engine: Engine, error: unknown): Promise<RunResult> {
   if (!(error instanceof CliError)) return { outcome: 'paused', reason: 'interrupted', message: 'interrupted' };
   const reason =
     error instanceof Paused ? error.reason : error instanceof Interrupted ? 'interrupted' : lost ? 'lock' : 'gate';
+  const hint = hintWithCommand(engine, error, 'resume');
   return {
     ...{ outcome: 'paused', reason, message: error.message, error },
     ...(error.node !== undefined && { node: error.node }),
-    ...(error.hint !== undefined && { hint: error.hint }),
+    ...(hint !== '' && { hint }),
   };
 }

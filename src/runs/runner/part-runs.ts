@@ -51,12 +51,10 @@ export async function startPart(whole: Engine, part: NewPart): Promise<RunResult
   const blockers = blockersIn(verdicts).length;
   if (blockers > 0) {
     for (const verdict of verdicts.filter(isBlocker)) whole.emit({ event: 'verdict', ...verdict });
-    const options = new Set(
-      verdicts.filter(isBlocker).flatMap(({ override }) => (override ? `--allow-${override}` : [])),
-    );
+    const overrides = verdicts.filter(isBlocker).flatMap(({ override }) => override ?? []);
     const hint = [
       'This step has changed nothing. Remove the blockers above and resume, which repeats the checks.',
-      ...(options.size > 0 ? [`To override blockers for this step only, resume with ${[...options].join(' ')}.`] : []),
+      ...(overrides.length > 0 ? [`To override blockers for this step only: ${whole.commands(overrides).resume}`] : []),
     ];
     return { outcome: 'blocked', message: `the checks found ${counted(blockers, 'blocker')}`, hint: hint.join('\n') };
   }

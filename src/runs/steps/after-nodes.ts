@@ -171,8 +171,7 @@ export async function enableFlags(
     const [loss] = engine.plan.options.overrides.includes('retained-loss') ? [] : await retainedLoss(engine.members);
     if (loss === undefined) return enable(engine, 'khepri_db', timeout);
     if (options.khepri) {
-      const accept = commandToType('rolling-upgrade', ['resume'], { 'allow-retained-loss': true });
-      throw new CheckFailed(loss.message, { hint: `To accept the loss: ${accept}` });
+      throw new CheckFailed(loss.message, { accept: { override: 'retained-loss', lead: 'To accept the loss' } });
     }
     engine.emit({ event: 'warning', message: `khepri_db is left disabled: ${loss.message}` });
   } else warnLeftDisabled(engine, ['khepri_db']);

@@ -9,8 +9,7 @@ import {
   takeBaselineWithoutCount,
   withoutQueues,
 } from '../../checks/survey/baseline.js';
-import { commandOf } from '../../cluster/runs/run-kind.js';
-import { asUnknown, Interrupted, TimedOut } from '../../errors.js';
+import { asUnknown, type ErrorFacts, Interrupted, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { type Engine, Paused } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
@@ -51,7 +50,7 @@ export async function verify(engine: Engine, timeout: number): Promise<void> {
   await engine.stopwatch
     .waiting(() => waitUntil(settled, { clock, signal, timeout, report }))
     .catch((error: unknown) => {
-      if (signal.aborted && reason !== '') throw interrupted(engine, reason, missing);
+      if (signal.aborted && reason !== '') throw interrupted(reason, missing);
       if (!(error instanceof TimedOut) || now === undefined) throw error;
     });
   if (now === undefined) return;
@@ -62,7 +61,7 @@ export async function verify(engine: Engine, timeout: number): Promise<void> {
   const verdicts = compareBaseline(before, { ...now, messages: await countSettled(engine, before, now) });
   for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
   const blockers = verdicts.filter(({ level }) => level === 'blocker').map(({ message }) => message);
-  if (blockers.length > 0) throw new Paused('verify', blockers.join('; '), hintFor(engine, missing));
+  if (blockers.length > 0) throw new Paused('verify', blockers.join('; '), acceptance(missing));
 }
 
 /** Repeats an alarming count: a leader that has just moved does not answer, or is still reading its log. */
@@ -90,21 +89,20 @@ async function isAccepted(engine: Engine, gone: readonly string[]): Promise<bool
     if (!engine.person) return false;
     const question = `These queues existed before the run and are now missing: ${names}\nAccept them as deleted on purpose?`;
     if (!(await engine.confirm(question)))
-      throw new Paused('verify', `queues that existed before are missing: ${names}`, hintFor(engine, names));
+      throw new Paused('verify', `queues that existed before are missing: ${names}`, acceptance(names));
   }
   const message = `accepted that these queues were deleted: ${names}`;
   engine.emit({ event: 'override', override: 'missing-queues', message, queues });
   return true;
 }
 
-function interrupted(engine: Engine, reason: string, missing: string | undefined): Interrupted {
-  return new Interrupted(`interrupted in verify: ${reason}`, hintFor(engine, missing));
+function interrupted(reason: string, missing: string | undefined): Interrupted {
+  return new Interrupted(`interrupted in verify: ${reason}`, acceptance(missing));
 }
 
-function hintFor({ plan }: Engine, missing: string | undefined): { readonly hint?: string } {
+function acceptance(missing: string | undefined): ErrorFacts {
   if (missing === undefined || missing === '') return {};
-  const command = commandToType(commandOf[plan.options.kind], ['resume'], { 'allow-missing-queues': true });
-  return { hint: `If these queues were deleted on purpose: ${command}` };
+  return { accept: { override: 'missing-queues', lead: 'If these queues were deleted on purpose' } };
 }
 
 function notCompared({ plan }: Engine): string {

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { listLogFiles, readRefusals } from '../../checks/applications/read-refusals.js';
 import {
   continuesAfter,
@@ -164,20 +163,13 @@ function report(engine: Engine, findings: readonly RunFinding[]): void {
 
 function refusedClients({ plan: { options } }: Engine, refusals: readonly Refusal[]): Paused {
   const command = commandOfRun(options);
-  const accept =
-    command === 'migrate-queues'
-      ? commandToType('migrate-queues resume', [], { 'allow-refused-clients': true })
-      : commandToType(command, ['resume'], { 'allow-refused-clients': true });
   const order =
     command === 'migrate-queues'
       ? 'first end this run by accepting the refusals: its work is complete.'
       : 'first end this run. If nodes are left, abort it and repeat its command afterwards. If all are done, accept the refusals, so that its last steps run.';
-  const hint = [
-    `Remove the cause, then resume. If that takes a restart, ${order}`,
-    ...refusalAdvice(refusals),
-    `To accept the refusals: ${accept}`,
-  ];
+  const hint = [`Remove the cause, then resume. If that takes a restart, ${order}`, ...refusalAdvice(refusals)];
   return new Paused('watch-clients', `clients are refused that were not refused before:\n${refusalsText(refusals)}`, {
     hint: hint.join('\n'),
+    accept: { override: 'refused-clients', lead: 'To accept the refusals' },
   });
 }

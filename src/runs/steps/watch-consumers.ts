@@ -1,7 +1,6 @@
 // Follows the consumers that a node's stop cancels, from before its drain until they are back.
 
 import { rmSync } from 'node:fs';
-import { commandToType } from '../../advice.js';
 import { listQueueRecords } from '../../api/queues.js';
 import { queueName } from '../../checks/finding.js';
 import {
@@ -13,7 +12,6 @@ import {
   stillMissing,
   withoutLeavers,
 } from '../../checks/survey/exposed-consumers.js';
-import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown } from '../../errors.js';
 import { andMore } from '../../first-few.js';
@@ -85,9 +83,10 @@ export async function watchConsumers(engine: Engine, node?: string): Promise<voi
     if (lost.length > 0) {
       const message = `the stop of ${notes.node} cancelled consumers that have not come back:\n${await lostText(engine, lost)}`;
       if (!plan.options.overrides.includes('lost-consumers')) {
-        const accept = commandToType(commandOfRun(plan.options), ['resume'], { 'allow-lost-consumers': true });
-        const hint = `Restart these applications, then resume.\nTo accept lost consumers, also on the remaining nodes: ${accept}`;
-        throw new Paused('watch-clients', message, { hint });
+        throw new Paused('watch-clients', message, {
+          hint: 'Restart these applications, then resume.',
+          accept: { override: 'lost-consumers', lead: 'To accept lost consumers, also on the remaining nodes' },
+        });
       }
       engine.emit({ event: 'override', override: 'lost-consumers', message: `accepted that ${message}` });
     }

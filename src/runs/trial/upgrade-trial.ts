@@ -40,7 +40,8 @@ export async function passTrial(engine: Engine): Promise<void> {
     const blockers = blockersIn(verdicts).length;
     if (blockers === 0) return;
     throw new Paused('trial', `the trial of the new version found ${counted(blockers, 'blocker')}`, {
-      hint: 'The trial changed no node. Correct the faults above and resume, which repeats the trial. To continue despite them, resume with --allow-failed-trial.',
+      hint: 'The trial changed no node. Correct the faults above and resume, which repeats the trial.',
+      accept: { override: 'failed-trial', lead: 'To continue despite them' },
     });
   });
 }

@@ -84,7 +84,7 @@ test.each([
 test('gives up early if the comparison keeps failing, and names the override', async () => {
   await expect(waitFor(undefined)).rejects.toMatchObject({
     message: expect.stringMatching(/^the replicas .* could not be compared/),
-    hint: expect.stringContaining('--allow-unavailable-queues'),
+    accept: { override: 'unavailable-queues' },
   });
 });
 

@@ -1,0 +1,24 @@
+import { commandToType } from '../../advice.js';
+import type { RunCommands } from './renderer.js';
+
+/** How the user named the run. Where several runs can be open, the advice must name the same one. */
+export interface RunAddress {
+  readonly run?: string | undefined;
+  readonly node?: string | undefined;
+}
+
+/** Builds the commands that a pause prints. `resume` and `abort` get the overrides. */
+export function runCommands(
+  command: string,
+  { run, node }: RunAddress = {},
+  overrides: readonly string[] = [],
+): RunCommands {
+  const line = (action: keyof RunCommands, allowed: readonly string[]) => {
+    const words = run === undefined ? [] : [run];
+    const options = { node, ...Object.fromEntries(allowed.map((name) => [`allow-${name}`, true])) };
+    // Its subcommands are commands of their own, so no option may precede them.
+    if (command === 'migrate-queues') return commandToType(`${command} ${action}`, words, options);
+    return commandToType(command, [action, ...words], options);
+  };
+  return { resume: line('resume', overrides), abort: line('abort', overrides), status: line('status', []) };
+}
