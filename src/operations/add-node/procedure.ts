@@ -4,7 +4,6 @@ import { joiningNodeChecks, ramSupport } from '../../checks/preflight/joining-no
 import { reach } from '../../checks/preflight/reach.js';
 import { asBlocker, type Check, missingDataBlockers, toVerdicts } from '../../checks/preflight/verdict.js';
 import { versions } from '../../checks/preflight/versions.js';
-import { takeBaseline } from '../../checks/survey/baseline.js';
 import { type JoiningNode, surveyJoiningNodes } from '../../checks/survey/joining-and-leaving.js';
 import { copiesIn, isReplicated, predictFaultTolerance, replicasMissingOn } from '../../checks/survey/queue-copies.js';
 import type { NodeProgress, Survey } from '../../checks/survey/survey.js';
@@ -24,6 +23,7 @@ import { type JoinFacts, joinSteps, readJoinFacts } from '../../runs/membership/
 import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../../runs/membership/rollback.js';
 import { withDiagnosis } from '../../runs/preflight/diagnosed.js';
 import { preflight } from '../../runs/preflight/preflight.js';
+import { readBaseline, withBaseline } from '../../runs/preflight/with-baseline.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
@@ -49,8 +49,7 @@ export const addNode: Procedure<AddNodePlan> = {
         : joinProgress(name, survey);
     const [joiningNodes, baseline] = await Promise.all([
       surveyJoiningNodes(options.install ? [] : notJoined, members),
-      // If the baseline is unavailable, the checks report the cause.
-      takeBaseline(cluster, members, survey.queues).catch(() => undefined),
+      readBaseline(cluster, members, survey.queues),
     ]);
     const nodes = outsiders.map(({ name }, index) => joiningNodePlan(name, progressOf(name, index), joiningNodes));
     const nothingToDo = nodes.every(({ standing }) => standing === 'done');
@@ -67,11 +66,10 @@ export const addNode: Procedure<AddNodePlan> = {
     });
     const plan = {
       ...{ cluster: cluster.name, options, nodes, members: names, afterwards, replicasMissing: Math.max(...missing) },
-      ...(baseline !== undefined && { baseline }),
     };
     const bare = options.install ? notJoined.map(({ name }) => name) : [];
     return withInstallation(
-      { plan, verdicts: await withDiagnosis(cluster, options, verdicts) },
+      withBaseline({ plan, verdicts: await withDiagnosis(cluster, options, verdicts) }, baseline),
       { members, outsiders },
       bare,
     );

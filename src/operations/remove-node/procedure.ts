@@ -3,7 +3,6 @@ import { leavingNodeChecks } from '../../checks/preflight/leaving-node.js';
 import { reach } from '../../checks/preflight/reach.js';
 import type { Check } from '../../checks/preflight/verdict.js';
 import type { Baseline } from '../../checks/survey/baseline.js';
-import { takeBaseline } from '../../checks/survey/baseline.js';
 import { type LeavingNode, surveyLeavingNode } from '../../checks/survey/joining-and-leaving.js';
 import { type MembershipChange, predictFaultTolerance } from '../../checks/survey/queue-copies.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
@@ -17,6 +16,7 @@ import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../../runs/membersh
 import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../../runs/membership/rollback.js';
 import { withDiagnosis } from '../../runs/preflight/diagnosed.js';
 import { preflight } from '../../runs/preflight/preflight.js';
+import { readBaseline, withBaseline } from '../../runs/preflight/with-baseline.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
@@ -30,8 +30,7 @@ export const removeNode: Procedure = {
     const survey = await takeSurvey(cluster, members, options);
     const [leavingNodes, baseline] = await Promise.all([
       Promise.all(outsiders.map((member) => surveyLeavingNode(member, survey.members, survey.queues))),
-      // If the baseline is unavailable, the checks report the cause.
-      takeBaseline(cluster, members, survey.queues).catch(() => undefined),
+      readBaseline(cluster, members, survey.queues),
     ]);
     const stillMembers = leavingNodes.filter(({ listed }) => listed);
     const [leavingNode] = stillMembers;
@@ -41,9 +40,9 @@ export const removeNode: Procedure = {
     const plan = {
       ...{ cluster: cluster.name, options, nodes: leavingNodes.map(leavingNodePlan), members: names },
       afterwards: predictFaultTolerance(survey, change),
-      ...(baseline !== undefined && { baseline: withoutLostQueues(baseline, stillMembers) }),
     };
-    return { plan, verdicts: await withDiagnosis(cluster, options, verdicts) };
+    const planned = { plan, verdicts: await withDiagnosis(cluster, options, verdicts) };
+    return withBaseline(planned, baseline, (all) => withoutLostQueues(all, stillMembers));
   },
   before: saveInitialDefinitions,
   takeTurn: turnRunner(leaveTurn()),

@@ -8,7 +8,6 @@ import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
 import { leavingNodeChecks } from '../../checks/preflight/leaving-node.js';
 import { brokerFindings, reach } from '../../checks/preflight/reach.js';
 import { type Check, type RunFinding, toVerdicts, uncheckedBlocker } from '../../checks/preflight/verdict.js';
-import { takeBaseline } from '../../checks/survey/baseline.js';
 import { type LeavingNode, surveyJoiningNodes, surveyLeavingNode } from '../../checks/survey/joining-and-leaving.js';
 import {
   copiesIn,
@@ -26,11 +25,12 @@ import { runParameters } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import { compareDefinitions, objectText } from '../../definitions/differences.js';
 import { fetchDefinitions } from '../../definitions/read-definitions.js';
-import { asUnknown, Defect } from '../../errors.js';
+import { Defect } from '../../errors.js';
 import { megabytes } from '../../quantities.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { withoutNodes } from '../../runs/membership/agreement.js';
 import { preflight } from '../../runs/preflight/preflight.js';
+import { readBaseline, withBaseline } from '../../runs/preflight/with-baseline.js';
 import type { NodePlan, Plan } from '../../runs/records/plan.js';
 import { isDown } from '../../ssh/broker-service.js';
 import { quoteWord } from '../../ssh/quote.js';
@@ -76,8 +76,7 @@ export async function planRepair(
   const [survey, data, baseline] = await Promise.all([
     takeSurvey(cluster, members, options),
     readDataContents(member),
-    // If the baseline is unavailable, the checks report the cause.
-    takeBaseline(cluster, members).catch(() => undefined),
+    readBaseline(cluster, members),
   ]);
   const freeLimit = Math.max(0, ...survey.members.map(({ disk }) => disk?.freeLimit ?? 0));
   const leaving = repair.remedy === 'rejoin' ? await surveyLeavingNode(member, survey.members) : undefined;
@@ -105,13 +104,8 @@ export async function planRepair(
     `Its data in ${data.directory} is ${isMoved ? 'moved' : 'copied'} to ${asideText(data.directory)}.`,
     ...(replicas === undefined ? [] : [`Quorum queues and streams that get a replica on it: ${replicas.length}.`]),
   ];
-  return {
-    verdicts,
-    plan: {
-      ...{ ...plan, details, ...(replicas && { replicas: replicas.map(queueKey) }) },
-      ...(baseline !== undefined && { baseline: withoutLostQueues(baseline, leaving ? [leaving] : []) }),
-    },
-  };
+  const planned = { verdicts, plan: { ...plan, details, ...(replicas && { replicas: replicas.map(queueKey) }) } };
+  return withBaseline(planned, baseline, (all) => withoutLostQueues(all, leaving ? [leaving] : []));
 }
 
 export const noSurvey: Survey = { members: [], flags: undefined, queues: undefined, user: undefined, problems: [] };
@@ -143,7 +137,7 @@ async function planRebuild(
   const [survey, data, baseline, copies, dead] = await Promise.all([
     takeSurvey(cluster, peers, options),
     readDataContents(member),
-    peers.length === members.length ? takeBaseline(cluster, members).catch(asUnknown) : undefined,
+    peers.length === members.length ? readBaseline(cluster, members) : undefined,
     listLiveCopiesOn(member.name, peers[0] ?? member),
     isAll ? [] : listDeadReplicas(member.node),
   ]);
@@ -174,7 +168,7 @@ async function planRebuild(
     ...(queues.length > 0 || isAll ? [`The old files go to ${asideText(data.directory)}.`] : []),
   ];
   const replicas = [...queues, ...coordinator].map(queueKey);
-  return { verdicts, plan: { ...plan, details, replicas, ...(baseline && { baseline }) } };
+  return withBaseline({ verdicts, plan: { ...plan, details, replicas } }, baseline);
 }
 
 /**

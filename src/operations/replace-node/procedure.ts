@@ -7,7 +7,6 @@ import { replacedChecks, withUnmovableCopies } from '../../checks/preflight/leav
 import { reach } from '../../checks/preflight/reach.js';
 import type { Check, Verdict } from '../../checks/preflight/verdict.js';
 import { versions } from '../../checks/preflight/versions.js';
-import { takeBaseline } from '../../checks/survey/baseline.js';
 import {
   type JoiningNode,
   type LeavingNode,
@@ -50,6 +49,7 @@ import {
   leavingNodeContext,
 } from '../../runs/membership/rollback.js';
 import { preflight } from '../../runs/preflight/preflight.js';
+import { readBaseline, withBaseline } from '../../runs/preflight/with-baseline.js';
 import { type RecordedRun, runsOf } from '../../runs/records/journal.js';
 import type { NodePlan, Plan } from '../../runs/records/plan.js';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
@@ -124,8 +124,7 @@ export const replaceNode: Procedure = {
     const [joiningNodes, leavingNode, baseline] = await Promise.all([
       surveyJoiningNodes(newNodeProgress === 'done' ? [] : [newNode], members),
       surveyLeavingNode(oldNode, survey.members, survey.queues),
-      // If the baseline is unavailable, the checks report the cause.
-      takeBaseline(cluster, members, survey.queues).catch(() => undefined),
+      readBaseline(cluster, members, survey.queues),
     ]);
     if (!leavingNode.listed && newNodeProgress !== 'done') {
       throw new UsageError(`${oldNode.name} is not a member of ${cluster.name}`, {
@@ -153,9 +152,10 @@ export const replaceNode: Procedure = {
     const plan = {
       ...{ cluster: cluster.name, options, nodes, members: names, afterwards: predictFaultTolerance(survey, change) },
       streams: (leavingNode.copies ?? []).filter(({ type }) => type === 'stream').map(queueKey),
-      ...(baseline !== undefined && { baseline: withoutLostQueues(baseline, [withUnmovableCopies(leavingNode)]) }),
     };
-    return { plan, verdicts };
+    return withBaseline({ plan, verdicts }, baseline, (all) =>
+      withoutLostQueues(all, [withUnmovableCopies(leavingNode)]),
+    );
   },
   checkEarlierRuns: checkReplacementIsNew,
   before: saveInitialDefinitions,

@@ -104,7 +104,13 @@ export const stopCluster: Procedure = {
       surveyed = survey;
       return member.probe !== undefined && isKnownDown(member.probe) ? 'done' : 'to-do';
     };
-    const { plan, verdicts } = await makePlan(cluster, members, options, { checks: stopChecks, standing });
+    // A cluster of which a part does not answer must still be able to stop.
+    const needsBaseline = (survey: Survey) => survey.members.every(({ overview }) => overview !== undefined);
+    const { plan, verdicts } = await makePlan(cluster, members, options, {
+      checks: stopChecks,
+      standing,
+      needsBaseline,
+    });
     const nodes = plan.nodes.map((node) => ({ ...node, from: node.standing === 'done' ? '' : node.from }));
     const nothingToDo = nodes.every((node) => node.standing === 'done');
     // RAM nodes have no data to boot from: they stop first and start last.

@@ -1,5 +1,4 @@
 import { type Check, uncheckedBlocker, type Verdict } from '../../checks/preflight/verdict.js';
-import { takeBaseline } from '../../checks/survey/baseline.js';
 import {
   customDataBase,
   initialProgress,
@@ -16,6 +15,7 @@ import { CliError, UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
 import type { PlanResult } from '../engine/procedure.js';
 import type { NodePlan } from '../records/plan.js';
+import { readBaseline, withBaseline } from './with-baseline.js';
 
 /** How to evaluate a plan. */
 export interface PlanRules {
@@ -26,6 +26,8 @@ export interface PlanRules {
     options: RunOptions,
     survey: Survey,
   ) => NodeProgress | Promise<NodeProgress>;
+  /** False if the run may start although the state of the cluster cannot be recorded. */
+  readonly needsBaseline?: (survey: Survey) => boolean;
 }
 
 /**
@@ -36,7 +38,7 @@ export async function makePlan(
   cluster: Cluster,
   members: readonly Member[],
   requested: RunOptions,
-  { checks, standing = initialProgress }: PlanRules,
+  { checks, standing = initialProgress, needsBaseline = () => true }: PlanRules,
 ): Promise<PlanResult> {
   const options = withFullNames(members, requested);
   const chosen = new Set(options.nodes ?? members.map(({ name }) => name));
@@ -44,8 +46,7 @@ export async function makePlan(
   const turns = survey.members.filter(({ name }) => chosen.has(name));
   const [verdicts, baseline, standings] = await Promise.all([
     preflight(survey, options, checks),
-    // If the baseline is unavailable, the checks report the cause.
-    takeBaseline(cluster, members, survey.queues).catch(() => undefined),
+    readBaseline(cluster, members, survey.queues),
     Promise.all(turns.map((surveyed) => standing(surveyed, options, survey))),
   ]);
   const leaders = leadersByNode(survey);
@@ -61,9 +62,11 @@ export async function makePlan(
   const plan = {
     ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name) },
     alreadyDone: nodes.filter(({ standing }) => standing === 'done').length,
-    ...(baseline !== undefined && { baseline }),
   };
-  return { plan, verdicts };
+  return withBaseline(
+    { plan, verdicts },
+    baseline instanceof CliError && !needsBaseline(survey) ? undefined : baseline,
+  );
 }
 
 /** Finished nodes need no turn. The node with the most leaders comes last, so that they move only once. */

@@ -55,7 +55,7 @@ export async function verify(engine: Engine, timeout: number): Promise<void> {
     });
   if (now === undefined) return;
   if (before === undefined) {
-    engine.emit({ event: 'note', message: notCompared(engine) });
+    engine.emit(notCompared(engine));
     return;
   }
   const verdicts = compareBaseline(before, { ...now, messages: await countSettled(engine, before, now) });
@@ -105,10 +105,14 @@ function acceptance(missing: string | undefined): ErrorFacts {
   return { accept: { override: 'missing-queues', lead: 'If these queues were deleted on purpose' } };
 }
 
-function notCompared({ plan }: Engine): string {
-  return plan.options.kind === 'start-cluster'
-    ? 'not compared with the previous state: only stop-cluster records it, and only until the nodes are started again'
-    : 'not compared with the previous state: it is recorded only on another machine';
+function notCompared({ plan }: Engine): { readonly event: 'note' | 'warning'; readonly message: string } {
+  if (plan.options.kind === 'start-cluster') {
+    const reason = 'only stop-cluster records it, if every node answers, and only until the nodes are started again';
+    return { event: 'note', message: `not compared with the previous state: ${reason}` };
+  }
+  const list = commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true });
+  const message = `not compared with the previous state, so a missing queue would go unnoticed: this machine has no record of that state, because the run was taken over or its plan could not read it. Check the queues: ${list}`;
+  return { event: 'warning', message };
 }
 
 /** Compares two baselines. Missing queues, leaders and members are blockers; other changes are only reported. */
