@@ -7,11 +7,13 @@ import { runAsRoot } from '../ssh/sudo.js';
 import { type CheckedKind, findRefusals } from '../versions/refusals/refusals.js';
 import { unreportedFeatures } from '../versions/version-requirements.js';
 import { type HealthFinding, joinNames, notChecked, type Outcome } from './finding.js';
+import { type FlagMember, flagObstacle, khepriObstacle, readFlagMembers } from './flag-guard.js';
 import { judgeDefinitions, queuesAndPolicies } from './live-definitions.js';
 import { hiddenVhosts, hiddenVhostsReason } from './missing-data.js';
 import { firstNode, type NamedNode } from './node-queries.js';
 import { enablesRiskyFlag, type FlagRisk, judgeRiskyFlag, mayHaveOldQueues } from './old-queues.js';
 import { answering, type Snapshot } from './snapshot.js';
+import { distinctVersions } from './versions.js';
 
 /** Returns one finding for each deprecated feature that the broker or its definitions show to be in use. */
 export async function checkDeprecatedFeatures(snapshot: Pick<Snapshot, 'nodes'>): Promise<Outcome> {
@@ -126,45 +128,69 @@ for log; do [ ! -f "$log" ] && [ "$log" != - ] || readable=yes; done
   }' | sort -u
 `;
 
-/** Finds disabled stable feature flags. `versions` are the RabbitMQ versions that the nodes run. */
+/** Finds disabled stable feature flags. */
 export function checkStableFlags(
   flags: readonly FeatureFlag[],
-  versions: readonly (string | undefined)[],
+  members: readonly FlagMember[],
   risk: FlagRisk = {},
 ): readonly HealthFinding[] {
   // During an upgrade, the newer version's flags cannot be enabled yet.
-  if (new Set(versions).size > 1) return [];
-  const disabled = flags.filter(({ state, stability }) => state === 'disabled' && stability === 'stable');
+  if (distinctVersions(members.map(({ version }) => version)).length > 1) return [];
+  const disabled = flags.filter(isStableAndOff);
   const names = disabled.flatMap(({ name }) => name ?? []);
   if (names.length === 0) return [];
   const message = `stable feature flags are off: ${joinNames(names)}`;
-  return [{ check: 'feature-flags', level: 'warning', names, message, advice: enableFlagsText(disabled, risk) }];
+  return [
+    { check: 'feature-flags', level: 'warning', names, message, advice: enableFlagsText(disabled, members, risk) },
+  ];
 }
+
+const isStableAndOff = ({ state, stability }: FeatureFlag): boolean => state === 'disabled' && stability === 'stable';
 
 /** Runs `checkStableFlags` on a snapshot. Sends no request during an upgrade. */
 export async function checkFeatureFlags(snapshot: Snapshot): Promise<Outcome> {
   const versions = answering(snapshot.nodes).map(({ overview }) => overview.rabbitmq_version);
-  if (new Set(versions).size > 1) return notChecked(['feature-flags'], 'the nodes run different versions');
+  if (new Set(versions).size > 1) return notChecked(['feature-flags'], mixedVersions);
   return firstNode(snapshot, 'feature-flags', async ({ node }) => {
     const flags = await listFeatureFlags(node.api);
+    if (!flags.some(isStableAndOff)) return [];
+    const members = await readFlagMembers(node.api, answering(snapshot.nodes));
+    // A member that only its peers describe may run another version.
+    if (distinctVersions(members.map(({ version }) => version)).length > 1) throw new CheckFailed(mixedVersions);
     const tools = snapshot.apiOnly ? [] : [node];
-    return checkStableFlags(flags, versions, mayHaveOldQueues(flags, versions[0]) ? await judgeRiskyFlag(tools) : {});
+    return checkStableFlags(flags, members, mayHaveOldQueues(flags, versions[0]) ? await judgeRiskyFlag(tools) : {});
   });
 }
+
+const mixedVersions = 'the nodes run different versions';
 
 const khepriCaveat =
   'khepri_db moves all metadata to Khepri. This cannot be undone, and deletes the waiting messages of the delayed-message plugin and the retained messages of MQTT.';
 
 /**
- * Returns the commands that enable the flags, or the remedy while they would ruin a queue. Experimental flags (khepri_db
- * before 4.2) need --experimental.
+ * Returns the commands that enable the flags, or what must happen first. `members` are all members of the cluster.
+ * Experimental flags (khepri_db before 4.2) need --experimental.
  */
-export function enableFlagsText(flags: readonly FeatureFlag[], risk: FlagRisk = {}): string {
+export function enableFlagsText(
+  flags: readonly FeatureFlag[],
+  members: readonly FlagMember[],
+  risk: FlagRisk = {},
+): string {
+  const uneven = flagObstacle(members);
+  if (uneven !== undefined) return `Leave the flags off for now: ${uneven}`;
   const { obstacle, unchecked } = flags.some(({ name }) => enablesRiskyFlag(name)) ? risk : {};
   if (obstacle !== undefined) return `Leave the flags off for now. ${obstacle}`;
+  const others = flags.filter(({ name }) => name !== 'khepri_db');
+  const withKhepri = others.length < flags.length;
+  const noKhepri = withKhepri ? khepriObstacle(members) : undefined;
+  if (noKhepri !== undefined) {
+    const rest =
+      others.length > 0 ? `\nThis does not concern the others. ${enableFlagsText(others, members, risk)}` : '';
+    return `Leave khepri_db off for now: ${noKhepri}${rest}`;
+  }
   const commands = flags.map(({ name = 'NAME', stability }) =>
     commandToType('enable_feature_flag', [name], { experimental: stability === 'experimental' }),
   );
-  const caveat = flags.some(({ name }) => name === 'khepri_db') ? `${khepriCaveat} ` : '';
+  const caveat = withKhepri ? `${khepriCaveat} ` : '';
   return `${unchecked === undefined ? '' : `${unchecked}\n`}${caveat}Turn ${flags.length === 1 ? 'it' : 'them'} on when all nodes are up:\n${commands.join('\n')}`;
 }

@@ -1,10 +1,10 @@
 import { enableFeatureFlag, type FeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, text } from '../cli/flags/input.js';
-import { fallbackReason } from '../cli/node-tool.js';
+import { flag, rabbitctlOnly, text } from '../cli/flags/input.js';
+import { combineFailures, fallbackReason } from '../cli/node-tool.js';
 import { withPartialProgress } from '../cli/support/explain-errors.js';
-import { DataError } from '../errors.js';
+import { CheckFailed, DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureFlag> {
@@ -17,6 +17,7 @@ export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureF
   static override flags = {
     'opt-in': flag('enable the flag even if it is experimental', 'o'),
     experimental: flag('alias of --opt-in', 'e'),
+    'allow-retained-loss': rabbitctlOnly(flag("continue even if khepri_db deletes MQTT's retained messages")),
   };
   static override examples = ['rabbitctl enable_feature_flag all'];
 
@@ -43,13 +44,17 @@ export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureF
       });
     }
     const { guardFlag } = await import('../health/guard-flag.js');
+    const request = { name, optIn, allowsRetainedLoss: flags['allow-retained-loss'] };
     const known = await listFeatureFlags(cluster.api).catch(async (error: unknown) => {
       // The node tool, which answers instead of HTTP, has no such guard.
       if (fallbackReason(error, EnableFeatureFlag, settings.apiOnly.value) !== undefined)
-        await guardFlag(context, name);
+        await guardFlag(context, request).catch((failure: unknown) => {
+          if (failure instanceof CheckFailed) throw failure;
+          throw combineFailures(error, [[cluster.nodes[0]?.name ?? cluster.name, failure]]);
+        });
       throw error;
     });
-    await guardFlag(context, name, known);
+    await guardFlag(context, request, known);
     await (name === 'all' ? enableAll(cluster.api, known) : enableOne(cluster.api, known, name, optIn));
     return nothing;
   }

@@ -1,8 +1,20 @@
+import { commandToType } from '../advice.js';
 import type { FeatureFlag } from '../api/feature-flags.js';
+import { listNodes } from '../api/nodes.js';
+import {
+  askToolAboutFlags,
+  type FlagMember,
+  flagObstacle,
+  fromRow,
+  khepriObstacle,
+  readFlagMembers,
+} from '../checks/flag-guard.js';
+import { askEach } from '../checks/node-queries.js';
 import { enablesRiskyFlag, judgeRiskyFlag, mayHaveOldQueues } from '../checks/old-queues.js';
-import type { Cluster } from '../cluster/cluster.js';
+import { mayServeMqtt, retainedLoss } from '../checks/preflight/khepri.js';
+import type { Cluster, Node } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
-import { CheckFailed } from '../errors.js';
+import { CheckFailed, type CliError } from '../errors.js';
 
 interface Caller {
   readonly cluster: Cluster;
@@ -10,25 +22,83 @@ interface Caller {
   note(line: string): void;
 }
 
-/**
- * Throws CheckFailed if enabling the flag `name`, or `all`, would ruin a quorum queue. Notes what it cannot check.
- * `flags` is undefined if HTTP does not answer.
- */
-export async function guardFlag(
-  { cluster, settings, note }: Caller,
-  name: string,
-  flags?: readonly FeatureFlag[],
-): Promise<void> {
+interface Request {
+  /** A flag, or `all`. */
+  readonly name: string;
+  readonly optIn: boolean;
+  readonly allowsRetainedLoss: boolean;
+}
+
+/** Throws CheckFailed if the request could do harm. `flags` is undefined if HTTP does not answer. */
+export async function guardFlag(caller: Caller, request: Request, flags?: readonly FeatureFlag[]): Promise<void> {
+  await guardOldQueues(caller, request.name, flags);
+  const { cluster } = caller;
+  const viaTool = flags === undefined ? await askAnyTool(caller) : undefined;
+  const names = (viaTool?.off ?? flags ?? []).filter((flag) => wouldEnable(request, flag)).map(({ name }) => name);
+  if (names.includes('khepri_db')) return guardKhepri(caller, request, viaTool?.members);
+  if (names.length === 0) return;
+  // The broker itself refuses any other flag that a running member lacks. Old versions overlook a stopped member.
+  const members = viaTool?.members ?? (await listNodes(cluster.api, ['name', 'running'])).map(fromRow);
+  if (members.some(({ isDown }) => isDown))
+    throw refusal(`${names.join(', ')} cannot be enabled now: ${flagObstacle(members)}`);
+}
+
+const wouldEnable = ({ name, optIn }: Request, { name: own, state, stability = 'stable' }: FeatureFlag): boolean =>
+  state !== 'enabled' &&
+  (name === 'all' ? stability === 'stable' : name === own && (optIn || stability !== 'experimental'));
+
+async function guardKhepri(caller: Caller, request: Request, viaTool?: readonly FlagMember[]): Promise<void> {
+  const { cluster, settings } = caller;
+  const nodes = await (viaTool ? cluster.named(viaTool.map(({ name }) => name)) : cluster.members());
+  const known = nodes.map((node) => ({ name: node.name, node }));
+  let members = viaTool ?? (await readFlagMembers(cluster.api, known));
+  if (!settings.apiOnly.value && members.some(({ isDown, version }) => !isDown && !version)) {
+    // If the node tool fails too, the refusal names the members that are unknown.
+    const { found } = await askEach([caller], async () => [await askAnyTool(caller)]);
+    members = found[0]?.members ?? members;
+  }
+  const obstacle = khepriObstacle(members);
+  if (obstacle !== undefined) throw refusal(`khepri_db cannot be enabled now: ${obstacle}`);
+  if (request.allowsRetainedLoss || (viaTool === undefined && !(await mayServeMqtt(cluster.api)))) return;
+  const [loss] = await retainedLoss(known);
+  if (loss === undefined) return;
+  const options = { 'opt-in': request.optIn, 'allow-retained-loss': true };
+  const accept = commandToType('enable_feature_flag', [request.name], options);
+  throw new CheckFailed(loss.message, { hint: `No flag was enabled. To accept the loss: ${accept}` });
+}
+
+/** Throws the first node's error if no node tool answers. */
+async function askAnyTool(caller: Caller) {
+  const errors: CliError[] = [];
+  for (const node of await toolNodes(caller)) {
+    const { found, unchecked } = await askEach([node], async () => [await askToolAboutFlags(node)]);
+    if (found[0] !== undefined) return found[0];
+    errors.push(...unchecked.map(({ error }) => error));
+  }
+  throw errors[0];
+}
+
+async function toolNodes({ cluster, settings }: Caller): Promise<readonly Node[]> {
+  if (settings.apiOnly.value) return [];
+  return [...new Set([await cluster.answering(), ...(settings.nodeGiven ? [] : cluster.nodes)])];
+}
+
+/** The first line of `text` is the problem, and the rest its remedy. */
+function refusal(text: string): CheckFailed {
+  const [message = '', ...remedy] = text.split('\n');
+  return new CheckFailed(message, {
+    hint: [...remedy, 'No flag was enabled. Run this command again afterwards.'].join('\n'),
+  });
+}
+
+/** Refuses a flag that would ruin a quorum queue, and notes what it cannot check. */
+async function guardOldQueues(caller: Caller, name: string, flags?: readonly FeatureFlag[]): Promise<void> {
+  const { cluster, note } = caller;
   if (name !== 'all' && !enablesRiskyFlag(name)) return;
   if (flags !== undefined) {
     if (!mayHaveOldQueues(flags, undefined) || !mayHaveOldQueues(flags, (await cluster.version()).rabbitmq)) return;
   }
-  const nodes = settings.apiOnly.value ? [] : [await cluster.answering(), ...(settings.nodeGiven ? [] : cluster.nodes)];
-  const { obstacle, unchecked } = await judgeRiskyFlag([...new Set(nodes)]);
+  const { obstacle, unchecked } = await judgeRiskyFlag(await toolNodes(caller));
   if (unchecked !== undefined) note(`Warning: ${unchecked}`);
-  if (obstacle === undefined) return;
-  const [message = '', ...remedy] = obstacle.split('\n');
-  throw new CheckFailed(message, {
-    hint: [...remedy, 'No flag was enabled. Run this command again afterwards.'].join('\n'),
-  });
+  if (obstacle !== undefined) throw refusal(obstacle);
 }

@@ -8,7 +8,7 @@ import type { Snapshot } from '../../src/checks/snapshot.js';
 import enableFeatureFlag from '../../src/commands/enable_feature_flag.js';
 import { type CliError, Unavailable } from '../../src/errors.js';
 import type { Engine } from '../../src/runs/engine/engine.js';
-import { enableFlags } from '../../src/runs/steps/after-nodes.js';
+import { enableFlags } from '../../src/runs/steps/enable-flags.js';
 import { fakeApi, instanceOf } from '../commands/fakes.js';
 import { three, upgradeTo, verdictLines } from './preflight/surveys.js';
 

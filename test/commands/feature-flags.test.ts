@@ -6,7 +6,9 @@ import listFeatureFlags from '../../src/commands/list_feature_flags.js';
 import { DataError } from '../../src/errors.js';
 import { requests, rowsOf, runCommand } from './fakes.js';
 
+const nodes = { 'GET nodes': [{ name: 'rabbit@mq1', running: true }] };
 const known = {
+  ...nodes,
   'GET feature-flags': [
     { name: 'done', state: 'enabled', stability: 'stable' },
     { name: 'one', state: 'disabled', stability: 'stable' },
@@ -71,7 +73,7 @@ describe('enable_feature_flag: the server cuts a request after a minute, and con
   const states = (...list: string[]) => {
     const all = [...list];
     const flags = () => [{ name: 'one', state: all.length > 1 ? all.shift() : all[0] }];
-    return enable('one', {}, { 'GET feature-flags': flags, 'PUT feature-flags/one/enable': cut });
+    return enable('one', {}, { ...nodes, 'GET feature-flags': flags, 'PUT feature-flags/one/enable': cut });
   };
 
   it('waits until the flag is enabled', async () => {

@@ -4,7 +4,7 @@ import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { isErlangOnly } from '../../cluster/runs/run-options.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.js';
 import { comparePackageVersions } from '../../ssh/packages/package-manager.js';
-import { hasFeature, lastWithMirrors } from '../../versions/capabilities.js';
+import { lastWithMirrors } from '../../versions/capabilities.js';
 import { permitKey, permitOf, settingsOf } from '../../versions/config-settings.js';
 import { entersSpan } from '../../versions/upgrade-path.js';
 import { deniedSince, flagsRequiredBefore, isDenied, unreportedFeatures } from '../../versions/version-requirements.js';
@@ -16,17 +16,12 @@ import {
   reportedFeatures,
 } from '../features.js';
 import { errorWithHint, type HealthFinding, joinNames, queueName } from '../finding.js';
+import type { FlagMember } from '../flag-guard.js';
 import { askEach } from '../node-queries.js';
 import { type FlagRisk, judgeRiskyFlag, mayHaveOldQueues } from '../old-queues.js';
-import {
-  type MemberSurvey,
-  pendingMembers,
-  runningVersions,
-  type Survey,
-  sourceVersion,
-  targetVersion,
-} from '../survey/survey.js';
+import { type MemberSurvey, pendingMembers, type Survey, sourceVersion, targetVersion } from '../survey/survey.js';
 import { oldAddressClients, oldAddressesText } from './clients.js';
+import { flagMembersOf } from './khepri.js';
 import {
   answeringMembers,
   asBlocker,
@@ -48,18 +43,16 @@ export const flags: Check = async (survey, options) => {
   const optional = off.filter((flag) => !missing.includes(flag));
   const tools = answeringMembers(survey.members).map(({ member }) => member.node);
   const risk = mayHaveOldQueues(off, from) ? await judgeRiskyFlag(tools) : {};
-  const notOn = (some: readonly FeatureFlag[]) => checkStableFlags(some, runningVersions(survey), risk).map(asBlocker);
+  const members = flagMembersOf(survey);
+  const notOn = (some: readonly FeatureFlag[]) => checkStableFlags(some, members, risk).map(asBlocker);
   const isUpgrading = isUpgrade(options.kind) && pendingMembers(survey, options).length > 0;
   const stable = notOn(optional.filter(({ name }) => name !== 'khepri_db'));
   // A target that does not require khepri_db supports Mnesia.
   const onMnesia = isUpgrading && options.khepri ? [] : notOn(optional.filter(({ name }) => name === 'khepri_db'));
-  const khepriRemedy = hasFeature(from, 'upgradable_khepri')
-    ? enableFlagsText(khepri)
-    : 'Upgrade to 4.2 first, and enable it there: 3.13 with Khepri can never be upgraded to 4.x';
   const found: RunFinding[] = [
     ...missingDataBlockers(survey, 'flags'),
-    ...(khepri.length === 0 ? [] : [khepriOff(to ?? '', khepriRemedy)]),
-    ...(needed.length === 0 ? [] : [requiredOff(to ?? '', needed, risk)]),
+    ...(khepri.length === 0 ? [] : [khepriOff(to ?? '', enableFlagsText(khepri, members))]),
+    ...(needed.length === 0 ? [] : [requiredOff(to ?? '', needed, members, risk)]),
     ...stable.map(({ message }) => (isUpgrading && !isErlangOnly(options) ? blocker(message) : warning(message))),
     ...onMnesia.map(({ message }) => warning(message)),
   ];
@@ -82,9 +75,14 @@ const blocker = (message: string): RunFinding => ({ level: 'blocker', override: 
 const warning = (message: string): RunFinding => ({ level: 'warning', message });
 
 /** A broker may enable a required flag as it boots, so no option overrides this while a queue would be ruined. */
-function requiredOff(to: string, flags: readonly FeatureFlag[], risk: FlagRisk): RunFinding {
+function requiredOff(
+  to: string,
+  flags: readonly FeatureFlag[],
+  members: readonly FlagMember[],
+  risk: FlagRisk,
+): RunFinding {
   const names = flags.flatMap(({ name }) => name ?? []).join(', ');
-  const message = `${to} requires feature flags that are off: ${names}. ${enableFlagsText(flags, risk)}`;
+  const message = `${to} requires feature flags that are off: ${names}. ${enableFlagsText(flags, members, risk)}`;
   return risk.obstacle === undefined ? blocker(message) : { level: 'blocker', message };
 }
 

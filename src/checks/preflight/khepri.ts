@@ -1,9 +1,11 @@
-import { getFullOverview, getOverview } from '../../api/overview.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { getFullOverview } from '../../api/overview.js';
 import { CheckFailed } from '../../errors.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { hasKhepri } from '../../versions/khepri.js';
+import { type FlagMember, flagObstacle, fromOverview, khepriObstacle } from '../flag-guard.js';
 import { askEach, type NamedNode } from '../node-queries.js';
-import { pendingMembers, targetVersion } from '../survey/survey.js';
+import { initialProgress, pendingMembers, type Survey, targetVersion } from '../survey/survey.js';
 import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** With --khepri: checks that the migration to Khepri is safe on the target version. */
@@ -13,7 +15,14 @@ export const khepri: Check = async (survey, options) => {
   const report = (level: RunFinding['level'], message: string) => [{ check: 'khepri', level, message }];
   if (!hasFeature(to, 'khepri')) return report('warning', `--khepri has no effect: ${to} has no Khepri`);
   const members = answeringMembers(survey.members).map(({ member }) => member);
-  const obstacle = await khepriObstacle(members, to);
+  const afterwards = survey.members.map((surveyed): FlagMember => {
+    const { name, overview } = surveyed;
+    const isUpgraded = (options.nodes?.includes(name) ?? true) || initialProgress(surveyed, options) === 'done';
+    return isUpgraded ? { ...fromOverview(name, overview), version: to } : fromOverview(name, overview);
+  });
+  const obstacle = khepriObstacle(afterwards);
+  if (flagObstacle(afterwards) !== undefined)
+    return report('blocker', `after this run, ${obstacle}\nOmit --khepri, and add it to the run of the last node`);
   if (obstacle !== undefined) return report('blocker', `${obstacle}. To upgrade now, omit --khepri`);
   if (pendingMembers(survey, options).length === 0)
     return report('warning', '--khepri has no effect, because no node needs the upgrade');
@@ -25,23 +34,9 @@ export const khepri: Check = async (survey, options) => {
   );
 };
 
-/** Returns why khepri_db must stay off on this version, or undefined if it can be enabled. Throws API errors. */
-export async function khepriObstacle(
-  members: readonly { readonly name: string; readonly node: Pick<NamedNode['node'], 'api'> }[],
-  version: string,
-): Promise<string | undefined> {
-  if (!hasFeature(version, 'upgradable_khepri'))
-    return `${version} with Khepri can never be upgraded to 4.x, and khepri_db cannot be disabled. Enable it on 4.2`;
-  for (const { name, node } of members) {
-    const { exchange_types: types } = await getOverview(node.api, ['exchange_types']);
-    if (types === undefined)
-      return `${name} does not list its exchange types, so it may have delayed messages, which khepri_db deletes`;
-    // The plugin keeps them in Mnesia, whose files the migration deletes (rabbit_khepri.erl).
-    if (types.some((type) => type.name === 'x-delayed-message'))
-      return `${name} runs rabbitmq_delayed_message_exchange, and enabling khepri_db deletes its waiting messages. Before you enable it, let them reach their queues and disable the plugin on every node`;
-  }
-  return undefined;
-}
+/** Today's members. With `version`, as they will be when all run that version. */
+export const flagMembersOf = ({ members }: Survey, version?: string): readonly FlagMember[] =>
+  members.map(({ name, overview }) => ({ ...fromOverview(name, overview), ...(version !== undefined && { version }) }));
 
 /**
  * Returns a blocker if nodes hold retained MQTT messages, or cannot count them. khepri_db deletes their files with
@@ -61,10 +56,14 @@ export async function retainedLoss(members: readonly NamedNode[]): Promise<reado
   return [{ level: 'blocker', override: 'retained-loss', message }];
 }
 
+/** False only if `api` lists the cluster's listeners, which needs statistics, and none is for MQTT. */
+export async function mayServeMqtt(api: ManagementApi): Promise<boolean> {
+  const { found } = await askEach([api], async () => [await getFullOverview(api)]);
+  return found[0]?.listeners?.some(({ protocol }) => protocol?.includes('mqtt')) ?? true;
+}
+
 async function countRetained({ node }: NamedNode): Promise<number> {
-  // Without statistics, the overview has no listeners.
-  const { listeners } = await getFullOverview(node.api);
-  if (listeners?.some(({ protocol }) => protocol?.includes('mqtt')) === false) return 0;
+  if (!(await mayServeMqtt(node.api))) return 0;
   const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', countExpression], {
     quiet: true,
     deadline: 120_000,

@@ -3,8 +3,8 @@ import type { ClusterNode } from '../../api/nodes.js';
 import { getListeners } from '../../api/overview.js';
 import { enableFlagsText } from '../../checks/features.js';
 import { joinNames } from '../../checks/finding.js';
+import { khepriObstacle } from '../../checks/flag-guard.js';
 import { mayHaveOldQueues, uncheckedText } from '../../checks/old-queues.js';
-import { khepriObstacle } from '../../checks/preflight/khepri.js';
 import { compareVersions, losesFeature, seriesOf } from '../../versions/capabilities.js';
 import { pluginChangesBetween } from '../../versions/config-rules.js';
 import { hasKhepri } from '../../versions/khepri.js';
@@ -53,7 +53,7 @@ function judgeHop({ from, to }: Hop, khepri: boolean): readonly Finding[] {
 const checkedLater = 'HTTP does not show that, so enable_feature_flag checks it over SSH';
 
 /** The stable and the required feature flags are on. `khepri` judges khepri_db. */
-export function flags({ from, to, hops, running, flags: all }: Facts): readonly Outcome[] {
+export function flags({ from, to, hops, running, flagMembers, flags: all }: Facts): readonly Outcome[] {
   const required = flagsRequiredBefore(from, hops[0]?.to ?? to);
   // While the nodes run two versions, the flags of the newer one cannot be enabled.
   const off = all
@@ -71,6 +71,7 @@ export function flags({ from, to, hops, running, flags: all }: Facts): readonly 
       objects: off.map(({ name = '' }) => ({ kind: 'feature_flag', name })),
       advice: enableFlagsText(
         off,
+        flagMembers,
         mayHaveOldQueues(off, running.at(-1)) ? { unchecked: uncheckedText(checkedLater) } : {},
       ),
     });
@@ -82,17 +83,19 @@ export function flags({ from, to, hops, running, flags: all }: Facts): readonly 
 
 /** Khepri is on before the hop that requires it, and enabling it deletes no messages. */
 export async function khepri(facts: Facts): Promise<readonly Outcome[]> {
-  const { api, hops, overview } = facts;
+  const { api, hops, flagMembers } = facts;
   const hop = hops.find(({ from, to }) => flagsRequiredBefore(from, to).includes('khepri_db'));
   if (hop === undefined) return [];
   if (hasKhepri(facts)) return orPassed('khepri', []);
-  const [obstacle, listeners] = await Promise.all([
-    khepriObstacle([{ name: overview.node ?? api.url, node: { api } }], hop.from),
-    getListeners(api),
-  ]);
+  const listeners = await getListeners(api);
+  // For a later hop, the plugins count today, but not the versions.
+  const withPlugin = flagMembers
+    .filter(({ hasDelayedPlugin }) => hasDelayedPlugin)
+    .map((one) => ({ ...one, version: hop.from }));
+  const obstacle = withPlugin.length > 0 ? khepriObstacle(withPlugin) : undefined;
   const isNext = hop === hops[0];
   const next = isNext
-    ? enableFlagsText([facts.flags.find(({ name }) => name === 'khepri_db') ?? { name: 'khepri_db' }])
+    ? enableFlagsText([facts.flags.find(({ name }) => name === 'khepri_db') ?? { name: 'khepri_db' }], flagMembers)
     : `Enable it on ${hop.from}, and no earlier. That cannot be undone.`;
   const mayHaveMqtt = listeners.length === 0 || listeners.some(({ protocol }) => protocol?.includes('mqtt'));
   const retained = "enabling khepri_db deletes MQTT's retained messages, which HTTP cannot count";

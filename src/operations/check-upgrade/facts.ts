@@ -5,6 +5,7 @@ import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import { getOverview, hasStatisticsDisabled, type Overview } from '../../api/overview.js';
 import { asRecord } from '../../api/shapes.js';
 import { getCurrentUser } from '../../api/users.js';
+import { type FlagMember, fromOverview, fromRow } from '../../checks/flag-guard.js';
 import { distinctVersions } from '../../checks/versions.js';
 import { CheckFailed } from '../../errors.js';
 import { seriesOf } from '../../versions/capabilities.js';
@@ -26,6 +27,7 @@ export interface Facts extends Hop {
   /** Of whichever node answered. */
   readonly overview: Overview;
   readonly nodes: readonly (ClusterNode & { readonly version: string | undefined })[];
+  readonly flagMembers: readonly FlagMember[];
   readonly flags: readonly FeatureFlag[];
   readonly hasStatistics: boolean;
 }
@@ -46,8 +48,11 @@ export async function readFacts(api: ManagementApi, target: string, permitted: r
   ]);
   const nodes = rows.map((row) => ({
     ...row,
-    version: row.name === overview.node ? overview.rabbitmq_version : versionOf(row),
+    version: row.name === overview.node ? overview.rabbitmq_version : fromRow({ ...row, running: true }).version,
   }));
+  const flagMembers = rows.map((row) =>
+    row.name === overview.node ? fromOverview(row.name ?? '', overview) : fromRow(row),
+  );
   const running = distinctVersions([overview.rabbitmq_version, ...nodes.map(({ version }) => version)]);
   const [from] = running;
   if (from === undefined)
@@ -55,12 +60,19 @@ export async function readFacts(api: ManagementApi, target: string, permitted: r
   const to = fullVersion(target, running);
   const stops = [...versionsBetween(running, to, []), to];
   const hops = stops.map((stop, index) => ({ from: stops[index - 1] ?? from, to: stop }));
-  return { api, from, to, hops, running, permitted, overview, nodes, flags, hasStatistics: !lacksStatistics };
-}
-
-function versionOf({ rabbitmq_version: version, applications }: ClusterNode): string | undefined {
-  const found = version ?? applications?.find(({ name }) => name === 'rabbit')?.version;
-  return typeof found === 'string' && found !== '' ? found : undefined;
+  return {
+    api,
+    from,
+    to,
+    hops,
+    running,
+    permitted,
+    overview,
+    nodes,
+    flagMembers,
+    flags,
+    hasStatistics: !lacksStatistics,
+  };
 }
 
 /** A series stands for its newest patch that the tables know or a node runs. */

@@ -1,4 +1,5 @@
 import type { ObjectFilter } from '../../checks/features.js';
+import { khepriObstacle } from '../../checks/flag-guard.js';
 import { withSettingsFile } from '../../checks/preflight/advised-settings.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';
@@ -6,7 +7,7 @@ import { unreplicated } from '../../checks/preflight/cluster-health.js';
 import { consumersOf } from '../../checks/preflight/consumers.js';
 import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
-import { khepri, khepriObstacle, retainedLoss } from '../../checks/preflight/khepri.js';
+import { flagMembersOf, khepri, retainedLoss } from '../../checks/preflight/khepri.js';
 import { withoutSsh } from '../../checks/preflight/reach.js';
 import { config, ramNodes } from '../../checks/preflight/settings.js';
 import { answeringMembers, type Check, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
@@ -236,7 +237,7 @@ async function khepriForTarget(today: Survey, hops: readonly Hop[], options: Run
   const blocker = (message: string): Verdict => ({ check: 'khepri', level: 'blocker', message });
   if (options.khepri && hop !== hops[0]) return [];
   const members = answeringMembers(today.members).map(({ member }) => member);
-  const obstacle = await khepriObstacle(members, hop.from);
+  const obstacle = khepriObstacle(flagMembersOf(today, hop === hops[0] ? undefined : hop.from));
   const missing = `${hop.to} keeps metadata only in Khepri, and khepri_db is off. Add --khepri to enable it on ${hop.from}. That cannot be undone`;
   return [
     ...(options.khepri ? [] : [blocker(missing)]),

@@ -1,16 +1,9 @@
-import { commandToType } from '../../advice.js';
-import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
 import { path } from '../../api/management-api.js';
-import { getOverview, identityColumns } from '../../api/overview.js';
 import { listQueueRecords } from '../../api/queues.js';
-import { enableFlagsText } from '../../checks/features.js';
-import { riskyFlag } from '../../checks/old-queues.js';
-import { khepriObstacle, retainedLoss } from '../../checks/preflight/khepri.js';
 import { computeFaultTolerance, listAllCopies, replicasMissingOn } from '../../checks/survey/queue-copies.js';
 import { viewFrom } from '../../checks/views.js';
 import { type Member, memberNamed, type QueryableMember } from '../../cluster/runs/member.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { CheckFailed, type CliError, TimedOut } from '../../errors.js';
+import { type CliError, TimedOut } from '../../errors.js';
 import { allowsUnreachedNode, type Engine, maySkipNode, runClusterState } from '../engine/engine.js';
 import { jobName } from '../engine/job.js';
 import { nodeContext } from '../engine/node-turn.js';
@@ -18,7 +11,6 @@ import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
 import { isUnreachable } from '../nodes/unreachable.js';
 import type { NodePlan } from '../records/plan.js';
 import { dropDataCopy, findDataCopy, wantsDataCopy } from './data-copy.js';
-import { mendOldQueues } from './mend-old-queues.js';
 import { verify } from './verify.js';
 import { watchApplications } from './watch-applications.js';
 
@@ -130,89 +122,6 @@ async function dropUnusedCopy(engine: Engine, member: Member, node: NodePlan): P
 
 async function clearJobUnits({ launcher, name }: Member, engine: Engine): Promise<void> {
   for (const job of ['stop', 'install', 'start', 'way-back'] as const) await launcher.clear(jobName(engine, job, name));
-}
-
-/**
- * Enables the disabled stable flags one by one, after a prompt that lists them. khepri_db always has its own prompt,
- * because it irreversibly migrates all metadata. Reports the flags that stay disabled.
- */
-export async function enableFlags(
-  engine: Engine,
-  timeout: number,
-  options: Pick<RunOptions, 'featureFlags' | 'khepri'> = engine.plan.options,
-): Promise<void> {
-  const disabled = await listDisabledFlags(engine);
-  const stable = disabled
-    .filter(({ name, stability }) => stability === 'stable' && name !== 'khepri_db')
-    .map(({ name }) => name);
-  // Also if the flags stay disabled, because the operator may enable them with another tool.
-  const risk = stable.includes(riskyFlag) ? await mendOldQueues(engine) : undefined;
-  if (risk !== undefined) {
-    // The next steps of a way count on the flags.
-    if (engine.plan.options.via !== undefined && options.featureFlags === 'enable') throw new CheckFailed(risk);
-    const message = `feature flags left disabled: ${disabled.map(({ name }) => name).join(', ')}. ${risk}\nThen see what is left to do: ${commandToType('health')}`;
-    return engine.emit({ event: 'warning', message });
-  }
-  if (stable.length > 0 && (await shouldEnable(engine, stable, options.featureFlags))) {
-    for (const name of stable) await enable(engine, name, timeout);
-  }
-  const khepri = disabled.find(({ name }) => name === 'khepri_db');
-  if (khepri === undefined || (khepri.stability !== 'stable' && !options.khepri)) return;
-  // The preflight is not repeated on resume, and does not cover the answer to the question below.
-  const obstacle = await khepriObstacle(
-    engine.members,
-    (await getOverview(engine.cluster.api, identityColumns)).rabbitmq_version ?? '',
-  );
-  if (obstacle !== undefined) engine.emit({ event: 'warning', message: `khepri_db is left disabled: ${obstacle}` });
-  else if (
-    options.khepri ||
-    (options.featureFlags === 'ask' && engine.person && (await engine.confirm(khepriQuestion)))
-  ) {
-    const [loss] = engine.plan.options.overrides.includes('retained-loss') ? [] : await retainedLoss(engine.members);
-    if (loss === undefined) return enable(engine, 'khepri_db', timeout);
-    if (options.khepri) {
-      throw new CheckFailed(loss.message, { accept: { override: 'retained-loss', lead: 'To accept the loss' } });
-    }
-    engine.emit({ event: 'warning', message: `khepri_db is left disabled: ${loss.message}` });
-  } else warnLeftDisabled(engine, ['khepri_db']);
-}
-
-const khepriQuestion =
-  'khepri_db moves all metadata from Mnesia to Khepri, cannot be undone, and needs every node. Back up first. Enable it now?';
-
-async function shouldEnable(
-  engine: Engine,
-  names: readonly string[],
-  featureFlags: RunOptions['featureFlags'],
-): Promise<boolean> {
-  if (featureFlags === 'enable') return true;
-  const question = `These feature flags are disabled, and enabling them cannot be undone:\n  ${names.join('\n  ')}\nEnable them?`;
-  if (featureFlags === 'ask' && (await engine.confirm(question))) return true;
-  warnLeftDisabled(engine, names);
-  return false;
-}
-
-function warnLeftDisabled(engine: Engine, names: readonly string[]): void {
-  const message = `feature flags left disabled: ${names.join(', ')}. ${enableFlagsText(names.map((name) => ({ name })))}`;
-  engine.emit({ event: 'warning', message });
-}
-
-async function listDisabledFlags({ cluster }: Engine) {
-  return (await listFeatureFlags(cluster.api)).flatMap(({ name, state, stability }) =>
-    name !== undefined && state === 'disabled' ? [{ name, stability }] : [],
-  );
-}
-
-async function enable(engine: Engine, name: string, timeout: number): Promise<void> {
-  const { clock, signal, cluster, emit } = engine;
-  await engine.stopwatch.waiting(() => enableFeatureFlag(cluster.api, name, { signal, deadline: timeout * 1000 }));
-  const isOn = async () => {
-    const flag = (await listFeatureFlags(cluster.api)).find((candidate) => candidate.name === name);
-    return flag?.state === 'enabled' || `${name} is ${flag?.state ?? 'unknown'}`;
-  };
-  const report = (reason: string) => emit({ event: 'waiting', state: 'flags', reason });
-  await engine.stopwatch.waiting(() => waitUntil(isOn, { clock, signal, timeout, report, every: 1000 }));
-  emit({ event: 'note', message: `feature flag ${name} is enabled` });
 }
 
 /** Inspects the cluster again for the run's final summary. Throws API errors. */

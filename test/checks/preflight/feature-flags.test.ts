@@ -66,7 +66,11 @@ test('flags that a finished upgrade left off do not block its repetition', async
 test.each([
   ['3.11.28', '3.12.13', /^warning: --khepri has no effect/],
   ['3.12.13', '3.13.7', /^blocker: 3.13.7 with Khepri can never be upgraded to 4.x.*omit --khepri$/],
-  ['3.13.7', '4.2.5', /^blocker: rabbit@mq1 does not list its exchange types/],
+  [
+    '3.13.7',
+    '4.2.5',
+    /^blocker: enabling khepri_db deletes MQTT's retained messages: rabbit@mq1 has an unknown number/,
+  ],
 ])('--khepri from %s to %s', async (version, target, verdict) => {
   expect(verdictLines(await khepri(three({ version }), upgradeTo(target, { khepri: true })))).toEqual([
     expect.stringMatching(verdict),

@@ -88,7 +88,7 @@ export function member(
   const node = withTool({ name, api: api({ ...healthy, ...answers }, version), host, sudo: false });
   return {
     ...{ name, member: { name, node, packages: { name: 'apt' } } as unknown as Member, problems: [] },
-    overview: { node: name, rabbitmq_version: version, erlang_version: '26.2.5' },
+    overview: { node: name, rabbitmq_version: version, erlang_version: '26.2.5', exchange_types: [] },
     view: undefined,
     probe: { service: 'active', instance: `boot:${name}:1`, startedAt: 100, processes: 1, registered: true },
     installed: { version: `${version}-1`, rabbitmq: version, installedAt: 50, held: false, packages: [] },

@@ -1,0 +1,116 @@
+// A feature flag cannot be disabled again. Whatever enables or advises one asks this file about all members first.
+
+import { commandToType } from '../advice.js';
+import type { FeatureFlag } from '../api/feature-flags.js';
+import type { ManagementApi } from '../api/management-api.js';
+import { type ClusterNode, listNodes } from '../api/nodes.js';
+import { getOverview, type Overview } from '../api/overview.js';
+import { CheckFailed } from '../errors.js';
+import type { ToolNode } from '../queues/ask-queues.js';
+import { script } from '../ssh/script.js';
+import { hasFeature } from '../versions/capabilities.js';
+import { joinNames } from './finding.js';
+import { askEach } from './node-queries.js';
+import { distinctVersions } from './versions.js';
+
+/** What decides about flags, for one member. Undefined means unknown. */
+export interface FlagMember {
+  readonly name: string;
+  readonly isDown?: boolean;
+  readonly version?: string | undefined;
+  readonly hasDelayedPlugin?: boolean | undefined;
+}
+
+/** Returns why no flag may be enabled or advised, or undefined if all members run one version. */
+export function flagObstacle(members: readonly FlagMember[]): string | undefined {
+  const namesOf = (some: readonly FlagMember[]) => joinNames(some.map(({ name }) => name));
+  const look = `See the state of the members: ${commandToType('health')}`;
+  if (members.length === 0) return `the members of the cluster are unknown. ${look}`;
+  const down = members.filter(({ isDown }) => isDown);
+  if (down.length > 0) return `not all members run: ${namesOf(down)}. ${look}`;
+  const unseen = members.filter(({ version }) => !version);
+  if (unseen.length > 0) return `the version of ${namesOf(unseen)} could not be read. ${look}`;
+  const versions = distinctVersions(members.map(({ version }) => version));
+  if (versions.length === 1) return undefined;
+  const groups = versions.map((one) => `${one} on ${namesOf(members.filter(({ version }) => version === one))}`);
+  return `the members run different versions (${groups.join('; ')}). Upgrade all of them first`;
+}
+
+/**
+ * Like `flagObstacle`, for khepri_db. The broker accepts that flag beside a member of 3.13, which may then copy the
+ * metadata to paths that 4.x does not read.
+ */
+export function khepriObstacle(members: readonly FlagMember[]): string | undefined {
+  const obstacle = flagObstacle(members);
+  if (obstacle !== undefined) return obstacle;
+  for (const { name, version = '', hasDelayedPlugin } of members) {
+    if (!hasFeature(version, 'upgradable_khepri'))
+      return `${version} with Khepri can never be upgraded to 4.x, and khepri_db cannot be disabled. Upgrade to 4.2 first, and enable it there`;
+    if (hasDelayedPlugin === undefined)
+      return `${name} does not list its exchange types, so it may have delayed messages, which khepri_db deletes`;
+    // The plugin keeps them in Mnesia, whose files the migration deletes (rabbit_khepri.erl).
+    if (hasDelayedPlugin)
+      return `${name} runs rabbitmq_delayed_message_exchange, and enabling khepri_db deletes its waiting messages. Before you enable it, let them reach their queues and disable the plugin on every node`;
+  }
+  return undefined;
+}
+
+/**
+ * Asks `api` for today's members, and each of them for its facts. A member that this client cannot ask, as behind a load
+ * balancer, is described by its statistics. Throws API errors if the members cannot be listed.
+ */
+export async function readFlagMembers(
+  api: ManagementApi,
+  known: readonly { readonly name: string; readonly node: { readonly api: ManagementApi } }[],
+): Promise<readonly FlagMember[]> {
+  const rows = await listNodes(api, ['name', 'running', 'rabbitmq_version', 'applications']);
+  const running = known.filter(({ name }) => rows.some((row) => row.name === name && row.running));
+  const { found } = await askEach(running, async ({ name, node }) => {
+    const overview = await getOverview(node.api, ['node', 'rabbitmq_version', 'exchange_types']);
+    return (overview.node ?? name) === name ? [fromOverview(name, overview)] : [];
+  });
+  return rows.map((row) => found.find(({ name }) => name === row.name) ?? fromRow(row));
+}
+
+export const fromOverview = (name: string, overview: Overview | undefined): FlagMember => ({
+  name,
+  version: overview?.rabbitmq_version,
+  hasDelayedPlugin: overview?.exchange_types?.some((type) => type.name === 'x-delayed-message'),
+});
+
+export function fromRow({ name = '', running, rabbitmq_version: own, applications }: ClusterNode): FlagMember {
+  if (running === false) return { name, isDown: true };
+  const version = own ?? applications?.find((one) => one.name === 'rabbit')?.version;
+  return {
+    name,
+    version: typeof version === 'string' && version !== '' ? version : undefined,
+    hasDelayedPlugin: applications?.some((one) => one.name === 'rabbitmq_delayed_message_exchange'),
+  };
+}
+
+/** Like `readFlagMembers` without HTTP, and with the flags that are off. Throws CheckFailed and the errors of `Node.tool`. */
+export async function askToolAboutFlags(
+  node: ToolNode,
+): Promise<{ readonly members: readonly FlagMember[]; readonly off: readonly FeatureFlag[] }> {
+  const question = script('checks/scripts/flag-members.erl').replace(/\n\s*/g, ' ').trim();
+  const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', question], {
+    quiet: true,
+    deadline: 120_000,
+  });
+  if (code !== 0 || !/^members_asked$/m.test(stdout)) {
+    throw new CheckFailed(`${node.name} does not report the versions of its cluster's members`, {
+      node: node.name,
+      hint: stderr.trim(),
+    });
+  }
+  return {
+    members: [...stdout.matchAll(/^member (\S+) (\S+) ?(\S*)$/gm)].map(([, name = '', version, delayed]) =>
+      version === 'down' ? { name, isDown: true } : { name, version, hasDelayedPlugin: delayed === 'true' },
+    ),
+    off: [...stdout.matchAll(/^off (\S+) (\S+)$/gm)].map(([, name = '', stability = '']) => ({
+      name,
+      stability,
+      state: 'disabled',
+    })),
+  };
+}
