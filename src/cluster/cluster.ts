@@ -69,6 +69,8 @@ export interface Cluster {
   failOverTo?(members: readonly string[], peer?: Node): Promise<void>;
   /** True until `create-cluster --install` has set up the first node. Until then there is no API and no lock. */
   awaitsInstall?: boolean;
+  /** The locks by parameter, as the journal shows them. Present if a run has left the only node down. */
+  readonly journaledLocks?: ReadonlyMap<string, object> | undefined;
   /** From --amqp-url. No stored plan has it, because whatever answers there gets the password. */
   amqpUrl?: string | undefined;
   readonly writeGate?: WriteGate | undefined;

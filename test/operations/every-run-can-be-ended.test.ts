@@ -1,5 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { RunKind } from '../../src/cluster/runs/run-kind.js';
+import { FileError } from '../../src/errors.js';
+import { Journal } from '../../src/runs/records/journal.js';
 import { killColdBackup, killRestore, killShardedDeclaration, killShardedDeletion } from '../hosts/kills.js';
 import { killEverywhere } from '../hosts/migration/kills.js';
 import { killMoveAtEveryRequest } from './move-kills.js';
@@ -107,6 +109,17 @@ const offered = (printed: string): readonly Action[] =>
   [...printed.matchAll(/^To .*?: {2,}(.+)$/gm)].map(([, command]) => command as Action);
 
 describe.each(simulated)('%s', (_, kind) => {
+  it('gives the lock back if it cannot begin its journal', async () => {
+    const scene = await open(kind);
+    const write = vi.spyOn(Journal.prototype, 'write').mockImplementation(() => {
+      throw new FileError('no space is left');
+    });
+    const { error } = await scene.use('run').finally(() => write.mockRestore());
+    expect([error?.hint, scene.world.parameters.size]).toEqual([expect.stringContaining('given its lock back'), 0]);
+    expect(offered((await scene.use('status')).printed)).toEqual([]);
+    expect(await scene.use('run')).toMatchObject({ code: 0, error: undefined });
+  });
+
   it.each(['killed', 'interrupted'])('%s in any state: what status offers works', { timeout: 300_000 }, async (how) => {
     const whole = await open(kind);
     const before = statesOf(whole).length;

@@ -46,3 +46,11 @@ it('resume also finishes such a run if only the lock release was left', async ()
   vi.restoreAllMocks();
   expect(await scene.use('resume')).toMatchObject({ code: 0 });
 });
+
+it('a resume that cannot write the journal leaves the run paused', async () => {
+  scene = openScene({ options: { kind: 'restart' } });
+  await scene.use('run', { interruptedIn: 'stop' });
+  fillDisk();
+  expect((await scene.use('resume')).error?.hint).toContain('paused as before');
+  expect(scene.world.parameters.get('rabbitctl_lock')).toMatchObject({ paused: true });
+});

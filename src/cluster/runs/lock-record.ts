@@ -51,7 +51,11 @@ export interface LockParameters {
 
 export const clusterParameters: LockParameters = { lock: lockParameter, plan: planParameter };
 /** A run that consists of other runs has its own lock, because each of its parts takes the usual one. */
-export const parentParameters = { lock: 'rabbitctl_via_lock', plan: 'rabbitctl_via_plan' };
+export const parentParameters = {
+  lock: 'rabbitctl_via_lock',
+  plan: 'rabbitctl_via_plan',
+  progress: 'rabbitctl_via_done',
+};
 
 /** All locks, stored plans and records of runs. They are not part of a cluster's definitions. */
 export const runParameters: ReadonlySet<string> = new Set([

@@ -107,6 +107,8 @@ export interface RunOptions {
   readonly withSecrets?: boolean;
   readonly overrides: readonly Override[];
   readonly featureFlags: 'ask' | 'enable' | 'leave';
+  /** The run began with --yes, which also answers its question about the stable feature flags. */
+  readonly yes?: true;
   /** Synchronise mirrors (before 4.0) that are not already synchronising. Their queues are blocked meanwhile. */
   readonly syncMirrors?: boolean;
   /** The absolute path of a local file of settings. Its content is never stored with a run. */

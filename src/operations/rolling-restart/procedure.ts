@@ -4,6 +4,7 @@ import { CliError } from '../../errors.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
 import { nodeConditions, type Step, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
 import type { NodeStatusInput, Procedure } from '../../runs/engine/procedure.js';
+import { noteFinishedPart } from '../../runs/lock/finished-parts.js';
 import type { NodeStatus } from '../../runs/progress/status-text.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { awaitCatchup, awaitRejoin, soak } from '../../runs/rolling/health-gates.js';
@@ -35,6 +36,10 @@ export const rollingRestart: Procedure<RestartPlan> = {
     const { options } = engine.plan;
     await (hasWork(engine) ? turnRunner(turnWithWork(options)) : rolling.takeTurn)(engine, member, ...rest);
     if (options.put !== undefined) await runOnRecord(engine.run, member, 'cannot record its progress', [keepScript]);
+  },
+  after: async (engine) => {
+    await noteFinishedPart(engine.cluster, engine.plan.options.partOf);
+    await rolling.after(engine);
   },
   releaseNode: async (engine, member, node) => {
     if (hasWork(engine)) await endRecord(engine, member);

@@ -33,13 +33,14 @@ export const migrationOptions = ({ timeouts, overrides }: RunOptions, vhost: str
 
 /** A cluster remembers its first version. This view asks each time, or reports the version of a later day. */
 export function withVersion(cluster: Cluster, later?: string): Cluster {
-  const { name, nodes, api, writeGate } = cluster;
+  const { name, nodes, api, writeGate, journaledLocks } = cluster;
   const version = async (): Promise<NodeVersion> => {
     const { rabbitmq_version: rabbitmq = '', erlang_version: erlang = '' } = await getOverview(api, identityColumns);
     return { rabbitmq: later ?? rabbitmq, erlang };
   };
   return {
     ...{ name, nodes, api, writeGate, version },
+    journaledLocks,
     target: () => cluster.target(),
     answering: () => cluster.answering(),
     members: () => cluster.members(),

@@ -16,7 +16,6 @@ import type { RunResult } from '../../runs/records/event.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { type PoliciesStep, stepTitle, type WayStep } from '../../runs/records/way.js';
 import { planPartAbort, resumePart, startPart } from '../../runs/runner/part-runs.js';
-import { writeNotes } from '../../runs/steps/application-notes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
 import { enableFlags } from '../../runs/steps/enable-flags.js';
 import { runToolOrThrow } from '../../runs/steps/node-tool.js';
@@ -38,8 +37,7 @@ async function takeSteps(engine: Engine): Promise<ClosingWords> {
   for (const [index, step] of steps.entries()) {
     const held = await openPart(engine, step);
     const number = index + 1;
-    const restarted = engine.file(`restarted-in-step-${number}`);
-    if (held?.partOf ? held.partOf.step > number : existsSync(restarted) || (await isDone(engine, step))) continue;
+    if (held?.partOf ? held.partOf.step > number : await isDone(engine, step, number)) continue;
     const title = `step ${number} of ${steps.length}, ${stepTitle(step)}`;
     engine.emit({ event: 'note', message: title });
     if (step.state === 'flags' || step.state === 'policies') await saveInitialDefinitions(engine);
@@ -63,7 +61,6 @@ async function takeSteps(engine: Engine): Promise<ClosingWords> {
       const result = resumed && resumed.outcome !== 'aborted' ? resumed : await start().catch(asPause(step));
       engine.stopwatch.addWaited(result.waited ?? 0);
       pauseUnlessDone(result, step, title);
-      if (step.state === 'restart') writeNotes(restarted, {});
       // What `resume` allows applies to one run.
       options = { ...options, overrides };
     });
@@ -95,13 +92,15 @@ const asPause =
     throw new Paused(state, error.message, { cause: error, ...(error.hint !== undefined && { hint: error.hint }) });
   };
 
-async function isDone(engine: Engine, step: WayStep): Promise<boolean> {
-  const { cluster, clock, signal, plan, emit } = engine;
+async function isDone(engine: Engine, step: WayStep, number: number): Promise<boolean> {
+  const { run, cluster, clock, signal, plan, emit } = engine;
+  // An earlier rabbitctl noted a finished restart in this file.
+  if (existsSync(engine.file(`restarted-in-step-${number}`))) return true;
   let done = false;
   const ask = async () => {
     const lowest = await lowestVersion(cluster);
     if (lowest === undefined) return `a node does not report its version. For the cause: ${commandToType('health')}`;
-    done = await isStepDone(cluster, step, lowest);
+    done = await isStepDone(cluster, step, lowest, { run, step: number });
     return true;
   };
   const report = (reason: string) => emit({ event: 'waiting', state: step.state, reason });

@@ -3,8 +3,10 @@ import { listNodes } from '../../api/nodes.js';
 import { emptyIfNotFound } from '../../api/refusals.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import type { PartOf } from '../../cluster/runs/run-options.js';
 import { findMirroringPolicies, type MirroringPolicy } from '../../definitions/mirroring-policies.js';
 import type { RunProgress } from '../../runs/engine/procedure.js';
+import { isPartFinished } from '../../runs/lock/finished-parts.js';
 import { readClusterLock } from '../../runs/lock/read-lock.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { type PoliciesStep, stepTitle, type WayStep } from '../../runs/records/way.js';
@@ -21,8 +23,8 @@ export async function wayProgress(cluster: Cluster, { way }: Plan, run: string):
   const standingOf = async (step: WayStep, index: number): Promise<NodeProgress | undefined> => {
     if (current !== undefined) return index < current ? 'done' : index === current ? 'half-way' : 'to-do';
     if (lowest === undefined) return undefined;
-    if (await isStepDone(cluster, step, lowest)) return 'done';
-    return step.state === 'restart' && step.from === lowest ? undefined : 'to-do';
+    if (await isStepDone(cluster, step, lowest, { run, step: index + 1 })) return 'done';
+    return 'to-do';
   };
   const found = [];
   for (const [index, step] of steps.entries()) {
@@ -40,7 +42,7 @@ export async function lowestVersion(cluster: Cluster): Promise<string | undefine
 }
 
 /** Asks the cluster whether a step without an open run is done. Throws API errors. */
-export async function isStepDone(cluster: Cluster, step: WayStep, lowest: string): Promise<boolean> {
+export async function isStepDone(cluster: Cluster, step: WayStep, lowest: string, part: PartOf): Promise<boolean> {
   const { api } = cluster;
   // Only the plan of its run can tell whether a hop to another package of the same version is done.
   if (step.state === 'hop') return step.from !== step.to && compareVersions(lowest, step.to) >= 0;
@@ -51,9 +53,8 @@ export async function isStepDone(cluster: Cluster, step: WayStep, lowest: string
       return (await listFeatureFlags(api)).every(
         ({ name = '', state }) => state === 'enabled' || !step.flags.includes(name),
       );
-    // The cluster shows no trace of it, so the run keeps a note.
     case 'restart':
-      return false;
+      return isPartFinished(cluster, part);
     case 'shovel-plugin':
       return (await listNodes(api, ['name', 'applications'])).every(({ applications = [] }) =>
         applications.some(({ name }) => name === 'rabbitmq_shovel'),

@@ -17,7 +17,7 @@ export const upgradeSpecs = {
 
 /** Returns the kind of upgrade that `status`, `resume` and `abort` refer to. Throws the errors of `readClusterLock`. */
 export async function currentUpgradeKind({ cluster, stateDirectory }: RunConsole): Promise<UpgradeKind> {
-  const { names, held } = await lockAroundOutage.read(cluster);
+  const { names, held } = await (cluster.journaledLocks ? rollingUpgradeSpec.lock : lockAroundOutage).read(cluster);
   if (held !== undefined && isUpgrade(held.kind) && held.partOf === undefined) return held.kind;
   if ((await readParentLock(cluster)) !== undefined) return 'upgrade-via';
   if (held !== undefined) return 'upgrade';

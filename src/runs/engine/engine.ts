@@ -59,6 +59,8 @@ export interface RunConsole {
   readonly stateDirectory: string;
   /** True if the user can be prompted and --yes is not set. */
   readonly person: boolean;
+  /** --yes is set. */
+  readonly yes?: boolean;
   /** Throws UsageError, before any change, if it cannot prompt and --yes is not set. */
   confirm(question: string): Promise<boolean>;
   /** Prompts without echo or reads a line of stdin. Throws UsageError or DataError if there is no input. */

@@ -2,8 +2,9 @@ import { join } from 'node:path';
 import { type Clock, suspendedMs } from '../../clock.js';
 import { commandOfRun, thisOwner } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
-import { CliError, FileError } from '../../errors.js';
+import { CliError, FileError, UsageError } from '../../errors.js';
 import { hideInReport } from '../../hide-secrets.js';
+import { lockOfOnlyNode } from '../lock/only-node.js';
 import { openRenderer, type Renderer } from '../progress/renderer.js';
 import { runCommands } from '../progress/run-commands.js';
 import type { RunEvent, RunEventBody } from '../records/event.js';
@@ -46,6 +47,12 @@ export function openEngine(
     }
     display.show(event);
   };
+  // The error of a new run would say that nothing was changed.
+  const confirm = (question: string) =>
+    console.confirm(question).catch((cause: unknown) => {
+      if (!(cause instanceof UsageError)) throw cause;
+      throw new UsageError(cause.message, { hint: `${question}\nTo confirm: ${commands().resume} --yes`, cause });
+    });
   const { kind, target, partOf } = plan.options;
   const record = {
     ...{ run, kind, members: plan.members, owner: thisOwner(), started: new Date(clock.now()).toISOString() },
@@ -58,8 +65,8 @@ export function openEngine(
     stopwatch,
     spec,
     commands,
-    lock: spec.lock.open({ cluster, members, plan, record, clock }),
-    confirm: (question) => withRendererSuspended(display.renderer, person, () => console.confirm(question)),
+    lock: lockOfOnlyNode(spec.lock.open({ cluster, members, plan, record, clock }), cluster, plan, run),
+    confirm: (question) => withRendererSuspended(display.renderer, person, () => confirm(question)),
     readSecret: (prompt) => withRendererSuspended(display.renderer, true, () => console.readSecret(prompt)),
     file: (name) => join(journal().directory, name),
     fromPeers: (subject, ask) => firstAnswer(members, subject, ask),

@@ -21,8 +21,7 @@ export class MachineLock {
       throw fileError(error, directory, 'write', stateHint);
     }
     // Lock in sorted order, so that one of two concurrent processes gets all files.
-    for (const name of members.length === 0 ? [cluster] : members.toSorted().map((member) => `${cluster} ${member}`)) {
-      const file = join(directory, `${fileName(name)}.lock`);
+    for (const file of lockFiles(state, cluster, members)) {
       try {
         withClaim(file, cluster, () => acquireLockFile(file, cluster));
       } catch (error) {
@@ -37,6 +36,17 @@ export class MachineLock {
     for (const file of this.#files) rmSync(file, { force: true });
   }
 }
+
+function lockFiles(state: string, cluster: string, members: readonly string[]): readonly string[] {
+  const names = members.length === 0 ? [cluster] : members.toSorted().map((member) => `${cluster} ${member}`);
+  return names.map((name) => join(state, 'locks', `${fileName(name)}.lock`));
+}
+
+/** Returns the id of this user's process that works on the cluster, if there is one. */
+export const liveHolder = (state: string, cluster: string, members: readonly string[]): number | undefined =>
+  lockFiles(state, cluster, members)
+    .map(readHolder)
+    .find((holder) => holder !== undefined && processStartTime(holder.pid) === holder.start)?.pid;
 
 const stateHint = 'A run needs a place for its lock and journal. Set XDG_STATE_HOME to a writable directory.';
 

@@ -12,7 +12,7 @@ import {
 } from '../../cluster/runs/lock-record.js';
 import { type CliError, Unavailable } from '../../errors.js';
 import { discoverMembers } from '../nodes/open-run-nodes.js';
-import { mayBeUnreachable } from '../nodes/unreachable.js';
+import { ifUnreachable, mayBeUnreachable } from '../nodes/unreachable.js';
 import type { Plan } from '../records/plan.js';
 import type { PlanParameter } from './run-lock.js';
 
@@ -27,6 +27,13 @@ export interface LockSnapshot {
 /** Reads a lock from the cluster. Throws API errors. */
 export async function readClusterLock(cluster: Cluster, parameters = clusterParameters): Promise<LockSnapshot> {
   if (cluster.awaitsInstall) return { names: cluster.nodes.map(({ name }) => name), held: undefined };
+  if (cluster.journaledLocks !== undefined) {
+    const names = (await cluster.members()).map(({ name }) => name);
+    const held = await getGlobalParameter(cluster.api, parameters.lock).catch(
+      ifUnreachable(cluster.journaledLocks.get(parameters.lock)),
+    );
+    return { names, held: lockRecordOf(held, names) };
+  }
   const [value, members] = await Promise.all([
     getGlobalParameter(cluster.api, parameters.lock),
     cluster.members(),

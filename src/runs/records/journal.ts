@@ -7,6 +7,7 @@ import {
   readdirSync,
   readFileSync,
   renameSync,
+  rmSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -57,8 +58,7 @@ export class Journal {
 
   /** Throws FileError. */
   write(event: RunEvent): void {
-    const hint =
-      'Free up disk space or fix the file. The run has already started: continue it with the resume subcommand.';
+    const hint = 'Free up disk space or fix the file.';
     const append = () => {
       writeSync(this.#file, `${JSON.stringify(event)}\n`);
       fsyncSync(this.#file);
@@ -69,6 +69,12 @@ export class Journal {
   close(): void {
     closeSync(this.#file);
   }
+}
+
+/** Removes the files of a run that never began, so that it does not look unfinished. */
+export function discardRun(state: string, run: string): void {
+  const directory = runDirectory(state, run);
+  if (existsSync(join(directory, planFile))) rmSync(directory, { recursive: true });
 }
 
 const planFile = 'plan.json';
@@ -127,7 +133,7 @@ function withFileError<T>(file: string, work: () => T, hint?: string): T {
 export function writeAtomically(file: string, text: string): void {
   const unfinished = `${file}.${process.pid}`;
   writeFileSync(unfinished, text, { mode: 0o600 });
-  const written = openSync(unfinished, 'r');
+  const written = openSync(unfinished, 'r+');
   fsyncSync(written);
   closeSync(written);
   renameSync(unfinished, file);
@@ -181,7 +187,7 @@ function isOfCluster({ plan }: RecordedRun, cluster: string, members: readonly s
   return members.length === 0 ? plan.cluster === cluster : plan.members.some((name) => members.includes(name));
 }
 
-function isFinished({ events }: RecordedRun): boolean {
+export function isFinished({ events }: RecordedRun): boolean {
   const last = events.findLast(({ event }) => event === 'ended');
   return last?.event === 'ended' && last.outcome !== 'paused';
 }

@@ -89,7 +89,12 @@ async function planNodeRollbacks(engine: Engine, procedure: Procedure, takeOver:
       nodes: Object.fromEntries(ends.map(({ name, standing }) => [name, standing])),
     };
   };
-  return { lines: [...rollbacks.flatMap(({ words }) => words ?? []), 'Nodes that are done stay as they are.'], go };
+  // Neither a lock nor a peer can tell whether the only node has served since.
+  const last =
+    engine.cluster.journaledLocks !== undefined && engine.spec.upgradesPackages
+      ? 'If you have started the node yourself since this run stopped it, a return to its old data loses all that it has stored since. To keep that, resume instead.'
+      : 'Nodes that are done stay as they are.';
+  return { lines: [...rollbacks.flatMap(({ words }) => words ?? []), last], go };
 }
 
 /** Names the nodes that are out of service: those of the plan, and the members that have no turn in it. */

@@ -10,6 +10,7 @@ import { visible, visibleLines } from '../../format/visible.js';
 import { hideInReport, hideSecrets } from '../../hide-secrets.js';
 import type { RunConsole } from '../engine/engine.js';
 import type { NodeOperationSpec, OperationSpec } from '../engine/operation-spec.js';
+import { withStoppedNode } from '../lock/only-node.js';
 import { chooseEngine } from '../nodes/by-engine.js';
 import { reachThroughAnyMember } from '../nodes/reach-cluster.js';
 import { parseNodeArguments } from '../options/node-arguments.js';
@@ -103,16 +104,19 @@ async function runAction(
   typedSpec: OperationSpec,
   action: Exclude<Action, 'history'>,
   { flags, givenOptions, outputFormat, note }: OperationInput,
-  console: RunConsole,
+  typedConsole: RunConsole,
   options: () => RunOptions,
   { adopted, findSpec }: OpenWork,
 ): Promise<number> {
   const unused = action === 'resume' || action === 'abort' ? ignoredOnResume(typedSpec, givenOptions) : [];
   if (unused.length > 0) note(`${action} keeps the options that the run began with, and ignores ${unused.join(', ')}`);
-  const { cluster } = console;
-  if (typedSpec.takesMembersOut)
-    await reachThroughAnyMember(cluster, () => openRunsOf(console.stateDirectory, cluster));
+  const { cluster, stateDirectory, clock } = typedConsole;
+  if (typedSpec.takesMembersOut) await reachThroughAnyMember(cluster, () => openRunsOf(stateDirectory, cluster));
   const isNewRun = action === 'plan' || action === 'run';
+  const console =
+    isNewRun || !typedSpec.takesMembersOut
+      ? typedConsole
+      : { ...typedConsole, cluster: await withStoppedNode(cluster, stateDirectory, clock.now()) };
   const spec = findSpec === undefined || isNewRun ? typedSpec : await findSpec(console);
   for (const state of Object.keys(flags['state-timeout'] ?? {})) {
     if (!spec.states.some((own) => own === state))
@@ -152,6 +156,7 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
     signal: AbortSignal.any([input.signal, outputClosed.signal]),
     stateDirectory: stateDirectory(env),
     person: interactive && !flags.yes,
+    yes: flags.yes,
     confirm: (question) => input.confirm(question),
     readSecret: (prompt) => input.readSecret(prompt),
     renderer: json ? 'ndjson' : screen !== undefined && isBrief ? 'live' : 'lines',

@@ -1,6 +1,6 @@
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import { memberNamed } from '../../cluster/runs/member.js';
-import { CliError, Interrupted, Locked } from '../../errors.js';
+import { CliError, FileError, Interrupted, Locked } from '../../errors.js';
 import { type Engine, hintWithCommand, Paused, runClusterState } from '../engine/engine.js';
 import { hasTurns, type TakeTurn } from '../engine/procedure.js';
 import type { RunResult } from '../records/event.js';
@@ -9,20 +9,44 @@ import { noteApplications, watchApplications } from '../steps/watch-applications
 import { watchConsumers } from '../steps/watch-consumers.js';
 import { asLockHolder } from './guard-writes.js';
 
-/**
- * Executes a plan from the cluster's current state: initial steps, each node's turn, final steps. The lock must already
- * be held. Returns a CliError as an outcome instead of throwing it.
- */
-export async function execute(engine: Engine, resumed: boolean): Promise<RunResult> {
-  const { plan, emit } = engine;
+/** Throws FileError if the journal cannot be written. */
+export function announceStart({ plan, emit }: Engine, resumed: boolean): void {
   const { kind, target, erlang } = plan.options;
-  const progress = new Map<string, NodeProgress>(plan.nodes.map(({ name, standing }) => [name, standing]));
   emit({
     event: 'started',
     ...{ kind, cluster: plan.cluster, nodes: plan.nodes.map(({ name }) => name), resumed },
     ...(target !== undefined && { target }),
     ...(erlang !== undefined && { erlang }),
   });
+}
+
+/**
+ * For a failure before the first step: a new run releases its lock, and a resumed one is paused again. Returns the
+ * error to throw, which says so.
+ */
+export async function giveLockBack(engine: Engine, error: unknown, resumed: boolean): Promise<unknown> {
+  const { resume, abort } = engine.commands();
+  let outcome = resumed
+    ? `The run is paused as before. To resume: ${resume}`
+    : 'The run did not begin, and has given its lock back.';
+  try {
+    await (resumed ? engine.lock.pause() : engine.lock.release());
+  } catch (failure) {
+    if (!(failure instanceof CliError)) throw failure;
+    outcome = `The run still has its lock: ${failure.message}\n${resumed ? `To resume: ${resume}` : `To release it: ${abort}`}`;
+  }
+  if (!(error instanceof FileError)) return error;
+  const hint = [error.hint ?? [], outcome].flat().join('\n');
+  return new FileError(error.message, { exitCode: error.exitCode, hint, cause: error });
+}
+
+/**
+ * Executes a plan from the cluster's current state: initial steps, each node's turn, final steps. The lock must already
+ * be held. Returns a CliError as an outcome instead of throwing it.
+ */
+export async function execute(engine: Engine, resumed: boolean): Promise<RunResult> {
+  const { plan, emit } = engine;
+  const progress = new Map<string, NodeProgress>(plan.nodes.map(({ name, standing }) => [name, standing]));
   const ended = await asLockHolder(engine, () => runProcedure(engine, progress, resumed));
   const { error: _, ...fields } = ended;
   const { seconds, waited, asleep } = engine.stopwatch;

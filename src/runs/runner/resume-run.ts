@@ -8,7 +8,7 @@ import { isPlanMissing } from '../lock/run-lock.js';
 import { exitCodeOf, type RunResult } from '../records/event.js';
 import type { Plan } from '../records/plan.js';
 import { type ChangedOptions, journalChangedOptions, nothingChanged } from './changed-options.js';
-import { execute } from './execute.js';
+import { announceStart, execute, giveLockBack } from './execute.js';
 import { lockMachine } from './lock-machine.js';
 import { confirmPrograms, findResumableRun, notePrograms, type ResumableRun } from './resumable-run.js';
 
@@ -47,8 +47,13 @@ export async function continueRun(
   const engine = openEngine(console, spec, run, plan, await spec.nodes(console.cluster, plan.options));
   try {
     await engine.lock.take(plan);
-    notePrograms(engine, found);
-    journalChangedOptions(engine, changed);
+    try {
+      notePrograms(engine, found);
+      journalChangedOptions(engine, changed);
+      announceStart(engine, true);
+    } catch (error) {
+      throw await giveLockBack(engine, error, true);
+    }
     return await execute(engine, true);
   } finally {
     engine.close();

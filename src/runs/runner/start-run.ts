@@ -12,10 +12,10 @@ import { lockedBy } from '../lock/run-lock.js';
 import { blockersIn, planJson, planText } from '../progress/plan-text.js';
 import { openRenderer } from '../progress/renderer.js';
 import { exitCodeOf, type RunEvent, type RunResult } from '../records/event.js';
-import { newRunId } from '../records/journal.js';
+import { discardRun, newRunId } from '../records/journal.js';
 import { nothingToDo, type Plan } from '../records/plan.js';
 import { missingTrialWarnings, trialVerdicts } from '../trial/upgrade-trial.js';
-import { execute } from './execute.js';
+import { announceStart, execute, giveLockBack } from './execute.js';
 import { lockMachine } from './lock-machine.js';
 
 /**
@@ -48,7 +48,8 @@ export async function startRun(console: RunConsole, spec: OperationSpec, options
     if (!(await console.confirm(spec.texts.question(plan))))
       return endWithoutRunning(console, spec, run, plan, [], declined);
     const chosen = console.person ? await procedure.choose?.(plan, (question) => console.confirm(question)) : undefined;
-    const ended = await runPlan(console, spec, run, runNodes, { plan: chosen ?? plan, verdicts });
+    const confirmed: Plan = console.yes ? { ...plan, options: { ...plan.options, yes: true } } : (chosen ?? plan);
+    const ended = await runPlan(console, spec, run, runNodes, { plan: confirmed, verdicts });
     return exitCodeOf(ended, console.detailedExitCodes);
   } finally {
     machineLock.release();
@@ -66,9 +67,16 @@ export async function runPlan(
   const engine = openEngine(console, spec, run, { ...plan, jobsByNode: true }, runNodes);
   try {
     await engine.lock.take(engine.plan);
-    for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
-    for (const override of plan.options.overrides) {
-      engine.emit({ event: 'override', override, message: `--allow-${override} was given` });
+    try {
+      for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
+      for (const override of plan.options.overrides) {
+        engine.emit({ event: 'override', override, message: `--allow-${override} was given` });
+      }
+      announceStart(engine, false);
+    } catch (error) {
+      const failure = await giveLockBack(engine, error, false);
+      discardRun(console.stateDirectory, run);
+      throw failure;
     }
     return await execute(engine, false);
   } finally {

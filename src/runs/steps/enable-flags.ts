@@ -90,7 +90,10 @@ async function membersAllow(
 
 async function shouldEnable(engine: Engine, names: readonly string[], { featureFlags }: FlagOptions): Promise<boolean> {
   const question = `These feature flags are disabled, and enabling them cannot be undone:\n  ${names.join('\n  ')}\nEnable them?`;
-  return featureFlags === 'enable' || (featureFlags === 'ask' && (await engine.confirm(question)));
+  return (
+    featureFlags === 'enable' ||
+    (featureFlags === 'ask' && (engine.plan.options.yes || (await engine.confirm(question))))
+  );
 }
 
 async function adviseFlags(engine: Engine, names: readonly string[]): Promise<void> {

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../src/clock.js';
 import type { LockRecord } from '../../../src/cluster/runs/lock-record.js';
 import type { StateName } from '../../../src/cluster/runs/state-name.js';
-import { Unavailable } from '../../../src/errors.js';
+import { Unavailable, UsageError } from '../../../src/errors.js';
 import type { ChangedOptions } from '../../../src/runs/runner/changed-options.js';
 import type { Random } from './random.js';
 import type { Timeline } from './timeline.js';
@@ -33,6 +33,8 @@ export interface Fate {
   readonly changed?: ChangedOptions;
   /** Simulates a user who answers the prompts. Without it, the process runs with `--yes`. */
   readonly answers?: (question: string) => boolean;
+  /** It has neither a terminal nor `--yes`. */
+  readonly cannotAsk?: true;
 }
 
 /** One rabbitctl process from start to exit. All its external calls go through this class. */
@@ -41,6 +43,7 @@ export class Life {
   readonly clock: Clock;
   readonly interrupt = new AbortController();
   readonly isPerson: boolean;
+  readonly hasYes: boolean;
   /** The number of external calls so far. */
   steps = 0;
   dead = false;
@@ -64,6 +67,7 @@ export class Life {
     this.#fate = fate;
     this.owner = owner;
     this.isPerson = fate.answers !== undefined;
+    this.hasYes = !this.isPerson && !fate.cannotAsk;
     this.clock = {
       now: () => timeline.now(),
       sleep: async (ms, signal) => {
@@ -99,6 +103,7 @@ export class Life {
   }
 
   answer(question: string): boolean {
+    if (this.#fate.cannotAsk) throw new UsageError('there is no terminal', { hint: 'Nothing was changed.' });
     return this.#fate.answers?.(question) ?? true;
   }
 

@@ -6,6 +6,7 @@ import { survivorSpec } from '../../../src/operations/repair-node/spec.js';
 import { currentUpgradeKind } from '../../../src/operations/upgrade-via/upgrade-specs.js';
 import type { RunConsole } from '../../../src/runs/engine/engine.js';
 import type { OperationSpec } from '../../../src/runs/engine/operation-spec.js';
+import { withStoppedNode } from '../../../src/runs/lock/only-node.js';
 import type { RunEvent } from '../../../src/runs/records/event.js';
 import { abortRun } from '../../../src/runs/runner/abort-run.js';
 import type { ChangedOptions } from '../../../src/runs/runner/changed-options.js';
@@ -60,15 +61,11 @@ export function useTool(world: World, desk: Desk, action: Action, options: RunOp
   return { life, ending: ending.then((end) => ({ ...end, printed: printed.join('') })) };
 }
 
-async function act(
-  console: RunConsole,
-  action: Action,
-  options: RunOptions,
-  changed?: ChangedOptions,
-): Promise<number> {
+async function act(typed: RunConsole, action: Action, options: RunOptions, changed?: ChangedOptions): Promise<number> {
   const specOf = (kind: RunOptions['kind']) => ('gone' in options ? survivorSpec : specs[kind]);
-  if (action === 'run') return startRun(console, specOf(options.kind), options);
-  if (action === 'plan') return showPlan(console, specOf(options.kind), options, false);
+  if (action === 'run') return startRun(typed, specOf(options.kind), options);
+  if (action === 'plan') return showPlan(typed, specOf(options.kind), options, false);
+  const console = { ...typed, cluster: await withStoppedNode(typed.cluster, typed.stateDirectory, typed.clock.now()) };
   const kind = options.kind === 'upgrade-via' ? await currentUpgradeKind(console) : options.kind;
   if (action === 'status') return showStatus(console, specOf(kind), false);
   const takeOver = action.endsWith('--take-over');
@@ -115,6 +112,7 @@ function consoleAt(world: World, desk: Desk, life: Life, spec: OperationSpec): R
   return {
     ...{ cluster: simulatedCluster(world, life), clock: life.clock, signal: life.interrupt.signal },
     ...{ stateDirectory: desk.stateDirectory, person: life.isPerson, renderer: 'ndjson', look },
+    yes: life.hasYes,
     confirm: (question) => life.ask(() => life.answer(question)),
     readSecret: () => life.ask(() => 'a secret'),
     screen: { write, columns: () => 80, rows: () => 24 },
@@ -131,6 +129,9 @@ function checkDeclared(world: World, { kind, states, overrides }: OperationSpec)
     world.violated(`${kind} does not declare the state ${event.state}`);
   if (event?.event === 'verdict' && event.level === 'blocker' && event.override && !(event.override in overrides))
     world.violated(`${kind} does not declare the override ${event.override}`);
+  if (event?.event !== 'ended') return;
+  for (const [, advised = ''] of event.hint?.matchAll(/ --allow-(\S+) resume$/gm) ?? [])
+    if (!(advised in overrides)) world.violated(`${kind} does not declare the override ${advised}`);
 }
 
 function logEvent(world: World, { host }: Desk, text: string): void {

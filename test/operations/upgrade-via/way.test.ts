@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { lockParameter, planParameter } from '../../../src/cluster/runs/lock-record.js';
 import { Locked } from '../../../src/errors.js';
+import { upgradeViaSpec } from '../../../src/operations/upgrade-via/spec.js';
 import { runReport, runReportText } from '../../../src/runs/progress/history-text.js';
 import { recordedRuns } from '../../../src/runs/records/journal.js';
 import { runsTier } from '../../tiers.js';
@@ -138,6 +139,21 @@ describe('settings and restarts', () => {
     expect((await scene.use('resume')).code).toBe(0);
     expect(milestones(scene)).toEqual(['message_containers', ...restarts, 'converted on 3.13.7', ...wholeWay.slice(2)]);
     expect(settingsIn(scene)).toEqual([content, content, content]);
+  });
+
+  it.each(['one', 'other'] as const)('a restart that its own command has finished is done, at desk %s', async (at) => {
+    const scene = openMirrored('3.13.7-1');
+    const lose = () => void scene.world.queues.shift();
+    expect(
+      (await scene.useWith('run', { put: fileWith(scene, relaxed) }, { meanwhile: { rebalance: lose } })).code,
+    ).toBe(75);
+    expect(endedOf(scene)).toContain('on purpose: rabbitctl rolling-upgrade --allow-missing-queues resume');
+    const changed = { timeouts: {}, overrides: ['missing-queues'] } as const;
+    expect((await scene.useWith('resume', { kind: 'restart' }, { changed })).code).toBe(0);
+    expect((await scene.use('status', {}, scene[at])).printed).toMatch(/done +restart the nodes/);
+    expect((await scene.use('resume --take-over', {}, scene[at])).code).toBe(0);
+    expect(milestones(scene).filter((one) => one === '3.13.7-1')).toHaveLength(1);
+    expectArrived(scene);
   });
 
   it('pauses before it installs a file that has changed since the plan', async () => {
@@ -296,6 +312,35 @@ describe('a run', () => {
     expect(scene.world.policies.get('ha')).toMatchObject({ definition: { 'ha-mode': 'all' } });
     expect((await scene.use('resume')).code).toBe(0);
     expectArrived(scene);
+  });
+});
+
+it('the whole accepts every override of its parts', () => {
+  const { overrides, parts = [] } = upgradeViaSpec;
+  expect(parts.flatMap((part) => Object.keys(part.overrides)).filter((name) => !(name in overrides))).toEqual([]);
+});
+
+describe('a resume without a terminal', () => {
+  function openWithLateFlag(): Scene {
+    const scene = open(wayFrom('3.13.7-1'));
+    scene.world.flags.push({ name: 'rabbitmq_4.3.0', since: '4.3.0', state: 'disabled', stability: 'stable' });
+    return scene;
+  }
+
+  it('keeps the --yes of the start', async () => {
+    const scene = openWithLateFlag();
+    await scene.use('run', { interruptedIn: 'stop' });
+    expect((await scene.use('resume --take-over', { cannotAsk: true }, scene.other)).code).toBe(0);
+    expect(milestones(scene)).toContain('rabbitmq_4.3.0');
+  });
+
+  it('pauses at a question that nobody has answered, and prints the command that answers it', async () => {
+    const scene = openWithLateFlag();
+    await scene.use('run', { interruptedIn: 'stop', answers: () => true });
+    expect((await scene.use('resume', { cannotAsk: true })).code).toBe(75);
+    expect(endedOf(scene)).toContain('Enable them?\\nTo confirm: rabbitctl rolling-upgrade resume --yes"');
+    expect(milestones(scene)).not.toContain('rabbitmq_4.3.0');
+    expect((await scene.use('resume')).code).toBe(0);
   });
 });
 

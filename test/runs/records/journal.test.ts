@@ -88,10 +88,10 @@ it('finds no run if nothing was recorded', () => {
   expect(unfinishedRun(join(state, 'never'), specs.upgrade, here)).toBeUndefined();
 });
 
-it('suggests resume after a write error, because the same command would be refused', () => {
+it('says what to do after a write error', () => {
   const journal = new Journal(state, '20261125-120000-aaaa', plan);
   journal.close();
   expect(() => journal.write(note('late'))).toThrow(
-    expect.objectContaining({ name: 'FileError', hint: expect.stringContaining('resume') }),
+    expect.objectContaining({ name: 'FileError', hint: expect.stringContaining('disk space') }),
   );
 });

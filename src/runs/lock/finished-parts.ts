@@ -1,0 +1,18 @@
+// A restart leaves no trace in the cluster, so a part notes there that it is done, whichever command has finished it.
+
+import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
+import { asRecord } from '../../api/shapes.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { parentParameters } from '../../cluster/runs/lock-record.js';
+import type { PartOf } from '../../cluster/runs/run-options.js';
+
+/** The note is deleted with the lock of the whole run. Throws API errors. */
+export async function noteFinishedPart({ api }: Cluster, partOf: PartOf | undefined): Promise<void> {
+  if (partOf !== undefined) await putGlobalParameter(api, parentParameters.progress, partOf);
+}
+
+/** Throws API errors. */
+export async function isPartFinished({ api }: Cluster, { run, step }: PartOf): Promise<boolean> {
+  const noted = asRecord(await getGlobalParameter(api, parentParameters.progress));
+  return noted.run === run && Number(noted.step) >= step;
+}

@@ -1,0 +1,54 @@
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { Locked } from '../../src/errors.js';
+import { endedOf, openScene, type Scene, series } from './simulation/scene.js';
+import { versionOf } from './simulation/world.js';
+
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
+vi.mock('../../src/runs/nodes/open-members.js', async () => ({
+  openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
+}));
+vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
+  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+}));
+
+let scene: Scene;
+afterEach(() => {
+  expect(scene.world.violations).toEqual([]);
+  scene.end();
+});
+
+const node = () => scene.world.node('rabbit@mq1');
+
+describe.each([
+  ['upgrade', '4.2.3'],
+  ['restart', '4.1.2'],
+] as const)('the only node fails to boot in its %s', (kind, goal) => {
+  async function fail(): Promise<void> {
+    scene = openScene({ size: 1, shape: series, options: { kind } });
+    scene.world.queues.length = 0;
+    scene.world.mayStop = true;
+    const { code, printed } = await scene.use('run', { meanwhile: { stop: () => node().mishaps.add('boot-fails') } });
+    expect([code, endedOf(scene)], printed).toEqual([75, expect.stringContaining('failed to start')]);
+    expect((await scene.use('status')).printed).toMatch(/paused.*failed to start.*To resume: +resume$/ms);
+    node().mishaps.clear();
+    await scene.sleep(60);
+  }
+
+  it.each([
+    ['resume', 0, goal],
+    ['abort', 76, '4.1.2'],
+  ] as const)('%s ends the run', async (action, code, version) => {
+    await fail();
+    expect(await scene.use(action)).toMatchObject({ code, error: undefined });
+    expect([node().service, versionOf(node()), scene.world.parameters.size]).toEqual(['active', version, 0]);
+  });
+
+  it('abort leaves the lock to another run that has it when the node is back', async () => {
+    await fail();
+    const { parameters } = scene.world;
+    parameters.set('rabbitctl_lock', { ...(parameters.get('rabbitctl_lock') as object), run: 'another' });
+    expect((await scene.use('abort')).error).toBeInstanceOf(Locked);
+    expect(parameters.get('rabbitctl_lock')).toMatchObject({ run: 'another' });
+  });
+});
