@@ -68,7 +68,9 @@ it('does nothing the second time', async () => {
   await scene.use('run');
   const before = scene.world.revision;
   expect(await scene.use('run')).toMatchObject({ code: 0 });
-  expect(endedOf(scene)).toContain('"outcome":"nothing-to-do","message":"rabbit@mq4 is not a member of simulated"');
+  expect(endedOf(scene)).toContain(
+    '"outcome":"nothing-to-do","message":"no member of simulated has the name rabbit@mq4. The members are rabbit@mq1, rabbit@mq2, rabbit@mq3"',
+  );
   expect(scene.world.revision).toBe(before);
 });
 

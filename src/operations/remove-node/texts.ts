@@ -7,6 +7,7 @@ export const removalTexts: RunTexts = {
   course: () =>
     'Replicas of queues and streams are removed from the node. It is drained and stopped, leaves the cluster and is reset; a dead node is forgotten by the others. Finally, no other node may still refer to it.',
   question: (plan) => `Remove ${nodeNames(plan)} from ${plan.cluster}, and delete all data on the node?`,
-  nothing: (plan) => `${nodeNames(plan)} is not a member of ${plan.cluster}`,
+  nothing: (plan) =>
+    `no member of ${plan.cluster} has the name ${nodeNames(plan)}. The members are ${plan.members.join(', ')}`,
   done: (plan) => ({ message: `${nodeNames(plan)} is no longer a member, and no other node refers to it` }),
 };

@@ -136,6 +136,7 @@ export class Board {
 
   #end(event: EndedEvent): void {
     this.#ended = event;
+    if (event.outcome === 'nothing-to-do') return;
     for (const [name, standing] of Object.entries(event.nodes)) {
       const row = this.#rows.get(name) ?? { name, status: 'to-do' };
       const now = standing === 'half-way' ? 'stopped' : standing;

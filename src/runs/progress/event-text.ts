@@ -121,6 +121,8 @@ const outcomes = {
 } as const;
 
 export function progressLines({ nodes, outcome }: RunEndedEvent, states: ReadonlyMap<string, StateName>): string {
+  // "done" beside a mistyped name would read as a success.
+  if (outcome === 'nothing-to-do') return '';
   const words =
     outcome === 'aborted'
       ? { ...progressLabels, 'to-do': 'as before' }

@@ -47,7 +47,7 @@ export function joinStepsText({ install, syncCookie }: RunOptions, source: strin
 
 /** Describes a leaving node in the plan. */
 export function leavingNodeText({ standing, leaders }: NodePlan): string {
-  if (standing === 'done') return 'already done';
+  if (standing === 'done') return 'not a member';
   return leaders === null ? 'replicas unknown' : `${counted(leaders, 'queue')} with a replica on it`;
 }
 
