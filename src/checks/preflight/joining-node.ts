@@ -38,7 +38,7 @@ export const joiningNodeChecks = (nodes: readonly JoiningNode[]): Checks => ({
     );
   },
   cookie: (_, { syncCookie }) => {
-    const found = nodes.flatMap((joining) => cookie(joining, syncCookie === true));
+    const found = nodes.flatMap((joining) => cookieFindings(joining, syncCookie === true));
     return toVerdicts('cookie', found, 'the same Erlang cookie everywhere', allSeen(nodes));
   },
   network: () => {
@@ -150,7 +150,7 @@ function version(joining: JoiningNode, versions: readonly string[]): readonly Ru
 }
 
 /** Compares cookie hashes; the cookies themselves are not read. */
-function cookie(joining: JoiningNode, copied: boolean): readonly RunFinding[] {
+export function cookieFindings(joining: JoiningNode, copied: boolean): readonly RunFinding[] {
   const { machine, memberMachines } = joining;
   if (machine === undefined) return [];
   const hidden = [machine, ...memberMachines].find((view) => view.cookieSetting && view.cookie === undefined);

@@ -3,7 +3,7 @@ import { messagesText, totalMessages } from '../../queues/message-counts.js';
 import { errorWithHint, joinNames, queueName } from '../finding.js';
 import { maxAdvisedCommands, replicaCommand } from '../replica-commands.js';
 import type { LeavingNode } from '../survey/joining-and-leaving.js';
-import { isOnlyOn, isReplicated, losesMajorityWithout, majorityOf, type QueueCopies } from '../survey/queue-copies.js';
+import { blocksRemoval, isOnlyOn, isReplicated, type QueueCopies } from '../survey/queue-copies.js';
 import type { MemberSurvey } from '../survey/survey.js';
 import { consumersOf } from './consumers.js';
 import { type Check, membersWith, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.js';
@@ -128,10 +128,7 @@ function rescueAdvice(only: readonly QueueCopies[], others: readonly MemberSurve
 
 /** Removing a replica needs the queue's majority, and the remaining replicas must have a majority too. */
 function majorities({ member, copies = [] }: LeavingNode): readonly RunFinding[] {
-  const replicated = copies.filter((queue) => isReplicated(queue) && !isOnlyOn(queue, member.name));
-  const without = replicated.filter(
-    (queue) => queue.online.length < majorityOf(queue.members.length) || losesMajorityWithout(queue, member.name),
-  );
+  const without = copies.filter((queue) => blocksRemoval(queue, member.name));
   if (without.length === 0) return [];
   const message = `queues would lose their majority: ${joinNames(without.map(displayName))}. Their other replicas are down: wait until they are back`;
   return [{ level: 'blocker', node: member.name, message, names: without.map(displayName), lasting: 'transient' }];

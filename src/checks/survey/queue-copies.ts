@@ -59,10 +59,12 @@ async function readCopies(
 /** True if no other node has a copy. */
 export const isOnlyOn = ({ members }: QueueCopies, node: string): boolean => members.every((name) => name === node);
 
-/** True if the replicas that remain after the node's is removed would have no running majority. */
-export function losesMajorityWithout(queue: QueueCopies, node: string): boolean {
+/** True if the queue lacks a running majority now, or would lack one once the node's replica is removed. */
+export function blocksRemoval(queue: QueueCopies, node: string): boolean {
+  const { members, online } = queue;
   const others = (names: readonly string[]) => names.filter((name) => name !== node).length;
-  return isReplicated(queue) && !isOnlyOn(queue, node) && others(queue.online) < majorityOf(others(queue.members));
+  if (!isReplicated(queue) || isOnlyOn(queue, node)) return false;
+  return online.length < majorityOf(members.length) || others(online) < majorityOf(others(members));
 }
 
 /** Converts queues whose replicas are known. Skips exclusive queues, which disappear with their clients. */

@@ -4,28 +4,45 @@ import { commandToType } from '../../advice.js';
 import { isStreamCoordinator, listDeadReplicas, streamCoordinator } from '../../checks/dead-replicas.js';
 import { joinNames } from '../../checks/finding.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
-import {
-  isOnlyOn,
-  listLiveCopiesOn,
-  type QueueCopies,
-  queueKey,
-  queueTitle,
-} from '../../checks/survey/queue-copies.js';
+import { isOnlyOn, type QueueCopies, queueKey, queueTitle } from '../../checks/survey/queue-copies.js';
 import { counted } from '../../format/prose.js';
 import { askQueues } from '../../queues/ask-queues.js';
 import { Paused } from '../../runs/engine/engine.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';
+import { assertPlannedCluster } from '../../runs/membership/ask-members.js';
 import { changeReplicas } from '../../runs/membership/change-replicas.js';
-import { needsNodeForMajority } from '../../runs/membership/leave-steps.js';
+import { needsNodeForMajority, readLiveCopies } from '../../runs/membership/leave-steps.js';
 import { runCtl, runStepTool } from '../../runs/steps/node-tool.js';
-import { keepReplicaFiles } from './node-data.js';
+import { keepReplicaFiles, readDataContents } from './node-data.js';
 import type { RepairPlan } from './options.js';
 
 type Context = NodeContext<RepairPlan>;
 
-/** Removes the planned replicas of a stopped node, or those among `only`. Throws Paused if a queue needs its replica. */
-export async function removeReplicas(context: Context, only?: ReadonlySet<string>): Promise<void> {
+/** Throws Paused if the node has run since planning and has gained replicas: they would lose their files as voters. */
+export async function removeAllReplicas(context: Context): Promise<void> {
   const { engine, member, state } = context;
+  const planned = new Set(engine.plan.replicas);
+  const others = (await readLiveCopies(context)).filter((one) => one.type === 'quorum' && !planned.has(queueKey(one)));
+  const stored = others.length === 0 ? [] : (await readDataContents(member)).queues;
+  // A queue that was declared while the node was down has no files there.
+  const gained = others.filter((queue) =>
+    stored.some(
+      ({ type, vhost, name }) =>
+        type === 'quorum' && (vhost === undefined || queueKey({ vhost, name }) === queueKey(queue)),
+    ),
+  );
+  if (gained.length > 0)
+    throw new Paused(state, `${member.name} has replicas that the plan lacks: ${joinNames(gained.map(queueTitle))}`, {
+      node: member.name,
+      hint: `It may have run since. Abort this run, and plan again: ${commandToType('repair-node', ['abort'])}`,
+    });
+  await removeReplicas(context);
+}
+
+/** Removes the planned replicas of a stopped node, or those among `only`. Throws Paused if a queue needs its replica. */
+async function removeReplicas(context: Context, only?: ReadonlySet<string>): Promise<void> {
+  const { engine, member, state } = context;
+  assertPlannedCluster(context);
   const poll = async () => {
     const copies = (await plannedCopies(context)).filter((queue) => only?.has(queueKey(queue)) !== false);
     const blocker = rebuildBlockers(copies, member.name, only === undefined).find(
@@ -91,9 +108,9 @@ const election = `fun(Q) ->
   {ok, [Id], _} = ra:members({local, Id}), ra:trigger_election(Id), {ok, _, _} = ra:members(Id), "elected"
 end`;
 
-async function plannedCopies({ engine, member }: Context): Promise<readonly QueueCopies[]> {
-  const planned = new Set(engine.plan.replicas);
-  const copies = await engine.fromPeers(member, (peer) => listLiveCopiesOn(member.name, peer));
+async function plannedCopies(context: Context): Promise<readonly QueueCopies[]> {
+  const planned = new Set(context.engine.plan.replicas);
+  const copies = await readLiveCopies(context);
   return copies.filter((queue) => queue.type === 'quorum' && planned.has(queueKey(queue)));
 }
 

@@ -12,7 +12,7 @@ import { type NodeContext, nodeContext, type Step } from '../../runs/engine/node
 import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
 import { awaitForgotten, awaitSeenByAll } from '../../runs/membership/agreement.js';
 import { awaitSync, growSteps } from '../../runs/membership/grow-steps.js';
-import { joinSteps, readJoinFacts } from '../../runs/membership/join-steps.js';
+import { assertNoQueues, joinSteps, readJoinFacts, resetNode } from '../../runs/membership/join-steps.js';
 import { leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.js';
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
 import { runStepTool } from '../../runs/steps/node-tool.js';
@@ -32,8 +32,8 @@ import {
   awaitCoordinator,
   coordinatorKey,
   electEmptiedQueues,
+  removeAllReplicas,
   removeDeadReplicas,
-  removeReplicas,
 } from './rebuild-replicas.js';
 
 /**
@@ -216,10 +216,18 @@ const leaveInPlace: readonly RepairStep[] = [
   }),
 ];
 
+/** A stopped application still has the data that was checked and copied, and must not start with it. */
+async function resetInPlace(context: NodeContext): Promise<void> {
+  if (await isApplicationRunning(context.member)) await assertNoQueues(context);
+  await resetNode(context);
+}
+
 /** The remedy `rejoin` for a broker that cannot be stopped. */
 export const inPlaceSteps: readonly RepairStep[] = [
   ...leaveInPlace.map((step): RepairStep => ({ ...step, isDone: ({ isShutOut }) => isShutOut })),
-  ...joinAgainSteps.filter(({ state }) => state !== 'sync-cookie'),
+  ...joinAgainSteps
+    .filter(({ state }) => state !== 'sync-cookie')
+    .map((step) => (step.state === 'reset' ? { ...step, perform: resetInPlace } : step)),
   ...growAgainSteps,
 ];
 
@@ -241,7 +249,7 @@ export const repairSteps: Readonly<Record<RepairOptions['remedy'], readonly Repa
     gate,
     stop,
     proveDown,
-    beforeAside('shrink', removeReplicas),
+    beforeAside('shrink', removeAllReplicas),
     setQuorumDataAside,
     start,
     always('await-rejoin', async (context) => {

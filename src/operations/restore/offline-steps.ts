@@ -35,7 +35,8 @@ export async function restoreNodes(run: OfflineRun, { manifest, nodes, cookies }
     const { member } = entry;
     const startedAt = console.clock.now();
     progress.set(member.name, 'half-way');
-    if (hasPart(plan.options, 'data')) await assertDown(member);
+    // Old data must never meet the newer data of a member that runs.
+    if (hasPart(plan.options, 'data')) await Promise.all(nodes.map((each) => assertDown(each.member)));
     // The files come first, because they may name the node and the place of its data.
     if (entry.files.length > 0) await putFiles(run, entry);
     if (cookies.receivers.includes(entry)) {

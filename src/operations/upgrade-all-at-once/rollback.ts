@@ -1,6 +1,6 @@
 import { commandToType } from '../../advice.js';
 import { CheckFailed, CliError, Locked } from '../../errors.js';
-import { type Engine, maySkipNode } from '../../runs/engine/engine.js';
+import { type Engine, maySkipNode, Paused } from '../../runs/engine/engine.js';
 import { runJob } from '../../runs/engine/job.js';
 import { inspectNode } from '../../runs/engine/node-facts.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
@@ -105,6 +105,15 @@ async function goBack(engine: Engine, found: readonly SurveyedNode[]): Promise<v
   const nodes = found.map(({ node }) => node);
   const wasInOutage = outageLockOf(engine).isOnMachines;
   const changed = found.filter(({ isChanged }) => isChanged && wasInOutage).map(({ node }) => node);
+  // The question may have been open while someone started the new version.
+  const started = (await Promise.all(changed.map((node) => surveyNode(engine, node)))).find(({ isFinal }) => isFinal);
+  if (started !== undefined) {
+    const { name } = started.node;
+    throw new Paused('install', `${name} may have run the new version in the meantime, so no node was rolled back`, {
+      node: name,
+      hint: 'Abort again to see what is possible now.',
+    });
+  }
   // systemd retries a failed start. No such attempt may succeed once a machine has gone back.
   for (const node of changed) await stopRestartLoop(machineContext(engine, node, 'stop'));
   await onEachMachine(engine, nodes, 'install', async (context, neighbours) => {

@@ -12,7 +12,6 @@ import {
   queueKey,
   queueTitle,
 } from '../../checks/survey/queue-copies.js';
-import { viewFrom } from '../../checks/views.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { replacedNode } from '../../cluster/runs/run-options.js';
 import { toolWords } from '../../cluster/tool-words.js';
@@ -22,9 +21,10 @@ import type { Engine } from '../engine/engine.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
 import type { Poll, PollAnswer } from '../engine/wait-until.js';
 import { LagTracker } from '../rolling/await-positions.js';
+import { askEveryMember } from './ask-members.js';
 import { changeReplicas, type ReplicaChangeFailure, successTracker } from './change-replicas.js';
 import type { JoinFacts } from './join-steps.js';
-import { isDeferredUntilForget, needsNodeForMajority } from './leave-steps.js';
+import { isDeferredUntilForget, needsNodeForMajority, readLiveCopies } from './leave-steps.js';
 import { leavingNodeContext } from './rollback.js';
 
 /** Selects the quorum queues and streams that need a replica on a node. */
@@ -168,13 +168,13 @@ async function deleteStaleReplicas(
     failures.filter(({ message }) => message.includes('out_of_sync_replica')).map(({ queue }) => queueKey(queue)),
   );
   if (refused.size === 0) return {};
-  const copies = await engine.fromPeers(member, (peer) => listLiveCopiesOn(old.name, peer));
+  const oldContext = leavingNodeContext(engine, old, 'grow');
+  const copies = await readLiveCopies(oldContext);
   const blocked = copies.filter((queue) => refused.has(queueKey(queue)) && !needsNodeForMajority(queue, old.name));
   if (blocked.length === 0) return {};
-  const views = await engine.fromPeers(member, viewFrom);
-  if (views.some(({ name, running }) => name === old.name && running === true)) return {};
+  if ((await askEveryMember(oldContext)).runs) return {};
   await engine.lock.check();
-  const refusals = await changeReplicas(leavingNodeContext(engine, old, 'grow'), 'delete', blocked);
+  const refusals = await changeReplicas(oldContext, 'delete', blocked);
   const deleted = blocked.filter((stream) => !refusals.some(({ queue }) => queue === stream));
   if (deleted.length > 0)
     context.note(

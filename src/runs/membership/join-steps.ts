@@ -2,8 +2,9 @@ import { createHash } from 'node:crypto';
 import { commandToType } from '../../advice.js';
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import { joinNames, queueNames } from '../../checks/finding.js';
-import { inspectMachine, readNodeData } from '../../checks/survey/joining-and-leaving.js';
-import { isApplicationRunning, viewFrom } from '../../checks/views.js';
+import { cookieFindings } from '../../checks/preflight/joining-node.js';
+import { inspectMachine, readNodeData, surveyJoiningNodes } from '../../checks/survey/joining-and-leaving.js';
+import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/views.js';
 import { prepareJoinWords } from '../../cluster/prepare-join.js';
 import { readGivenUp, writeGivenUp } from '../../cluster/runs/given-up.js';
 import type { Member } from '../../cluster/runs/member.js';
@@ -19,21 +20,13 @@ import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-t
 import { isMachineFailure } from '../nodes/unreachable.js';
 import { runStepTool } from '../steps/node-tool.js';
 import { awaitSeenByAll } from './agreement.js';
+import { askEveryMember, fromCluster, type Membership, readMembership } from './ask-members.js';
 
 /** A joining node's progress, as the members see it. */
-export interface JoinFacts {
-  /** The members list it as a member. */
-  readonly isMember: boolean;
-  /** The members see it running. */
-  readonly runs: boolean;
-}
+export type JoinFacts = Membership;
 
 /** Asks a member about the joining node. Throws if none answers. */
-export async function readJoinFacts({ member, engine }: NodeContext): Promise<JoinFacts> {
-  const views = await engine.fromPeers(member, viewFrom);
-  const view = views.find(({ name }) => name === member.name);
-  return { isMember: view !== undefined, runs: view?.running === true };
-}
+export const readJoinFacts = readMembership;
 
 /** True if a member lists the joining node as a RAM node. */
 export const isRamNode = async ({ member, engine }: NodeContext): Promise<boolean> =>
@@ -62,25 +55,48 @@ const reset: Step<JoinFacts> = {
   isDone: ({ isMember: listed }) => listed,
   perform: async (context) => {
     const { member, engine } = context;
-    await assertNoQueues(context);
-    await runStepTool(context, member, 'rabbitmqctl', 'stop_app');
-    await engine.lock.check();
-    if ((await readJoinFacts(context)).isMember) {
-      throw new Paused('reset', `${member.name} became a member in the meantime`, { node: member.name });
+    await assertNoMember(context);
+    // Only a running node lists its queues, and anyone may have stopped it. An installation has a check of its own.
+    if (engine.plan.options.install !== true) {
+      if (!(await isApplicationRunning(member))) await runStepTool(context, member, 'rabbitmqctl', 'start_app');
+      await assertAlone(context);
+      await assertNoQueues(context);
     }
-    const flags = await context.engine.fromPeers(member, (peer) => listFeatureFlags(peer.node.api));
-    // With Khepri, join_cluster resets the node.
-    if (!hasKhepri({ flags })) await runStepTool(context, member, 'rabbitmqctl', 'reset');
+    await resetNode(context);
   },
 };
 
-/**
- * Throws Paused if a client has declared a queue since planning. A node that this run installed has only the queues
- * that the cluster's configuration imports, and a stopped application means that an earlier attempt got past this check.
- */
-async function assertNoQueues({ member, engine }: NodeContext): Promise<void> {
-  const { overrides, install } = engine.plan.options;
-  if (install === true || overrides.includes('data-loss') || !(await isApplicationRunning(member))) return;
+/** Stops the application and deletes the data, which the caller has checked. Throws Paused if the node is a member. */
+export async function resetNode(context: NodeContext): Promise<void> {
+  const { member, engine } = context;
+  await runStepTool(context, member, 'rabbitmqctl', 'stop_app');
+  await assertNoMember(context);
+  const flags = await fromCluster(context, (peer) => listFeatureFlags(peer.node.api));
+  await engine.lock.check();
+  // With Khepri, join_cluster resets the node.
+  if (!hasKhepri({ flags })) await runStepTool(context, member, 'rabbitmqctl', 'reset');
+}
+
+async function assertNoMember(context: NodeContext): Promise<void> {
+  const { member, state } = context;
+  if (!(await askEveryMember(context)).isMember) return;
+  throw new Paused(state, `${member.name} became a member in the meantime`, { node: member.name });
+}
+
+/** Throws Paused if the running node has joined a cluster since planning. No override accepts that. */
+async function assertAlone({ member, state }: NodeContext): Promise<void> {
+  const others = (await readLocalView(member)).members.filter((name) => name !== member.name);
+  if (others.length === 0) return;
+  throw new Paused(state, `${member.name} is now in a cluster with ${joinNames(others)}`, {
+    node: member.name,
+    hint: `Resume if that is this cluster. Otherwise, abort this run. To see its members: ${commandToType('cluster_status', [], { node: member.name })}`,
+  });
+}
+
+/** Throws Paused if a client has declared a queue on the running node since planning. */
+export async function assertNoQueues({ member, engine }: NodeContext): Promise<void> {
+  const { overrides } = engine.plan.options;
+  if (overrides.includes('data-loss')) return;
   const { queues } = await readNodeData(member);
   if (queues.length === 0) return;
   throw new Paused('reset', `joining would delete the queues of ${member.name}: ${joinNames(queueNames(queues))}`, {
@@ -95,10 +111,7 @@ const join: Step<JoinFacts> = {
   perform: async (context) => {
     const { member, engine } = context;
     await engine.lock.check();
-    const seed = await engine.fromPeers(member, async (peer) => {
-      await viewFrom(peer);
-      return peer.name;
-    });
+    const seed = await fromCluster(context, async ({ name }) => name);
     await runStepTool(context, member, 'rabbitmqctl', ...prepareJoinWords);
     try {
       await runStepTool(
@@ -186,6 +199,7 @@ async function installCookie(context: NodeContext): Promise<void> {
   if (from === undefined) return;
   const [target, source] = await Promise.all([inspectMachine(member, []), inspectMachine(from, [])]);
   if (target.cookie !== source.cookie) {
+    await assertCookieCanChange(context);
     await engine.lock.check();
     await runJob(context, 'stop', member.service.stopArgv);
     await copyCookie({ from, sha256: source.fileCookie }, member);
@@ -194,6 +208,18 @@ async function installCookie(context: NodeContext): Promise<void> {
   // Also covers an earlier attempt that ended between stop and start.
   if ((await member.service.probe()).service !== 'active') await runJob(context, 'start', member.service.startArgv);
   await context.wait(async () => (await isApplicationRunning(member)) || 'RabbitMQ is starting', { every: 1000 });
+}
+
+/** Repeats the checks of the plan, because the old cookie is not kept. Throws Paused, and the error of a failed check. */
+async function assertCookieCanChange(context: NodeContext): Promise<void> {
+  const { member, peers, state } = context;
+  await assertNoMember(context);
+  for (const joining of await surveyJoiningNodes([member], peers)) {
+    if (joining.problem !== undefined) throw joining.problem;
+    if (joining.runs) await assertAlone(context);
+    const blocker = cookieFindings(joining, true).find(({ level }) => level === 'blocker');
+    if (blocker !== undefined) throw new Paused(state, blocker.message, { node: member.name });
+  }
 }
 
 /**

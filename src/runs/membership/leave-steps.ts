@@ -1,34 +1,35 @@
+import { commandToType } from '../../advice.js';
 import { joinNames } from '../../checks/finding.js';
 import {
+  blocksRemoval,
   isOnlyOn,
   isReplicated,
   listCopiesOn,
   listLiveCopiesOn,
-  losesMajorityWithout,
   majorityOf,
   type QueueCopies,
+  queueKey,
   queueTitle,
 } from '../../checks/survey/queue-copies.js';
-import { isDrained, viewFrom } from '../../checks/views.js';
+import { isApplicationRunning, isDrained, viewFrom } from '../../checks/views.js';
+import type { Member } from '../../cluster/runs/member.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { maySkipNode, Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import type { Poll } from '../engine/wait-until.js';
+import type { Poll, Remaining } from '../engine/wait-until.js';
 import { isUnreachable } from '../nodes/unreachable.js';
+import { LagTracker } from '../rolling/await-positions.js';
 import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.js';
 import { runStepTool } from '../steps/node-tool.js';
 import { noteConsumers } from '../steps/watch-consumers.js';
+import { askEveryMember, assertPlannedCluster, fromCluster, type Membership, readMembership } from './ask-members.js';
 import { changeReplicas, type ReplicaChangeFailure, successTracker } from './change-replicas.js';
 
 /** A leaving node's progress, as its peers see it. */
-export interface LeaveFacts {
-  /** The peers list it as a member. */
-  readonly isMember: boolean;
-  /** The peers see it running. */
-  readonly runs: boolean;
+export interface LeaveFacts extends Membership {
   readonly drained: boolean;
   /** Number of queues and streams with a replica on the node. */
   readonly replicas: number;
@@ -38,10 +39,10 @@ export interface LeaveFacts {
 
 /** Asks a peer about the leaving node. Throws if none answers. */
 export async function readLeaveFacts(context: NodeContext): Promise<LeaveFacts> {
-  const { member, engine, peers } = context;
+  const { member, peers } = context;
   const [{ isMember, runs }, copies] = await Promise.all([
     readMembership(context),
-    engine.fromPeers(member, (peer) => listCopiesOn(member.name, peer)),
+    fromCluster(context, (peer) => listCopiesOn(member.name, peer)),
   ]);
   return {
     isMember,
@@ -52,10 +53,9 @@ export async function readLeaveFacts(context: NodeContext): Promise<LeaveFacts> 
   };
 }
 
-async function readMembership({ member, engine }: NodeContext): Promise<Pick<LeaveFacts, 'isMember' | 'runs'>> {
-  const view = (await engine.fromPeers(member, viewFrom)).find(({ name }) => name === member.name);
-  return { isMember: view !== undefined, runs: view?.running === true };
-}
+/** Returns the node's queues and streams, with the replicas that run now. Throws if no member answers. */
+export const readLiveCopies = (context: NodeContext): Promise<readonly QueueCopies[]> =>
+  fromCluster(context, (peer) => listLiveCopiesOn(context.member.name, peer));
 
 const gate: Step<LeaveFacts> = {
   state: 'gate',
@@ -95,14 +95,19 @@ async function removeReplicas(
   let toolError = '';
   const hasNewSuccess = successTracker();
   const deferred = new Set<string>();
+  const trackers = new Map<Member, LagTracker>();
+  await askEveryMember(context);
   await engine.lock.check();
   const poll: Poll = async (progressed) => {
-    const copies = await engine.fromPeers(member, (peer) => listLiveCopiesOn(member.name, peer));
+    const copies = await readLiveCopies(context);
+    const lag = await measureOtherReplicas(context, copies, trackers, progressed);
+    if (lag !== undefined) return lag;
     const remaining = copies.filter(
       (queue) => isReplicated(queue) && shouldRemove(queue, member.name) && !deferred.has(queueTitle(queue)),
     );
     if (remaining.length === 0) return true;
-    const needed = remaining.filter((queue) => losesMajorityWithout(queue, member.name));
+    if (remaining.some((queue) => isOnlyOn(queue, member.name))) await assertNoSoleCopies(context, isOnlyOn);
+    const needed = remaining.filter((queue) => blocksRemoval(queue, member.name));
     if (needed.length > 0)
       return `queues would lose their majority, because their other replicas are down: ${joinNames(needed.map(queueTitle))}`;
     const failures = await changeReplicas(context, 'delete', remaining);
@@ -118,6 +123,30 @@ async function removeReplicas(
     context.warn(
       `the node is down, so its stream replicas cannot be removed until it is forgotten: ${joinNames([...deferred])}`,
     );
+}
+
+/**
+ * Returns the lag of a replica that stays, if one is behind. A new replica counts as online at once, but the running
+ * replica on this node may still be the only one with the older messages.
+ */
+async function measureOtherReplicas(
+  { engine, member }: NodeContext,
+  copies: readonly QueueCopies[],
+  trackers: Map<Member, LagTracker>,
+  progressed: () => void,
+): Promise<Remaining | undefined> {
+  const running = copies.filter((queue) => isReplicated(queue) && queue.online.includes(member.name));
+  const lags = await Promise.all(
+    [...engine.members, ...engine.outsiders].map(async (other) => {
+      const shared = new Set(running.filter(({ online }) => online.includes(other.name)).map(queueKey));
+      if (other === member || shared.size === 0) return undefined;
+      const tracker = trackers.get(other) ?? new LagTracker(other.node, (replica) => shared.has(queueKey(replica)));
+      trackers.set(other, tracker);
+      const lag = await tracker.measure(progressed, shared.size);
+      return lag && { ...lag, reason: `${other.name} has ${lag.reason}`, unit: other.name };
+    }),
+  );
+  return lags.find((lag) => lag !== undefined);
 }
 
 /**
@@ -147,11 +176,11 @@ const drain: Step<LeaveFacts> = {
 };
 
 /** Throws Paused if a queue would go with the node: one may have been declared since planning. */
-async function assertNoSoleCopies({ engine, member, state }: NodeContext, isSole: typeof isOnlyOn): Promise<void> {
+async function assertNoSoleCopies(context: NodeContext, isSole: typeof isOnlyOn): Promise<void> {
+  const { engine, member, state } = context;
   const { overrides } = engine.plan.options;
   if (overrides.includes('queue-loss')) return;
-  const copies = await engine.fromPeers(member, (peer) => listLiveCopiesOn(member.name, peer));
-  const names = copies.filter((queue) => isSole(queue, member.name)).map(queueTitle);
+  const names = (await readLiveCopies(context)).filter((queue) => isSole(queue, member.name)).map(queueTitle);
   if (names.length === 0) return;
   throw new Paused(state, `these queues are only on ${member.name}: ${names.join(', ')}`, {
     node: member.name,
@@ -180,11 +209,17 @@ const leave: Step<LeaveFacts> = {
   applies: async (context) => (await probeOrSkip(context, 'its data is not deleted'))?.service === 'active',
   perform: async (context) => {
     const { engine, member } = context;
-    await engine.lock.check();
-    if ((await readMembership(context)).runs) {
+    if ((await askEveryMember(context)).runs) {
       throw new Paused('leave', `${member.name} is running again`, { node: member.name });
     }
+    if (await isApplicationRunning(member)) {
+      throw new Paused('leave', `${member.name} is running, but the other members report it down`, {
+        node: member.name,
+        hint: `It may have clients. Find the cause: ${commandToType('doctor', [member.name])}`,
+      });
+    }
     await assertNoSoleCopies(context, isOnlyOn);
+    await engine.lock.check();
     try {
       await runStepTool(context, member, 'rabbitmqctl', 'reset');
     } catch (error) {
@@ -229,7 +264,9 @@ async function removeFromKhepri(context: NodeContext): Promise<void> {
 
 async function forgetIfListed(context: NodeContext): Promise<void> {
   const { engine, member } = context;
-  if (!(await readMembership(context)).isMember) return;
+  const { isMember, runs } = await askEveryMember(context);
+  if (!isMember) return;
+  if (runs) throw new Paused('forget', `${member.name} is running again`, { node: member.name });
   await assertNoSoleCopies(context, isOnlyOn);
   await engine.lock.check();
   await engine.fromPeers(member, (peer) =>
@@ -249,6 +286,7 @@ const stop: Step<LeaveFacts> = {
   isDone: () => false,
   perform: async (context) => {
     const { member } = context;
+    assertPlannedCluster(context);
     const probe = await probeOrSkip(context, 'its broker is not stopped');
     if (probe === undefined) {
       context.warn(

@@ -54,7 +54,10 @@ export class LagTracker {
   isSynchronised = false;
   #pending: readonly LaggingReplica[] | undefined;
 
-  constructor(readonly node: ToolNode) {}
+  constructor(
+    readonly node: ToolNode,
+    readonly follows: (replica: LaggingReplica) => boolean = () => true,
+  ) {}
 
   get isBehind(): boolean {
     return Boolean(this.#pending?.length);
@@ -71,7 +74,7 @@ export class LagTracker {
     if (before?.length === 0) return undefined;
     const { lagging: now, isSynchronised } = await compareReplicas(this.node, expected);
     this.isSynchronised = isSynchronised;
-    const pending = before === undefined ? now : stillBehind(before, now);
+    const pending = before === undefined ? now.filter(this.follows) : stillBehind(before, now);
     this.#pending = pending;
     if (before !== undefined && isProgress(before, pending)) progressed();
     const [worst] = pending.toSorted((one, other) => (lagOf(other) ?? unknownLag) - (lagOf(one) ?? unknownLag));

@@ -202,6 +202,8 @@ async function rollBack(engine: Engine, node: NodePlan, action: RollbackAction):
   }
   if (action === 'restore') {
     const context = await enterState(engine, node, 'install');
+    // The question may have been open while someone started the new version.
+    await assertOldDataIntact(context);
     await stopRestartLoop(context);
     await runJob(context, 'way-back', context.member.packages.restoreArgv(node.packages), checkBrokerDown);
     await engine.lock.check();

@@ -64,13 +64,16 @@ export const hasDataCopy = ({ member, plan, engine }: NodeContext): Promise<bool
  * Like `hasDataCopy`, without a node context. A copy counts only if another package may have changed the data since. A
  * machine that rebooted in between resumes the old version, whose data is then newer than the copy.
  */
-export async function isDataKept({ node, packages }: Member, plan: NodePlan, run: string): Promise<boolean> {
+export async function isDataKept({ name, node, packages }: Member, plan: NodePlan, run: string): Promise<boolean> {
   // Custom commands keep no copy, and a stopped container cannot be entered.
   if (packages.name === 'command' && node.host.container) return false;
   const now = await packages.installed();
   const isOld = now.version === plan.installed && plan.installed !== plan.candidate;
   const argv = ['sh', '-c', keptScript, 'rabbitctl', copyPathForRun(run, plan), isOld ? String(now.installedAt) : ''];
-  return (await runAsRoot(node.host, argv, { deadline: 60_000 })).code === 0;
+  const { code, stderr } = await runAsRoot(node.host, argv, { deadline: 60_000 });
+  if (code === 0 || code === 1) return code === 0;
+  // "No copy" would start the old version on converted data, or replace the copy.
+  throw new CheckFailed(`the copy of the data of ${name} cannot be checked`, { node: name, hint: stderr.trim() });
 }
 
 /** True if the node's data is on the machine, and none of it was written after `time` (seconds since 1970, rounded down). */
@@ -98,7 +101,8 @@ export async function restoreData(context: NodeContext): Promise<void> {
 
 /** Deletes the copy: once the new version is up, there is no rollback. */
 export async function dropDataCopy(context: NodeContext): Promise<void> {
-  await runCopyScript(context, dropScript, 600);
+  const { code, stderr } = await runCopyScript(context, dropScript, 600);
+  if (code !== 0) context.warn(`delete ${copyPath(context)}, an outdated copy of its data: ${stderr.trim()}`);
 }
 
 /** Returns the path of the copy, usable or not; undefined if there is none. */
@@ -135,7 +139,7 @@ function runCopyScript(context: NodeContext, script: string, seconds = 60, value
   return engine.stopwatch.waiting(() => runAsRoot(member.node.host, argv, { deadline: seconds * 1000 }));
 }
 
-const keptScript = '[ -d "$1" ] && [ "$(stat -c %Y -- "$1")" != "$2" ]';
+const keptScript = '[ -d "$1" ] || exit 1; time=$(stat -c %Y -- "$1") || exit 2; [ "$time" != "$2" ]';
 
 const unchangedScript = `
 [ -n "$(ls -A -- "$data_dir")" ] && written=$(find -L "$data_dir" -newermt "@$1" -print -quit) && [ -z "$written" ]
