@@ -35,6 +35,10 @@ it('shows commands only for a resumable run', () => {
   expect(text({ outcome: 'paused' })).toContain(`To resume:   ${commands.resume}\n`);
 });
 
+it('calls no node done if there was nothing to do', () => {
+  expect(text({ outcome: 'nothing-to-do' }, { 'rabbit@typo': 'done' })).toBe('Nothing to do: because');
+});
+
 it('wraps a long list of nodes', () => {
   const names = Array.from({ length: 50 }, (_, at) => `rabbit@mq${at + 1}`);
   const lines = text({ outcome: 'done' }, Object.fromEntries(names.map((name) => [name, 'done']))).split('\n');
