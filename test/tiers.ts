@@ -21,6 +21,7 @@ export const slowUnitFiles = [
   'cli/shells.test.ts',
   'operations/all-at-once.test.ts',
   'operations/every-run-can-be-ended.test.ts',
+  'operations/no-guess/steps.test.ts',
   'operations/rolling/restart-work.test.ts',
   'operations/simulation/every-step.test.ts',
   'operations/simulation/rolling.test.ts',

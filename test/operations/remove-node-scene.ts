@@ -6,9 +6,9 @@ import { type SimulatedNode, serves } from './simulation/world.js';
 export const [mq1, mq2, mq3, mq4] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4'] as const;
 
 /** Four members. The fourth has replicas and is the leaving node. */
-export function open(more: Partial<RunOptions> = {}, old = '4.0.5-1'): Scene {
+export function open(more: Partial<RunOptions> = {}, old = '4.0.5-1', size = 4): Scene {
   const scene = openScene({
-    ...{ size: 4, shape: { old, new: old, khepri: false } },
+    ...{ size, shape: { old, new: old, khepri: false } },
     options: { kind: 'remove-node', nodes: ['rabbit@mq4'], overrides: [], ...more },
   });
   const { queues, flags } = scene.world;

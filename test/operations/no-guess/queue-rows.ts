@@ -1,0 +1,130 @@
+import type { Queue } from '../../../src/api/queues.js';
+import { CliError, Unavailable } from '../../../src/errors.js';
+import { bufferOf, removeBuffers } from '../../../src/operations/migrate-queues/buffers.js';
+import { removeHolding } from '../../../src/operations/migrate-queues/holding.js';
+import type { MigrationRun } from '../../../src/operations/migrate-queues/migration-run.js';
+import { temporaryName } from '../../../src/operations/migrate-queues/plan/record.js';
+import { replaceQueues } from '../../../src/operations/migrate-queues/replace.js';
+import { deleteShards } from '../../../src/operations/sharded-queue/topology.js';
+import type { Engine } from '../../../src/runs/engine/engine.js';
+import { ReplacingBroker } from '../migration-broker.js';
+import { lockedOut } from '../migration-scene.js';
+import { mq1, mq2, type Row, row } from './table.js';
+
+/** The queue that a step deletes, as its broker lists it. */
+interface Doomed extends ReturnType<typeof lockedOut> {
+  readonly queue: { -readonly [Key in keyof Queue]: Queue[Key] };
+  readonly deletions: string[];
+}
+
+/** These steps keep nothing from an earlier attempt, so a resume is the same call. */
+function queueRow(
+  step: string,
+  queue: Queue,
+  open: () => ReturnType<typeof lockedOut>,
+  perform: (run: MigrationRun) => Promise<void>,
+  cells: Pick<Row<Doomed>, 'resumed'>,
+) {
+  return row<Doomed>({
+    step,
+    open: () => {
+      const scene: Doomed = { ...open(), queue: { state: 'running', messages: 0, ...queue }, deletions: [] };
+      const { api } = scene.run;
+      const { request } = api;
+      const others = scene.answers['queues/shop'] as (() => Queue[]) | undefined;
+      scene.answers['queues/shop'] = () => {
+        const listed = others?.() ?? [queue];
+        return listed.map((one) => (one.name === queue.name && scene.deletions.length === 0 ? scene.queue : one));
+      };
+      api.request = ((method, path, options) => {
+        if (`${method} ${path}` === `DELETE queues/shop/${queue.name}`) scene.deletions.push(path);
+        return request(method, path, options);
+      }) as typeof request;
+      return scene;
+    },
+    act: async ({ run }, change) => {
+      change();
+      try {
+        await perform(run);
+        return '';
+      } catch (error) {
+        if (!(error instanceof CliError)) throw error;
+        return error.message;
+      }
+    },
+    isTaken: ({ deletions }) => deletions.length > 0,
+    versions: [
+      [
+        'mq2 is newer',
+        ({ answers }) => {
+          const member = (name: string, version: string) => ({ name, applications: [{ name: 'rabbit', version }] });
+          answers.nodes = [member(mq1, '3.10.8'), member(mq2, '3.11.28')];
+        },
+        { takenBecause: 'the queue itself has reported that it is empty' },
+      ],
+    ],
+    silent: [
+      [
+        "the queue's node is down",
+        ({ queue }) => Object.assign(queue, { state: 'down', messages: undefined }),
+        /does not answer|no longer known to be empty/,
+      ],
+    ],
+    unread: [
+      [
+        'the list of queues',
+        ({ answers }) => {
+          answers['queues/shop'] = () => Promise.reject(new Unavailable('HTTP 503'));
+        },
+        /HTTP 503/,
+      ],
+    ],
+    ...cells,
+  });
+}
+
+const gainsMessage = ({ queue }: Doomed) => Object.assign(queue, { messages: 1 });
+
+const shard = { name: 'q.shard-1', type: 'quorum' };
+const shardEngine = ({ engine }: MigrationRun) =>
+  ({ ...engine, plan: { sharded: { vhost: 'shop', name: 'q', shards: [shard] } } }) as unknown as Engine;
+
+function withShard() {
+  const scene = lockedOut({});
+  scene.answers[`POST queues/shop/${shard.name}/get`] = () => [];
+  return scene;
+}
+
+export const queueRows = [
+  queueRow('delete-sharded-queue deletes a shard', shard, withShard, (run) => deleteShards(shardEngine(run), false), {
+    resumed: [
+      ['it has a message', gainsMessage, /no longer known to be empty/],
+      [
+        'it has a message that its count lacks',
+        ({ answers }) => Object.assign(answers, { [`POST queues/shop/${shard.name}/get`]: () => [{}] }),
+        /no longer known to be empty/,
+      ],
+    ],
+  }),
+  queueRow(
+    'migrate-queues deletes a classic queue',
+    { name: 'orders', type: 'classic', arguments: {} },
+    () => new ReplacingBroker().scene,
+    replaceQueues,
+    { resumed: [['it keeps getting messages', gainsMessage, /orders/]] },
+  ),
+  queueRow(
+    'migrate-queues deletes a holding queue',
+    { name: temporaryName('orders', 'holding'), type: 'classic' },
+    () => lockedOut({}),
+    removeHolding,
+    { resumed: [['it has a message', gainsMessage, /still holds 1 message/]] },
+  ),
+  queueRow(
+    'migrate-queues finish deletes a buffer',
+    { name: bufferOf('orders'), type: 'quorum' },
+    () => lockedOut({}, { buffered: ['orders'] }),
+    (run) => removeBuffers(run, 'shop'),
+    { resumed: [['it has a message', gainsMessage, /still holds messages/]] },
+  ),
+];
