@@ -1,10 +1,12 @@
 import { commandToType } from '../../advice.js';
+import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CheckFailed } from '../../errors.js';
 import type { RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
 import { isPlanMissing } from '../lock/run-lock.js';
+import { runCommands } from '../progress/run-commands.js';
 import { exitCodeOf, type RunResult } from '../records/event.js';
 import type { Plan } from '../records/plan.js';
 import { type ChangedOptions, journalChangedOptions, nothingChanged } from './changed-options.js';
@@ -28,7 +30,13 @@ export async function resumeRun(
   try {
     const found = await findResumableRun(console, spec, takeOver, changed, adopted);
     assertPlanStored(found, takeOver);
-    return exitCodeOf(await continueRun(console, found, changed), console.detailedExitCodes);
+    const ended = await continueRun(console, found, changed);
+    const { options } = found.plan;
+    if (ended.outcome === 'done' && options.partOf !== undefined) {
+      const { resume } = runCommands(commandOfRun(options), console.address);
+      console.print(`This was step ${options.partOf.step} of run ${options.partOf.run}. To go on: ${resume}\n`);
+    }
+    return exitCodeOf(ended, console.detailedExitCodes);
   } finally {
     machineLock.release();
   }

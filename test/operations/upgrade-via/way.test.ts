@@ -149,7 +149,10 @@ describe('settings and restarts', () => {
     ).toBe(75);
     expect(endedOf(scene)).toContain('on purpose: rabbitctl rolling-upgrade --allow-missing-queues resume');
     const changed = { timeouts: {}, overrides: ['missing-queues'] } as const;
-    expect((await scene.useWith('resume', { kind: 'restart' }, { changed })).code).toBe(0);
+    expect(await scene.useWith('resume', { kind: 'restart' }, { changed })).toMatchObject({
+      code: 0,
+      printed: expect.stringContaining('To go on: rabbitctl rolling-upgrade resume'),
+    });
     expect((await scene.use('status', {}, scene[at])).printed).toMatch(/done +restart the nodes/);
     expect((await scene.use('resume --take-over', {}, scene[at])).code).toBe(0);
     expect(milestones(scene).filter((one) => one === '3.13.7-1')).toHaveLength(1);

@@ -11,13 +11,13 @@ afterEach(() => vi.useRealTimers());
 
 function play(
   events: readonly RunEvent[],
-  { isBrief = false, warnings = new ShownWarnings(), kind = 'lines' as RendererKind },
+  { isBrief = false, isPart = false, warnings = new ShownWarnings(), kind = 'lines' as RendererKind },
 ) {
   const lines: string[] = [];
   const progress = (text: string) => void lines.push(...text.trimEnd().split('\n'));
   const write = kind === 'lines' ? progress : JSON.parse;
   const screen = { write, progress, warnings, columns: () => 80, rows: () => 24 };
-  const view = openRenderer(kind, screen, systemClock, { ...plainLook, isBrief });
+  const view = openRenderer(kind, screen, systemClock, { ...plainLook, isBrief, isPart });
   for (const event of events) {
     vi.advanceTimersByTime(Math.max(0, Date.parse(event.time) - Date.now()));
     view.event(event);
@@ -26,6 +26,12 @@ function play(
 }
 
 const draining = () => new Script().started(three).add({ event: 'state', node: three[0], state: 'drain' });
+
+it.each([true, false])('a part leaves its pause to the whole run, brief: %s', (isBrief) => {
+  const { lines } = play(pausedRun(), { isBrief, isPart: true });
+  expect(lines).toContain('  half-way   rabbit@mq2 (await-boot)');
+  expect(lines.filter((line) => /ended: paused|Paused in|It took|To resume/.test(line))).toEqual([]);
+});
 
 describe('brief progress', () => {
   it('has one line for each finished node, and none for its steps', () => {
