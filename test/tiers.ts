@@ -81,6 +81,7 @@ export const sweepFiles = [
   'upgrade-hosts/mirrored-release.test.ts',
   'upgrade-hosts/missing-data.test.ts',
   'upgrade-hosts/move-to-another-cluster.test.ts',
+  'upgrade-hosts/node-by-node.test.ts',
   'upgrade-hosts/not-starting.test.ts',
   'upgrade-hosts/old-queues.test.ts',
   'upgrade-hosts/operations-',

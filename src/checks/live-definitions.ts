@@ -6,6 +6,7 @@ import { queueItems } from '../api/queues.js';
 import { bindingItems, exchangeItems } from '../api/topology.js';
 import { NotPermitted } from '../errors.js';
 import { collectItems } from '../items.js';
+import { gainsFeature } from '../versions/capabilities.js';
 import { refusalRules } from '../versions/refusals/refusals.js';
 import { entersSpan } from '../versions/upgrade-path.js';
 import { joinNames, queueName } from './finding.js';
@@ -63,7 +64,9 @@ export function refusableKinds(from: string, to: string): readonly LiveKind[] {
   const limitsBindings = Object.values(refusalRules).some(
     ({ kinds, since }) => kinds.includes('bindings') && since !== undefined && entersSpan({ since }, from, to),
   );
-  return limitsBindings ? [...queuesAndPolicies, 'bindings'] : queuesAndPolicies;
+  return limitsBindings || gainsFeature(from, to, 'flag_needs_bound_queues')
+    ? [...queuesAndPolicies, 'bindings']
+    : queuesAndPolicies;
 }
 
 type Listed = { readonly vhost?: string; readonly name?: string };

@@ -156,6 +156,8 @@ export const features = {
   khepri: { since: '3.13.0' },
   upgradable_khepri: { since: '4.0.0' },
   khepri_only: { since: '4.3.0' },
+  // The flag tie_binding_to_dest_with_keep_while_cond looks up the destination of every binding.
+  flag_needs_bound_queues: { since: '4.3.0' },
   // See src/cluster/prepare-join.ts.
   join_can_delete_metadata_files: { until: '4.3.0' },
   metadata_store_checks: { since: '4.0.6' },

@@ -2,7 +2,7 @@ import { type Connection, connectionItems } from '../../api/connections.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
 import { findMirroringPolicies, gainWarnings } from '../../definitions/mirroring-policies.js';
-import type { CliError } from '../../errors.js';
+import { type CliError, TimedOut, Unavailable } from '../../errors.js';
 import { compareVersions, type Feature, gainsFeature, hasFeature } from '../../versions/capabilities.js';
 import { findNewRefusals } from '../../versions/refusals/refusals.js';
 import { changedDefinitions } from '../changed-definitions.js';
@@ -12,7 +12,7 @@ import { askEach } from '../node-queries.js';
 import { type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.js';
 import { answeringMembers, type Check, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.js';
 
-/** Warns about connected clients that the target refuses or treats differently. */
+/** Blocks for connected clients that the target refuses, and warns about those that it treats differently. */
 export const clients: Check = async (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   const [via] = answeringMembers(survey.members);
@@ -23,7 +23,7 @@ export const clients: Check = async (survey, options) => {
   return toVerdicts('clients', found, `no connected client has a known problem with ${to}`);
 };
 
-/** Warns about definitions that clients could not declare again, or that the target treats differently. */
+/** Blocks for definitions that clients could not declare again, and warns about those that the target treats differently. */
 export const declarations: Check = async (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   const [via] = answeringMembers(survey.members);
@@ -44,11 +44,13 @@ export const declarations: Check = async (survey, options) => {
     ]);
     const hasMirroring = refused.some(({ rule }) => rule === 'mirroring');
     const gains = hasMirroring ? gainWarnings(await findMirroringPolicies(member.node.api, from)) : [];
-    const problems = refused.map(({ effect, objects, problem, remedy }) =>
-      warning(
-        `${to} ${effect === 'uncertain' ? 'may refuse' : 'refuses'} to declare ${objects}: ${problem}. ${remedy}`,
-      ),
-    );
+    const problems = refused.map(({ rule, effect, objects, problem, remedy }) => {
+      const message = `${to} ${effect === 'uncertain' ? 'may refuse' : 'refuses'} to declare ${objects}: ${problem}. ${remedy}`;
+      if (effect === 'uncertain') return warning(message);
+      if (rule !== 'mirroring') return blocker(message);
+      // The check `deprecated-features` blocks for mirroring where the broker can report it.
+      return hasFeature(from, 'deprecated_features') ? warning(message) : blocker(message);
+    });
     const changes = changed.map(({ problem, objects }) => `${problem}. Check ${objects}`);
     return [...problems, ...[...gains, ...changes].map(warning)];
   };
@@ -61,8 +63,11 @@ export const declarations: Check = async (survey, options) => {
   );
 };
 
-/** These checks never block, even if they fail. */
-const unchecked = (_: MemberSurvey, error: CliError): RunFinding => ({ ...uncheckedBlocker(error), level: 'warning' });
+/** A request that got no answer may hide a refusal. A server that refuses the request, as without statistics, always will. */
+const unchecked = (_: MemberSurvey, error: CliError): RunFinding =>
+  error instanceof Unavailable || error instanceof TimedOut
+    ? { ...uncheckedBlocker(error), override: 'refused-clients' }
+    : { ...uncheckedBlocker(error), level: 'warning' };
 
 interface ClientChange {
   readonly comesWith: Feature;
@@ -118,8 +123,8 @@ async function affectedClients(
   changes: readonly ClientChange[],
 ): Promise<readonly RunFinding[]> {
   const { groups, undescribed } = await findAffectedClients(member.node.api, changes);
-  return groups.flatMap(({ problem, names }) => {
-    if (names.size > 0) return [warning(`${problem}. Connected now: ${joinNames([...names])}`)];
+  return groups.flatMap(({ problem, refuses, names }) => {
+    if (names.size > 0) return [(refuses ? blocker : warning)(`${problem}. Connected now: ${joinNames([...names])}`)];
     return undescribed === 0
       ? []
       : [warning(`${problem}. The server has no details on ${undescribed} of its connections`)];
@@ -149,3 +154,5 @@ function clientName({ name, user, peer_host: host, client_properties: properties
 }
 
 const warning = (message: string): RunFinding => ({ level: 'warning', message });
+
+const blocker = (message: string): RunFinding => ({ level: 'blocker', override: 'refused-clients', message });

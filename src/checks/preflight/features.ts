@@ -35,8 +35,11 @@ import {
 export const flags: Check = async (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   if (from === undefined) return [];
-  const off = (survey.flags ?? []).filter(({ state }) => state === 'disabled');
   const required = to === undefined ? [] : flagsRequiredBefore(from, to);
+  // A flag that is still changing, or that a member lacks, is not on either.
+  const off = (survey.flags ?? [])
+    .filter(({ name = '', state }) => state !== 'enabled' && (state !== 'unavailable' || required.includes(name)))
+    .map((flag) => ({ ...flag, state: 'disabled' }));
   const missing = off.filter(({ name }) => required.includes(name ?? ''));
   const khepri = missing.filter(({ name }) => name === 'khepri_db');
   const needed = missing.filter((flag) => !khepri.includes(flag));

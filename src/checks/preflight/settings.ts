@@ -7,6 +7,7 @@ import { type ConfigFinding, configFindings, pluginFindings, pluginsOf } from '.
 import { isInterpolated, partitionHandlingOf, type Setting, settingsOfConf } from '../../versions/config-settings.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import { entersSpan } from '../../versions/upgrade-path.js';
+import { fromOverview } from '../flag-guard.js';
 import type { NamedNode } from '../node-queries.js';
 import {
   type MemberSurvey,
@@ -25,10 +26,11 @@ export const config: Check = async (survey, options) => {
   const named = await eachMember(turns, async ({ member, name, files }) =>
     (await configuredFileFindings(member, files?.['rabbitmq.conf'] ?? '', from, to)).map((one) => onNode(name, one)),
   );
-  const inTables = turns.flatMap(({ name, files }) => {
-    if (files === undefined) return [];
-    const plugins = pluginsOf(files.enabled_plugins);
-    const all = [...configFindings(files, from, to, plugins), ...pluginFindings(plugins, from, to)];
+  const inTables = turns.flatMap(({ name, files, overview }) => {
+    // The file lacks a plugin that the environment enables, and may be unreadable.
+    const delayed = fromOverview(name, overview).hasDelayedPlugin ? ['rabbitmq_delayed_message_exchange'] : [];
+    const plugins = [...new Set([...pluginsOf(files?.enabled_plugins ?? ''), ...delayed])];
+    const all = [...(files ? configFindings(files, from, to, plugins) : []), ...pluginFindings(plugins, from, to)];
     return all.map((one) => onNode(name, one));
   });
   // The override also covers files that cannot be inspected: the host of a container may have no user rabbitmq.

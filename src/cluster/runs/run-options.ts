@@ -28,7 +28,7 @@ export const overrides = {
   'message-loss': 'continue even if messages will be deleted',
   'unreached-node': 'continue even if the node is unreachable and may still be running',
   'version-skew': 'continue even if a node runs a different RabbitMQ series than expected',
-  'refused-clients': 'continue even if the nodes begin to refuse clients',
+  'refused-clients': 'continue even if the nodes refuse clients or their declarations',
   'lost-consumers': 'continue even if the stop of a node leaves a queue without a consumer',
   'missing-queues': 'continue even if queues that existed before the run are missing',
   'missing-files': 'continue even if a machine lacks files that the restored settings need',

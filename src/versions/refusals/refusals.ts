@@ -220,8 +220,10 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
   'reply-to-binding': {
     kinds: ['bindings'],
     since: '4.2.6',
-    find: ({ destination }) => [
-      String(destination).startsWith('amq.rabbitmq.reply-to.') && 'direct reply-to cannot be bound',
+    // The problem differs in 4.3, so that it is new also to a version that refuses such a binding but has kept one.
+    find: ({ destination }, { version }) => [
+      String(destination).startsWith('amq.rabbitmq.reply-to.') &&
+        `direct reply-to cannot be bound${hasFeature(version, 'flag_needs_bound_queues') ? ', or stay bound' : ''}`,
     ],
     // 4.2.5 does not delete such a binding over HTTP.
     remedy:

@@ -6,7 +6,7 @@ import { type Answers, three, upgradeTo, verdictLines } from './surveys.js';
 const amqplib = (version: string) => ({ protocol: 'AMQP 0-9-1', client_properties: { product: 'amqplib', version } });
 
 test.each([
-  [amqplib('0.10.6'), '4.1.0', /^warning: .*app from web1 \(amqplib 0\.10\.6\)$/],
+  [amqplib('0.10.6'), '4.1.0', /^blocker: .*app from web1 \(amqplib 0\.10\.6\) \[refused-clients\]$/],
   [amqplib('0.10.7'), '4.1.0', /^ok/],
   [{ ...amqplib('0.10.6'), frame_max: 8192 }, '4.1.0', /^ok/],
   [{ protocol: 'AMQP 1-0', frame_max: 512 }, '4.1.0', /^ok/],
@@ -26,17 +26,19 @@ test('reports only the refusals that the upgrade brings, also for server-named q
   });
   const facts = three({ answers: { queues: [queue('old', 1), queue('new', 2), queue('amq.gen-1', 1)] } });
   expect(verdictLines(await declarations(facts, upgradeTo('4.3.6')))).toEqual([
-    expect.stringContaining('warning: 4.3.6 refuses to declare queue old, queue "amq.gen-1": x-queue-version'),
+    expect.stringContaining('blocker: 4.3.6 refuses to declare queue old, queue "amq.gen-1": x-queue-version'),
   ]);
   expect(await declarations(facts, upgradeTo('4.2.9'))).toMatchObject([{ level: 'ok' }]);
 });
 
 test.each([clients, declarations])(
-  'a failed query warns, and a new package of the same version asks nothing: %#',
+  'a failed query blocks, and a new package of the same version asks nothing: %#',
   async (check) => {
     const error = new Unavailable('cut short');
     const facts = three({ answers: { connections: error, queues: error } });
-    expect(verdictLines(await check(facts, upgradeTo('4.2.9')))).toEqual(['warning: could not be checked: cut short']);
+    expect(verdictLines(await check(facts, upgradeTo('4.2.9')))).toEqual([
+      'blocker: could not be checked: cut short [refused-clients]',
+    ]);
     expect(await check(facts, upgradeTo('4.0.5'))).toEqual([]);
   },
 );
@@ -63,10 +65,10 @@ test.each([
   expect(await warningsOf(from, to, { exchanges, bindings })).toEqual(warning ? [expect.stringMatching(warning)] : []);
 });
 
-test('names a binding to direct reply-to, which 4.2.5 stores', async () => {
+test.each(['4.2.5', '4.2.9'])('blocks for a binding to direct reply-to, which %s may have', async (from) => {
   const bindings = [{ vhost: '/', source: 'x', destination: 'amq.rabbitmq.reply-to.a.b', routing_key: 'k' }];
-  expect(await warningsOf('4.2.5', '4.3.6', { bindings })).toEqual([
-    expect.stringMatching(/reply-to.*delete its exchange/),
+  expect(await warningsOf(from, '4.3.0', { bindings })).toEqual([
+    expect.stringMatching(/^blocker: .*reply-to.*delete its exchange/),
   ]);
 });
 
