@@ -1,4 +1,5 @@
 import { commandToType } from '../../advice.js';
+import { lastingIdentity } from '../../queues/link-queues.js';
 import { joinNames, queueName } from '../finding.js';
 import { notChecked, type RunFinding } from '../preflight/verdict.js';
 import { setDefaultQueueType } from './refusal-advice.js';
@@ -23,11 +24,24 @@ function consumerWarnings(before: Usage, now: Usage): readonly RunFinding[] {
 /** Names the queues that are known to have fewer consumers than before: `orders in shop (0 of 2)`. */
 export function missingConsumers(before: Usage, { consumers }: Usage): readonly string[] {
   if (consumers === undefined) return [];
+  const [then, now] = [lastingCounts(before.consumers), lastingCounts(consumers)];
   return Object.entries(before.consumers ?? {}).flatMap(([identity, expected]) => {
     const [vhost, name] = identity.split('\0');
     const found = consumers[identity] ?? 0;
-    return found < expected ? [`${queueName(vhost, name)} (${found} of ${expected})`] : [];
+    const lasting = lastingIdentity(identity);
+    const hasMoved = (now.get(lasting) ?? 0) >= (then.get(lasting) ?? 0);
+    return found < expected && !hasMoved ? [`${queueName(vhost, name)} (${found} of ${expected})`] : [];
   });
+}
+
+/** A federation link that has moved to another node consumes from a queue with another name. */
+function lastingCounts(consumers: Usage['consumers'] = {}): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  for (const [identity, count] of Object.entries(consumers)) {
+    const lasting = lastingIdentity(identity);
+    counts.set(lasting, (counts.get(lasting) ?? 0) + count);
+  }
+  return counts;
 }
 
 function queueTypeWarnings({ defaultQueueTypes: before }: Usage, { defaultQueueTypes: now }: Usage): RunFinding[] {

@@ -5,6 +5,7 @@ import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown } from '../../errors.js';
+import { isLinkQueue } from '../../queues/link-queues.js';
 import { countMessages, totalMessages } from '../../queues/message-counts.js';
 import { listQueuesWithPolicies } from '../../queues/queue-policies.js';
 import { hasStaleMirror, syncsAutomatically } from '../mirrors.js';
@@ -119,9 +120,9 @@ function leadersOf(queues: readonly Queue[]): Readonly<Record<string, number>> {
   return leaders;
 }
 
-/** Queues that were there before and are gone, as `VHOST\0NAME`. */
+/** Queues that were there before and are gone, as `VHOST\0NAME`. Omits those that the broker itself replaces. */
 export const missingQueues = (before: Baseline, after: Baseline): readonly string[] =>
-  missingFrom(before.queues, after.queues);
+  missingFrom(before.queues, after.queues).filter((queue) => !isLinkQueue(queue));
 
 /** Returns the baseline without the given queues. */
 export function withoutQueues(before: Baseline, gone: readonly string[]): Baseline {

@@ -16,6 +16,7 @@ import { consumersOf } from '../../checks/preflight/consumers.js';
 import { deadLetters } from '../../checks/preflight/dead-letters.js';
 import { erlang } from '../../checks/preflight/erlang.js';
 import { flags } from '../../checks/preflight/features.js';
+import { federation } from '../../checks/preflight/federation.js';
 import { metadataFiles } from '../../checks/preflight/metadata-files.js';
 import { reach, withoutSsh } from '../../checks/preflight/reach.js';
 import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
@@ -29,4 +30,5 @@ export const restartChecks: Readonly<Record<string, Check>> = {
   ...{ mirrors, 'mirror-sync': mirrorSync, 'initial-sync': initialSync, 'metadata-store': metadataStore },
   ...{ 'metadata-files': metadataFiles, 'ram-nodes': ramNodes, capacity, disk, 'node-cleanup': nodeCleanup },
   ...{ 'dead-letters': deadLetters, 'partition-handling': partitionHandling },
+  federation,
 };

@@ -20,6 +20,7 @@ import { consumersOf } from '../../checks/preflight/consumers.js';
 import { deadLetters } from '../../checks/preflight/dead-letters.js';
 import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
+import { federation } from '../../checks/preflight/federation.js';
 import { khepri } from '../../checks/preflight/khepri.js';
 import { metadataFiles } from '../../checks/preflight/metadata-files.js';
 import { reach, withoutSsh } from '../../checks/preflight/reach.js';
@@ -38,6 +39,7 @@ export const rollingUpgradeChecks: Readonly<Record<string, Check>> = {
   ...{ 'metadata-store': metadataStore, 'metadata-files': metadataFiles, 'deprecated-features': deprecatedFeatures },
   ...{ 'ram-nodes': ramNodes, capacity: orAllAtOnce(capacity), disk, 'node-cleanup': nodeCleanup },
   ...{ 'dead-letters': deadLetters, 'partition-handling': orAllAtOnce(partitionHandling), clients, declarations },
+  federation,
 };
 
 /** Advises --all-at-once for a lasting blocker, unless `counterpart`, the same check of a full stop, blocks too. */

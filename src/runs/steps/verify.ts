@@ -11,6 +11,7 @@ import {
 } from '../../checks/survey/baseline.js';
 import { asUnknown, type ErrorFacts, Interrupted, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
+import { isLinkQueue } from '../../queues/link-queues.js';
 import { type Engine, Paused } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
 
@@ -107,7 +108,7 @@ function acceptance(missing: string | undefined): ErrorFacts {
 
 function notCompared({ plan }: Engine): { readonly event: 'note' | 'warning'; readonly message: string } {
   if (plan.options.kind === 'start-cluster') {
-    const reason = 'only stop-cluster records it, if every node answers, and only until the nodes are started again';
+    const reason = 'only stop-cluster records it, if it can read it, and only until the nodes are started again';
     return { event: 'note', message: `not compared with the previous state: ${reason}` };
   }
   const list = commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true });
@@ -137,6 +138,7 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
     ...blocker(leaderless, 'queues have lost their leader'),
     ...blocker(members, 'previous members are missing'),
     ...messageDropWarnings(before, after),
+    ...linkWarnings(before, after),
     ...mirrorWarnings(before, after),
     ...idleNodeWarnings(before, after),
     ...(versions.length > 1
@@ -152,6 +154,14 @@ function messageDropWarnings(before: Baseline, after: Baseline): readonly Verdic
     return [{ check: 'verify', ...notChecked('the number of messages before or after the run is unknown') }];
   if (after.messages >= (before.messages - (before.inFlight ?? 0)) / 2) return [];
   const message = `the durable queues hold ${counted(after.messages, 'message')}, down from ${before.messages}. Consumers may have taken them, and a restart drops transient ones. Check the queues: ${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })}`;
+  return [{ check: 'verify', level: 'warning', message }];
+}
+
+/** Such a queue is not missing, but its messages went with it. */
+function linkWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
+  const names = missingFrom(before.queues, after.queues).filter(isLinkQueue).map(nameOf);
+  if (names.length === 0) return [];
+  const message = `federation links have given up these upstream queues, with any messages that waited in them: ${joinNames(names)}`;
   return [{ check: 'verify', level: 'warning', message }];
 }
 

@@ -1,0 +1,23 @@
+import { commandToType } from '../../advice.js';
+import { listPolicies } from '../../api/policies.js';
+import { hasFederationKey } from '../../queues/rules/routes.js';
+import { answeringMembers, type Check, toVerdicts } from './verdict.js';
+
+/** Warns if the link of a federated exchange would get another upstream queue on another node. */
+export const federation: Check = async ({ members }) => {
+  const answering = answeringMembers(members);
+  // Without a cluster name, each node reports its own.
+  const [name, ...others] = new Set(answering.flatMap(({ overview }) => overview?.cluster_name ?? []));
+  const [via] = answering;
+  if (via === undefined || name === undefined || others.length === 0) return [];
+  const federates = (await listPolicies(via.member.node.api)).some(
+    (policy) => hasFederationKey(policy.definition) && ['all', 'exchanges'].includes(policy['apply-to'] ?? 'all'),
+  );
+  if (!federates) return [];
+  const message = [
+    'the cluster has no name, so the link of a federated exchange gets a new upstream queue when it moves to another node. The messages in the old queue never arrive',
+    `Set a cluster name while no messages wait upstream: ${commandToType('set_cluster_name', [name])}`,
+    'Even then, a link that stops deletes its queue, unless its upstream has "resource-cleanup-mode": "never".',
+  ].join('\n');
+  return toVerdicts('federation', [{ level: 'warning', message }], '');
+};
