@@ -4,6 +4,7 @@ import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { asUnknown } from '../../errors.js';
 import { messagesText } from '../../queues/message-counts.js';
 import { hasKhepri } from '../../versions/khepri.js';
+import { compareClusterIds } from '../cluster-id.js';
 import { checkDeadReplicas, withDeadReplicas } from '../dead-replicas.js';
 import { type HealthFinding, joinNames, queueName, queueNames } from '../finding.js';
 import { goneForGoodAdvice, hasLostMajority, lostMajorityMessage } from '../lost-majority.js';
@@ -142,7 +143,7 @@ export const initialSync: Check = async (survey) => {
 
 /**
  * Each node's metadata store is initialised and has data (4.0.6+). With Khepri, its Raft group has one leader and
- * includes every member.
+ * includes every member, and all members have one cluster id.
  */
 export const metadataStore: Check = async (survey) => {
   const members = membersWith('metadata_store_checks', survey.members);
@@ -165,12 +166,20 @@ async function checkKhepriGroup({ members, flags }: Survey): Promise<MemberFindi
   const [via] = answeringMembers(members);
   if (via === undefined || !(hasKhepri({ flags }) || membersWith('khepri_only', [via]).length > 0)) return undefined;
   const names = members.map(({ name }) => name);
-  return eachMember([via], async ({ member }) => {
+  const { found, all } = await eachMember([via], async ({ member }) => {
     const problem = await metadataGroupProblem(member, names);
     if (problem === undefined) return [];
     const { node: _, ...clusterWide } = metadataStoreFinding(via.name, problem);
     return [transientBlocker(clusterWide)];
   });
+  // `membership` reports a node that runs alone.
+  const joined = answeringMembers(members).filter(({ view = [] }) => view.length >= names.length);
+  const ids = await compareClusterIds(
+    joined.map(({ member }) => member),
+    names,
+  );
+  const unread = ids.notChecked.map(({ node, reason }) => notChecked(reason, node));
+  return { found: [...found, ...ids.found.map(asBlocker), ...unread], all: all && joined.length === members.length };
 }
 
 const transientBlocker = (finding: HealthFinding): RunFinding => asBlocker({ ...finding, lasting: 'transient' });

@@ -60,6 +60,7 @@ const healthy: Answers = {
   'health/checks/node-is-quorum-critical': { status: 'ok' },
   'health/checks/node-is-mirror-sync-critical': { status: 'ok' },
   'health/checks/metadata-store/initialized/with-data': { status: 'ok' },
+  'global-parameters/internal_cluster_id': { value: 'one' },
   'deprecated-features/used': [],
   ...{
     queues: [],
