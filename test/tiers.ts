@@ -22,6 +22,7 @@ export const slowUnitFiles = [
   'operations/all-at-once.test.ts',
   'operations/every-run-can-be-ended.test.ts',
   'operations/no-guess/steps.test.ts',
+  'operations/failed-reads.test.ts',
   'operations/rolling/restart-work.test.ts',
   'operations/simulation/every-step.test.ts',
   'operations/simulation/rolling.test.ts',

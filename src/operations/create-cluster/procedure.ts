@@ -5,7 +5,7 @@ import { getFullOverview, putClusterName } from '../../api/overview.js';
 import { isFound } from '../../api/refusals.js';
 import { getCurrentUser, getUser } from '../../api/users.js';
 import { joinNames } from '../../checks/finding.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
+import { uncheckedBlocker, type Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
@@ -92,8 +92,9 @@ async function checkLockout(
     const message = `${definitions} changes the password of the logged-in user ${name}: remove the user from the file, or log in as another administrator`;
     return [{ check: 'definitions', level: 'blocker', message }];
   } catch (error) {
-    // A user from another auth backend has no password here. The checks report an unreachable cluster.
-    if (error instanceof NotFound || error instanceof Unavailable) return [];
+    // A user from another auth backend has no password here.
+    if (error instanceof NotFound) return [];
+    if (error instanceof Unavailable) return [{ check: 'definitions', ...uncheckedBlocker(error) }];
     throw error;
   }
 }

@@ -87,11 +87,7 @@ async function describeDrainState({ context, mark }: TurnFailure<DrainFacts>): P
 /** Drains one node and leaves it drained. */
 export const drainNode: Procedure = {
   plan: async (cluster, { members }, options) => {
-    const planned = await makePlan(cluster, members, options, {
-      checks,
-      standing: drainProgress,
-      needsBaseline: () => false,
-    });
+    const planned = await makePlan(cluster, members, options, { checks, standing: drainProgress, withoutBaseline: [] });
     // An already drained node must not block its own drain.
     const nothingToDo = planned.plan.nodes.every((node) => node.standing === 'done');
     return nothingToDo ? { ...planned, verdicts: [] } : planned;

@@ -7,7 +7,13 @@ import { membership } from '../../checks/preflight/cluster-health.js';
 import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
 import { leavingNodeChecks } from '../../checks/preflight/leaving-node.js';
 import { brokerFindings, reach } from '../../checks/preflight/reach.js';
-import { type Check, type RunFinding, toVerdicts, uncheckedBlocker } from '../../checks/preflight/verdict.js';
+import {
+  type Check,
+  missingDataBlockers,
+  type RunFinding,
+  toVerdicts,
+  uncheckedBlocker,
+} from '../../checks/preflight/verdict.js';
 import { type LeavingNode, surveyJoiningNodes, surveyLeavingNode } from '../../checks/survey/joining-and-leaving.js';
 import {
   copiesIn,
@@ -294,6 +300,8 @@ async function rejoinChecks(
     ...(inPlace && joining[0] && { cookie: cookieOfContainer(joining[0]) }),
     ...only(leavingNodeChecks(leaving), ['majority']),
     'only-copy': () => toVerdicts('only-copy', soleCopies(leaving), 'the cluster has no queue only on this node'),
+    // The plan takes from this list the replicas that the node gets back.
+    replicas: (survey) => toVerdicts('replicas', missingDataBlockers(survey, 'queues'), ''),
     'own-queues': async ({ queues = [] }) => {
       const own = cause === 'empty' && members[0] ? await withoutStreamsOf(members[0], data.queues) : data.queues;
       const names = queuesOnlyInData(own, hasOwnHistory(cause) ? [] : copiesIn(queues), member.name);

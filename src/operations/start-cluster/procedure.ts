@@ -8,7 +8,7 @@ import type { StoppedMachine } from '../../checks/survey/stopped-machine.js';
 import { isApplicationRunning, readLocalView } from '../../checks/views.js';
 import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
 import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
-import { CheckFailed, CliError, TimedOut } from '../../errors.js';
+import { CheckFailed, CliError, Interrupted, TimedOut } from '../../errors.js';
 import { deleteRestoreMarkers } from '../../runs/backup-files/node-data.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
 import { runJob, stopFailedBroker } from '../../runs/engine/job.js';
@@ -137,7 +137,7 @@ async function verifyAll(engine: Engine, timeout: number): Promise<void> {
   try {
     await verify(engine, timeout);
   } catch (error) {
-    if (error instanceof Paused || !(error instanceof CliError)) throw error;
+    if (error instanceof Paused || error instanceof Interrupted || !(error instanceof CliError)) throw error;
     engine.emit({
       event: 'warning',
       message: `the cluster could not be compared with its state before the stop: ${error.message}`,

@@ -1,6 +1,6 @@
 import { commandToType } from '../../advice.js';
 import { stopChecks, unknownMembersWarning } from '../../checks/preflight/stop-and-start.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
+import { notChecked, type Verdict } from '../../checks/preflight/verdict.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';
 import type { StopRecord } from '../../checks/survey/stopped-machine.js';
 import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
@@ -104,12 +104,12 @@ export const stopCluster: Procedure = {
       surveyed = survey;
       return member.probe !== undefined && isKnownDown(member.probe) ? 'done' : 'to-do';
     };
-    // A cluster of which a part does not answer must still be able to stop.
-    const needsBaseline = (survey: Survey) => survey.members.every(({ overview }) => overview !== undefined);
+    // A cluster in trouble must still be able to stop.
+    const unrecorded = 'the state of the cluster could not be recorded, so start-cluster cannot compare it';
     const { plan, verdicts } = await makePlan(cluster, members, options, {
       checks: stopChecks,
       standing,
-      needsBaseline,
+      withoutBaseline: [{ check: 'baseline', ...notChecked(unrecorded) }],
     });
     const nodes = plan.nodes.map((node) => ({ ...node, from: node.standing === 'done' ? '' : node.from }));
     const nothingToDo = nodes.every((node) => node.standing === 'done');

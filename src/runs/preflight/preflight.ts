@@ -26,8 +26,8 @@ export interface PlanRules {
     options: RunOptions,
     survey: Survey,
   ) => NodeProgress | Promise<NodeProgress>;
-  /** False if the run may start although the state of the cluster cannot be recorded. */
-  readonly needsBaseline?: (survey: Survey) => boolean;
+  /** For a run that may start without a baseline: the verdicts that then replace the blocker. */
+  readonly withoutBaseline?: readonly Verdict[];
 }
 
 /**
@@ -38,7 +38,7 @@ export async function makePlan(
   cluster: Cluster,
   members: readonly Member[],
   requested: RunOptions,
-  { checks, standing = initialProgress, needsBaseline = () => true }: PlanRules,
+  { checks, standing = initialProgress, withoutBaseline }: PlanRules,
 ): Promise<PlanResult> {
   const options = withFullNames(members, requested);
   const chosen = new Set(options.nodes ?? members.map(({ name }) => name));
@@ -63,10 +63,8 @@ export async function makePlan(
     ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name) },
     alreadyDone: nodes.filter(({ standing }) => standing === 'done').length,
   };
-  return withBaseline(
-    { plan, verdicts },
-    baseline instanceof CliError && !needsBaseline(survey) ? undefined : baseline,
-  );
+  if (baseline instanceof CliError && withoutBaseline) return { plan, verdicts: [...verdicts, ...withoutBaseline] };
+  return withBaseline({ plan, verdicts }, baseline);
 }
 
 /** Finished nodes need no turn. The node with the most leaders comes last, so that they move only once. */

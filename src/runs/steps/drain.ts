@@ -6,7 +6,7 @@ import { expectList } from '../../api/shapes.js';
 import { runningVersion } from '../../checks/node-queries.js';
 import { drainedNodes, isDrained } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { TimedOut, Unavailable } from '../../errors.js';
+import { asUnknown, TimedOut, Unavailable } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { Paused } from '../engine/engine.js';
@@ -58,9 +58,14 @@ export async function revive(context: NodeContext): Promise<void> {
  * Maintenance mode needs 3.8.8, and a feature flag before 3.11. It also needs peers to take over clients and leaders
  * and to confirm the drain.
  */
-export async function canDrain({ member, peers }: NodeContext): Promise<boolean> {
+export async function canDrain({ member, peers, engine }: NodeContext): Promise<boolean> {
   if (peers.length === 0) return false;
-  const version = await runningVersion(member).catch(() => '');
+  // A drained node has no listener. Its peers have the same feature flags.
+  return (await hasMaintenanceMode(member).catch(asUnknown)) ?? engine.fromPeers(member, hasMaintenanceMode);
+}
+
+async function hasMaintenanceMode(member: Member): Promise<boolean> {
+  const version = await runningVersion(member);
   if (!hasFeature(version, 'maintenance_mode')) return false;
   if (hasFeature(version, 'maintenance_mode_without_flag')) return true;
   const flags = await listFeatureFlags(member.node.api);

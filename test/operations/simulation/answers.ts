@@ -224,7 +224,7 @@ function enableFlag(world: World, name: string): Answer {
 function parameter(world: World, node: SimulatedNode, method: string, name: string, body: unknown): Answer {
   if (world.nonMembers.has(node.name)) return method === 'GET' ? notFound : { status: 500 };
   if (method === 'GET') {
-    const value = world.parameters.get(name);
+    const value = name === 'internal_cluster_id' ? (node.clusterId ?? 'simulated') : world.parameters.get(name);
     return value === undefined ? notFound : ok({ name, value });
   }
   const reachable = world.members.filter((other) => serves(other) && !other.apart).length;

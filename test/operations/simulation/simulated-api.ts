@@ -27,6 +27,8 @@ export function simulatedApi(world: World, node: SimulatedNode, life: Life): Man
       if (!hears) throw new ApiUnavailable('refused', `nothing listens on ${where}`, { reached: false });
       if (node.api === 'refuses') return { status: 401, body: { error: 'not_authorised', reason: 'Login failed' } };
       if (node.api === 'fails') return { status: 500, body: { error: 'internal', reason: 'simulated' } };
+      if (method === 'GET' && world.failsRead(node.name, `${path} ${JSON.stringify(options.query)}`))
+        return { status: 503, body: { error: 'service_unavailable', reason: 'simulated' } };
       return answerOf(world, node, method, path, sent);
     });
     if (status < 300) return body;

@@ -102,6 +102,8 @@ export interface SimulatedNode {
   leaderless?: number;
   /** The node that a file in its data names as given up. */
   hasGivenUp?: string | undefined;
+  /** The id in its metadata store, if that is not the cluster's. */
+  clusterId?: string;
   /** How many MQTT messages it retains. Undefined without the plugin. */
   retained?: number;
   /** The broker has run since the stop record was written. */
@@ -171,6 +173,8 @@ export class World {
   clients: { name: string; node: string; protocol?: string; queue?: string | undefined; onClose?: () => void }[] = [];
   readonly plugins = ['rabbitmq_management'];
   loggedErrors: (node: SimulatedNode) => readonly string[] | undefined = () => [];
+  /** Chooses the reads that get HTTP 503. `request` is the path with its query. */
+  failsRead: (node: string, request: string) => boolean = () => false;
   /** How long the server needs to import definitions. */
   importMs = 0;
   readonly users = new Map([['guest', { password: 'guest', tags: 'administrator' }]]);
