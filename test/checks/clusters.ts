@@ -78,6 +78,7 @@ export function nodeOf(name: string, members: readonly string[], facts: Facts = 
     'GET feature-flags': [{ name: 'quorum_queue', state: 'enabled', stability: 'required' }],
     ...administrator,
     'GET global-parameters': [],
+    'GET global-parameters/internal_cluster_id': { value: 'one' },
     'GET queues': [],
     'GET vhost-limits': [],
     'GET policies': [],

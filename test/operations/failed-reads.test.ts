@@ -39,6 +39,8 @@ async function withEachReadFailing(open: () => Scene, use: (scene: Scene, failed
     const refusing = new Set<string>();
     let failed: string | undefined;
     scene.world.failsRead = (node, request) => {
+      // The scene of repair-node only imitates the diagnosis, without the refusals of the command.
+      if (request.includes('"name,running,partitions"')) return false;
       const state = scene.events.findLast(({ event }) => event === 'state');
       if (reads.push(`${request} of ${node} after ${state?.event === 'state' && state.state}`) === position)
         failed = request;

@@ -149,6 +149,17 @@ function soundMember(name: string, facts: readonly NodeFacts[]): NodeFacts {
   const node = facts.find((one) => one.name === name);
   const side = node && sideOf(node, facts);
   const isSound = side?.agrees === true && side.names.length >= (largestSide(facts, facts)?.names.length ?? 0);
+  // With Khepri, only the cluster ids tell a member from one that has lost its data.
+  const untold = side?.nodes.find(({ view, machine, clusterId }) => view && machine?.data?.khepri && !clusterId);
+  if (isSound && untold !== undefined && side.members.length > 1) {
+    throw new CheckFailed(
+      `the metadata of ${name} could not be compared: ${untold.name} did not report its cluster id`,
+      {
+        node: name,
+        hint: `Nothing was changed. To see the reason: ${commandToType('health')}`,
+      },
+    );
+  }
   if (node?.view !== undefined && isSound) return node;
   const state =
     node !== undefined && runs(node)

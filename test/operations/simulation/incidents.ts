@@ -30,8 +30,7 @@ export function openIncident(cause: SimulatedCause, khepri = false): Scene {
     const incident = await world.timeline.until(diagnoseNode(simulatedCluster(world, life), broken));
     if (incident === undefined) return scene.use(action, fate);
     const { remedy, message, evidence } = incident;
-    if (remedy === undefined || remedy === 'start-cluster')
-      return { desk: scene.one, action, code: 69, error: undefined, killed: false, printed: `no repair: ${message}` };
+    if (remedy === undefined || remedy === 'start-cluster') throw new Error(`no repair for a node that ${message}`);
     return scene.useWith(action, { repair: { cause: incident.cause, remedy, message, evidence } }, fate);
   };
   return { ...scene, use };
