@@ -165,6 +165,8 @@ const pluginFinding = (
 interface PluginChange {
   readonly plugin: string;
   readonly since: string;
+  /** The plugin does nothing from this version on, so a node may come back without it. */
+  readonly ends?: true;
   readonly level: ConfigFinding['level'];
   readonly problem: string;
   readonly source: string;
@@ -173,16 +175,19 @@ interface PluginChange {
 const changes: readonly PluginChange[] = [
   {
     ...{ plugin: 'rabbitmq_amqp1_0', since: '4.0.0', level: 'warning', source: 'release notes 4.0.1, 4.3.0' },
+    ends: true,
     problem:
       'has no effect any more: AMQP 1.0 is part of the broker. Once rabbitmq_4.0.0 is enabled, restart every node before 4.3',
   },
   {
     ...{ plugin: 'rabbitmq_amqp1_0', since: '4.3.0', level: 'warning', source: 'release notes 4.3.0' },
+    ends: true,
     problem:
       'is enabled: if it was already used on 3.13, every node must have been restarted since rabbitmq_4.0.0 was enabled',
   },
   {
     ...{ plugin: 'rabbitmq_delayed_message_exchange', since: '4.3.0', level: 'blocker' },
+    ends: true,
     problem: 'keeps its messages in Mnesia, which was removed. Let them reach their queues, then disable the plugin',
     source: 'release notes 4.3.0, server#11304',
   },

@@ -12,7 +12,9 @@ import { isAt, type Moment, touchesOf } from './run-with-fault.js';
 import { type Running, UpgradeOperator } from './upgrade-operator.js';
 
 /** The states of a node's turn in a run with hooks, a backup and a soak, in a cluster without mirrored queues. */
-export const statesWithoutMirrors: readonly string[] = nodeStates.filter((state) => state !== 'await-mirrors');
+export const statesWithoutMirrors: readonly string[] = nodeStates.filter(
+  (state) => state !== 'await-mirrors' && state !== 'compare-plugins',
+);
 
 /** The middle node of a cluster whose other nodes already have the target version. */
 export interface MiddleNode {

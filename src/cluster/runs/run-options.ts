@@ -30,6 +30,7 @@ export const overrides = {
   'version-skew': 'continue even if a node runs a different RabbitMQ series than expected',
   'refused-clients': 'continue even if the nodes refuse clients or their declarations',
   'lost-consumers': 'continue even if the stop of a node leaves a queue without a consumer',
+  'lost-plugins': 'continue even if a node comes back without a plugin or a listener',
   'missing-queues': 'continue even if queues that existed before the run are missing',
   'missing-files': 'continue even if a machine lacks files that the restored settings need',
   'missing-messages': 'continue even if messages expire, or exceed a length limit, while they move',

@@ -4,6 +4,7 @@ import { runClusterState } from '../../runs/engine/engine.js';
 import { turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { backup } from '../../runs/rolling/backup-step.js';
+import { comparePlugins } from '../../runs/rolling/compare-plugins.js';
 import { awaitCatchup, awaitRejoin, gate, soak } from '../../runs/rolling/health-gates.js';
 import { hookAfter, hookBefore, rolling, rollingTurn } from '../../runs/rolling/procedure.js';
 import { awaitBoot, proveDown, start, stop } from '../../runs/rolling/stop-and-start.js';
@@ -63,6 +64,7 @@ export const rollingUpgrade: Procedure = {
       hidingSettings(start),
       keepingFile(awaitBoot),
       awaitRejoin,
+      comparePlugins,
       awaitCatchup,
       hookAfter,
       soak,

@@ -11,6 +11,7 @@ import { nodeConditions, turnRunner } from '../../runs/engine/node-turn.js';
 import type { PlanResult, Procedure } from '../../runs/engine/procedure.js';
 import { makePlan } from '../../runs/preflight/preflight.js';
 import { type NodePlan, nothingToDo } from '../../runs/records/plan.js';
+import { comparePlugins } from '../../runs/rolling/compare-plugins.js';
 import { assertNoDowngrade, awaitCatchup, awaitRejoin, problemOf } from '../../runs/rolling/health-gates.js';
 import { hookAfter, hookBefore, rollingStatus } from '../../runs/rolling/procedure.js';
 import { releaseUpgradedNode } from '../../runs/steps/after-nodes.js';
@@ -51,7 +52,7 @@ export const allAtOnce: Procedure = {
     await endOutage(engine);
   },
   takeTurn: turnRunner<NodeFacts>({
-    steps: [awaitRejoin, awaitCatchup, hookAfter],
+    steps: [awaitRejoin, comparePlugins, awaitCatchup, hookAfter],
     look: (context) => inspectNode({ ...context, peers: [] }),
     isBegun: () => true,
     touchesIn: 'await-rejoin',

@@ -27,6 +27,7 @@ export const allAtOnceSpec: OperationSpec<Plan, UpgradeFlags> = {
     'start',
     'await-boot',
     'await-rejoin',
+    'compare-plugins',
     'await-catchup',
     'hook-after',
     'flags',

@@ -121,6 +121,7 @@ const plan = single('json', {
     ...each(boolean, 'held data_elsewhere was_up'),
     ...{ changes, packages, erlang: packages },
     ...{ reasons: texts, settings: object({ path: text, changes }) },
+    had: object(each(texts, 'plugins listeners')),
   }),
   move: object({
     messages: integer,

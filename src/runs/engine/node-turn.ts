@@ -137,6 +137,7 @@ export const nodeConditions: Readonly<Record<NodeState, string>> = {
   start: 'the node is being started; this continues in the background',
   'await-boot': 'the node was started, but may not be up yet',
   'await-rejoin': 'the node is up, but may not have rejoined the cluster yet',
+  'compare-plugins': 'the node is up and in the cluster, and accepts clients',
   'await-catchup': 'the node is up and in the cluster; its replicas may not have caught up yet',
   'hook-after': 'the node is done except for the hook',
   soak: 'the node is done and was being monitored',

@@ -15,6 +15,7 @@ import { CliError, UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
 import type { PlanResult } from '../engine/procedure.js';
 import type { NodePlan } from '../records/plan.js';
+import { notePlugins } from './note-plugins.js';
 import { readBaseline, withBaseline } from './with-baseline.js';
 
 /** How to evaluate a plan. */
@@ -44,8 +45,9 @@ export async function makePlan(
   const chosen = new Set(options.nodes ?? members.map(({ name }) => name));
   const survey = await takeSurvey(cluster, members, options);
   const turns = survey.members.filter(({ name }) => chosen.has(name));
-  const [verdicts, baseline, standings] = await Promise.all([
+  const [checked, noted, baseline, standings] = await Promise.all([
     preflight(survey, options, checks),
+    notePlugins(turns, options.kind),
     readBaseline(cluster, members, survey.queues),
     Promise.all(turns.map((surveyed) => standing(surveyed, options, survey))),
   ]);
@@ -58,11 +60,13 @@ export async function makePlan(
         survey.queues === undefined ? null : (leaders.get(surveyed.name) ?? 0),
       ),
     )
+    .map((node) => (noted.had.has(node.name) ? { ...node, had: noted.had.get(node.name) } : node))
     .toSorted(compareTurnOrder);
   const plan = {
     ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name) },
     alreadyDone: nodes.filter(({ standing }) => standing === 'done').length,
   };
+  const verdicts = [...checked, ...applyOverrides(noted.verdicts, options)];
   if (baseline instanceof CliError && withoutBaseline) return { plan, verdicts: [...verdicts, ...withoutBaseline] };
   return withBaseline({ plan, verdicts }, baseline);
 }

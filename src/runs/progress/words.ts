@@ -20,6 +20,7 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   start: 'starting the broker',
   'await-boot': 'waiting for the broker to boot',
   'await-rejoin': 'waiting until the other nodes see it again',
+  'compare-plugins': 'comparing its plugins and listeners with those before',
   'await-catchup': 'waiting until its replicas have caught up',
   'hook-after': 'running your hook',
   soak: 'monitoring the cluster for problems',

@@ -1,4 +1,5 @@
 import type { Baseline } from '../../checks/survey/baseline.js';
+import type { PluginsAndListeners } from '../../checks/survey/node-plugins.js';
 import type { FaultTolerance } from '../../checks/survey/queue-copies.js';
 import type { MovedData, NodeProgress } from '../../checks/survey/survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -39,6 +40,8 @@ export interface NodePlan {
   readonly machineOf?: string;
   /** Bytes that must stay free on the data disk; below this RabbitMQ blocks publishers. */
   readonly diskFreeLimit?: number;
+  /** What the node must have again after its boot. Absent if it was down, and in older plans. */
+  readonly had?: PluginsAndListeners | undefined;
   /** The new version has booted on the node during this run, so its data has changed. */
   readonly wasUp?: boolean;
   /** With --if-needed: why the node gets a turn. Empty if nothing has changed. */

@@ -26,6 +26,7 @@ import { drain, revive, verifyDrain } from '../steps/drain.js';
 import { awaitMirrors, awaitQuorum } from '../steps/replicas.js';
 import { moveLeaders } from '../steps/stream-leaders.js';
 import { backup } from './backup-step.js';
+import { comparePlugins } from './compare-plugins.js';
 import { awaitCatchup, awaitRejoin, gate, soak } from './health-gates.js';
 import { planRollingRollback, rollbackCommands, rollingStateAfterAbort } from './rollback.js';
 import { awaitBoot, proveDown, StoppedAfterStart, start, stop } from './stop-and-start.js';
@@ -87,7 +88,7 @@ async function runHook(context: NodeContext, hook: Hook | undefined): Promise<vo
 export const rollingTurn: Turn<NodeFacts> = {
   steps: [
     ...[gate, hookBefore, awaitQuorum, awaitMirrors, moveLeaders, drain, verifyDrain, stop, proveDown, backup],
-    ...[start, awaitBoot, awaitRejoin, awaitCatchup, hookAfter, soak],
+    ...[start, awaitBoot, awaitRejoin, comparePlugins, awaitCatchup, hookAfter, soak],
   ],
   look: inspectNode,
   isBegun: ({ phase }) => phase !== 'untouched',

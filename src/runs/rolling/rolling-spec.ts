@@ -17,6 +17,7 @@ export const rollingSpec = {
       'boot-definitions',
       'refused-clients',
       'lost-consumers',
+      'lost-plugins',
     ),
     ...nodeOverrides,
   },

@@ -35,6 +35,7 @@ export function runOwnTool(
     case 'check_running':
       return json({ result: 'ok' });
     case 'eval':
+      if (words.some((word) => word.includes('plugins_file'))) return pluginsAndListeners(world, node);
       if (words.some((word) => word.includes('calls_made'))) return makeCalls(world, words.join(' '));
       if (words.some((word) => word.includes('{Coordinator, Gone}')) && node.mishaps.has('coordinator-fails'))
         return { code: 70, stderr: 'Error:\n{timeout, leader}' };
@@ -72,6 +73,16 @@ export function runOwnTool(
     default:
       throw new Error(`the simulation has no ${tool} ${words.join(' ')}`);
   }
+}
+
+function pluginsAndListeners({ plugins }: World, { lacks = [] }: SimulatedNode): Partial<Output> {
+  if (lacks === 'the answer') return { code: 75, stderr: 'Error: timeout' };
+  const running = plugins.filter((name) => !lacks.includes(name));
+  const lines = [
+    ...running.flatMap((name) => [`running ${name}`, `plugin ${name}`]),
+    ...['amqp:5672', 'http:15672'].filter((name) => !lacks.includes(name)).map((name) => `listener ${name}`),
+  ];
+  return { stdout: `${lines.join('\n')}\nplugins_file /etc/rabbitmq/enabled_plugins\nok\n` };
 }
 
 function replicaAnswers(world: World): string {

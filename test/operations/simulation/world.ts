@@ -53,6 +53,8 @@ export interface SimulatedNode {
   sshCut: boolean;
   /** The machine answers, but every login fails with this error. */
   loginError?: Error;
+  /** The plugins and listeners that its broker does not list, such as `amqp:5672`. */
+  lacks?: readonly string[] | 'the answer' | undefined;
   /** How its API fails. */
   api: 'well' | 'fails' | 'hangs' | 'refuses';
   /** The broker crashed independently of rabbitctl, and systemd will not restart it. */
@@ -171,6 +173,8 @@ export class World {
   consumers: readonly string[] = [];
   /** Named connections of the user app. `onClose` reacts if rabbitctl closes one. */
   clients: { name: string; node: string; protocol?: string; queue?: string | undefined; onClose?: () => void }[] = [];
+  /** `owner` is undefined while the statistics lack that connection. */
+  exclusiveQueues: { name: string; owner: string | undefined }[] = [];
   readonly plugins = ['rabbitmq_management'];
   loggedErrors: (node: SimulatedNode) => readonly string[] | undefined = () => [];
   /** Chooses the reads that get HTTP 503. `request` is the path with its query. */

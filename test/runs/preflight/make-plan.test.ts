@@ -68,6 +68,7 @@ it('records the current, target and rollback packages of each node', async () =>
   expect(nodes[0]).toEqual({
     ...{ name: 'rabbit@mq3', standing: 'to-do', from: '4.0.5', installed: '4.0.5-1', candidate: '4.0.9-1' },
     changes: [{ name: 'rabbitmq-server', from: '4.0.5-1', to: '4.0.9-1' }],
+    had: { plugins: ['rabbitmq_management'], listeners: ['amqp:5672', 'http:15672'] },
     ...{
       leaders: 0,
       instance: 'rabbit@mq3:first',

@@ -44,6 +44,7 @@ export class Script {
   node(node: string, upTo?: NodeState): this {
     for (const state of nodeStates) {
       if (state === upTo) return this;
+      if (state === 'compare-plugins') continue;
       this.state(node, state, durations[state], reasons[state]);
       if (state === 'install') this.packages(node);
     }

@@ -1,0 +1,42 @@
+import type { QueryableMember } from '../../cluster/runs/member.js';
+import { CheckFailed } from '../../errors.js';
+
+/** What a node offers its clients, and must offer again after a restart. */
+export interface PluginsAndListeners {
+  /** The running plugins, without those that only run because another one needs them. */
+  readonly plugins: readonly string[];
+  /** A protocol and a port: `mqtt:1883`. */
+  readonly listeners: readonly string[];
+}
+
+export interface NodePlugins extends PluginsAndListeners {
+  /** All running plugins. */
+  readonly running: readonly string[];
+  /** The path of enabled_plugins. */
+  readonly file: string;
+}
+
+/** Asks the broker itself, because the statistics lag and may be off. Throws CheckFailed and the errors of `Node.tool`. */
+export async function readNodePlugins({ name, node }: QueryableMember): Promise<NodePlugins> {
+  const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', expression], { deadline: 60_000 });
+  const values = (key: string) => [...new Set(stdout.match(new RegExp(`(?<=^${key} ).+$`, 'gm')))].sort();
+  const [file] = values('plugins_file');
+  if (code !== 0 || file === undefined)
+    throw new CheckFailed(`${name} did not list its plugins and listeners`, { node: name, hint: stderr.trim() });
+  return { plugins: values('plugin'), listeners: values('listener'), running: values('running'), file };
+}
+
+/** A plugin that the file no longer lists counts too: the next boot drops it. Libraries differ between versions. */
+const expression = `
+  Running = rabbit_plugins:active(),
+  {ok, File} = application:get_env(rabbit, enabled_plugins_file),
+  Listed = rabbit_plugins:read_enabled(File),
+  Needed = lists:append([Apps || P <- Running, {ok, Apps} <- [application:get_key(P, applications)]]),
+  [io:format("running ~s~n", [P]) || P <- Running],
+  [io:format("plugin ~s~n", [P]) || P <- Running,
+    lists:member(P, Listed) orelse (lists:prefix("rabbitmq_", atom_to_list(P)) andalso not lists:member(P, Needed))],
+  [io:format("listener ~s:~w~n", [element(3, L), element(6, L)]) || L <- rabbit_networking:node_listeners(node()),
+    element(3, L) =/= clustering],
+  io:format("plugins_file ~ts~n", [File]).`
+  .trim()
+  .replace(/\n\s*/g, ' ');
