@@ -97,6 +97,16 @@ export function channelItems(api: ManagementApi, columns?: readonly string[]): I
   return streamItems(api, path`channels`, { columns: columnList(columns) });
 }
 
+/** A session of AMQP 1.0. Each outgoing link is a consumer. */
+export interface Session {
+  readonly outgoing_links?: readonly { readonly queue_name?: string }[];
+}
+
+/** Lists the current sessions of an AMQP 1.0 connection. Throws NotFound if it has closed, and fails before 4.1. */
+export async function listSessions(api: ManagementApi, connection: string): Promise<readonly Session[]> {
+  return expectList(api, await api.request('GET', path`connections/${connection}/sessions`));
+}
+
 /** A consumer, as its channel knows it. HTTP has no pids: `channel_details` names the connection instead. */
 export interface Consumer {
   readonly consumer_tag?: string;

@@ -1,6 +1,10 @@
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
 import { type Channel, connect } from 'amqplib';
 import { expect, onTestFinished, test } from 'vitest';
+import { installMissing } from '../lab/debian-packages.js';
 import type { LabHost } from '../lab/lab-host.js';
+import { rabbitVersionAt } from '../lab/management.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
@@ -50,6 +54,71 @@ withLab('trixie', 'consumers whose queue ends with its node', (lab) => {
     const accept = /To accept lost consumers.*?: rabbitctl (.*)/.exec(paused.stderr)?.[1];
     const resumed = await operator.shell(`"$@" ${accept}`);
     expect(resumed.code, resumed.stdout + resumed.stderr).toBe(0);
+  });
+
+  /** With Khepri, two nodes have no majority without one of them. */
+  const restartSecond = () =>
+    operator.run(
+      'restart-node',
+      second.node,
+      '--yes',
+      '--allow-unavailable-queues',
+      '--state-timeout=watch-clients=20',
+    );
+
+  async function declareOnSecond(name: string) {
+    const connection = (await connect(target(second))).on('error', () => {});
+    const channel = await connection.createChannel();
+    await channel.assertQueue(name);
+    onTestFinished(async () => void (await asAdministrator(lab(), first)('DELETE', `queues/%2F/${name}`)));
+    return { connection, channel };
+  }
+
+  test.runIf(runsTier('all'))('a restart spares a new connection that owns an exclusive queue', async () => {
+    const worker = await declareOnSecond('jobs');
+    await worker.channel.consume('jobs', () => {});
+    await awaitConsumer('jobs');
+    // The worker comes back at the drain, and its stop then cancels it. For the run, this could be any client.
+    const returned = new Promise((done) => worker.connection.on('close', done)).then(async () => {
+      const connection = (await connect(target(first))).on('error', () => {});
+      onTestFinished(() => void Promise.allSettled([connection.close()]));
+      const channel = await connection.createConfirmChannel();
+      await channel.assertQueue('replies', { exclusive: true, durable: false });
+      channel.sendToQueue('replies', Buffer.from('kept'));
+      await channel.waitForConfirms();
+      await channel.consume('jobs', () => {});
+      return channel;
+    });
+    const paused = await restartSecond();
+    expect(paused.code, paused.stdout + paused.stderr).toBe(75);
+    expect(paused.stderr).toMatch(/left 1 connection open.*queue jobs has no consumer/s);
+    expect(await (await returned).checkQueue('replies')).toMatchObject({ messageCount: 1 });
+    await (await returned).consume('jobs', () => {});
+    expect(await operator.run('restart-node', 'resume', '--yes')).toMatchObject({ code: 0 });
+  });
+
+  test.runIf(runsTier('all'))('a restart notices a cancelled consumer of AMQP 1.0', async () => {
+    await installMissing(['python3-qpid-proton'], () => {});
+    await (await declareOnSecond('modern')).connection.close();
+    const program = join(import.meta.dirname, 'amqp10-consumer.py');
+    const client = spawn('/usr/bin/python3', [program], { stdio: ['pipe', 'inherit', 'inherit'] });
+    onTestFinished(() => void client.kill());
+    client.stdin.end(JSON.stringify({ ...target(first), queue: 'modern' }));
+    await awaitConsumer('modern');
+    await until('the client to be listed', async () =>
+      JSON.stringify(await asAdministrator(lab(), first)('GET', 'connections')).includes('AMQP 1-0'),
+    );
+    const ended = await restartSecond();
+    const text = ended.stdout + ended.stderr;
+    if ((await rabbitVersionAt(first.address)).startsWith('4.0.')) {
+      expect([ended.code, text], text).toEqual([75, expect.stringMatching(/It cannot close.*modern has no consumer/s)]);
+      expect(await operator.run('restart-node', 'resume', '--yes', '--allow-lost-consumers')).toMatchObject({
+        code: 0,
+      });
+    } else {
+      expect([ended.code, text], text).toEqual([0, expect.stringContaining('closed 1 connection')]);
+      await awaitConsumer('modern');
+    }
   });
 
   test.runIf(runsTier('all')).each(['stop-node', 'remove-node'])('%s revives one too', async (command) => {

@@ -1,11 +1,13 @@
 // The stop of a node cancels the consumers of its classic queues. Many libraries ignore that on an open connection.
 
-import { type Connection, consumerItems, listConnections } from '../../api/connections.js';
+import { type Connection, consumerItems, listConnections, listSessions } from '../../api/connections.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listQueues, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
+import { asUnknown } from '../../errors.js';
 import { joinFirst } from '../../first-few.js';
 import { collectItems } from '../../items.js';
+import { mapSideBySide } from '../../side-by-side.js';
 import { queueName } from '../finding.js';
 
 /** A consumer. For some protocols, the server names no client. */
@@ -65,8 +67,30 @@ const queueColumns = [
   'effective_policy_definition',
 ];
 
-/** Lists the consumers without shovels and federation links, which recover by themselves. Throws API errors. */
+/** Lists the consumers with their clients, as far as the server can name them. Throws API errors. */
 export async function listSubscriptions(api: ManagementApi): Promise<readonly Subscription[]> {
+  const all = await listConsumers(api);
+  if (all.every(({ connection }) => connection !== undefined)) return all;
+  const links = await linksByQueue(api);
+  return all.map((one) => (one.connection === undefined ? (links.get(keys.queue(one))?.pop() ?? one) : one));
+}
+
+/** The list of consumers names no client for AMQP 1.0, so this asks each such connection. One that fails stays unknown. */
+async function linksByQueue(api: ManagementApi): Promise<ReadonlyMap<string, Subscription[]>> {
+  const links = new Map<string, Subscription[]>();
+  const open = (await listClients(api)).filter(({ protocol }) => /AMQP 1[-.]0/.test(protocol ?? ''));
+  await mapSideBySide(open, async ({ name = '', vhost = '', node, user, peer_host: host }) => {
+    const sessions = (await listSessions(api, name).catch(asUnknown)) ?? [];
+    for (const { queue_name: queue = '' } of sessions.flatMap(({ outgoing_links: outgoing = [] }) => outgoing)) {
+      const link = { vhost, queue, connection: name, node, user, host };
+      if (links.get(keys.queue(link))?.push(link) === undefined) links.set(keys.queue(link), [link]);
+    }
+  });
+  return links;
+}
+
+/** Lists the consumers without shovels and federation links, which recover by themselves. Throws API errors. */
+export async function listConsumers(api: ManagementApi): Promise<readonly Subscription[]> {
   const found = await collectItems(consumerItems(api, undefined, ['queue', 'channel_details']));
   return found
     .map(({ queue, channel_details: channel }) => ({
@@ -77,7 +101,7 @@ export async function listSubscriptions(api: ManagementApi): Promise<readonly Su
 }
 
 export const listClients = (api: ManagementApi): Promise<readonly Connection[]> =>
-  listConnections(api, ['name', 'vhost', 'user', 'peer_host', 'protocol', 'client_properties']);
+  listConnections(api, ['name', 'vhost', 'node', 'user', 'peer_host', 'protocol', 'client_properties']);
 
 const clientOf = ({ vhost, user, peer_host, protocol, client_properties: properties }: Connection): string =>
   [vhost, user, peer_host, protocol, asRecord(properties).product].join('\0');
@@ -152,6 +176,8 @@ export interface Cancellation {
   readonly consumers: readonly ExposedConsumer[];
   /** The open connections that have lost a consumer. */
   readonly connections: readonly Connection[];
+  /** The connections that only may have lost one, and stay open because they may own an exclusive queue. */
+  readonly spared: readonly Connection[];
 }
 
 /** A client may have reconnected before the stop, as after a drain. So its new connections stand for one that is gone. */
@@ -159,6 +185,7 @@ export function findCancelled(
   { node, consumers, connections: before }: Exposure,
   now: readonly Subscription[],
   open: readonly Connection[],
+  mayOwnQueue: (connection: Connection) => boolean,
 ): Cancellation {
   const count = counterOf(now);
   const [known, byName] = [new Set(before), new Map(open.map((one) => [one.name, one]))];
@@ -174,16 +201,34 @@ export function findCancelled(
       ({ name }) => count('connection', { ...one, connection: name }) < one.had.connection,
     );
     const isStuck = stuck.length > 0 && (same !== undefined || one.ends !== 'at once');
-    // A client that is gone may have given up at the cancel. The stop has only disconnected one on its own node.
-    const hasGivenUp = one.ends === undefined && (!one.isDurable || (one.node ?? node) !== node);
+    // A client that is gone may have given up at the cancel. The stop has only disconnected one that is known to be on its node.
+    const hasGivenUp = one.ends === undefined && (!one.isDurable || one.node !== node);
     const isCancelled = one.isCancelled || isStuck || hasGivenUp;
-    return { one, stuck, isCancelled };
+    return { one, stuck, isCancelled, same };
   });
+  const stuck = [...new Set(judged.flatMap((one) => one.stuck))];
+  const certain = new Set(judged.flatMap((one) => (one.same ? one.stuck : [])));
+  const spared = new Set(stuck.filter((one) => !certain.has(one) && mayOwnQueue(one)));
   return {
     consumers: judged.filter(({ isCancelled }) => isCancelled).map(({ one }) => one),
-    connections: [...new Set(judged.flatMap(({ stuck }) => stuck))],
+    connections: stuck.filter((one) => !spared.has(one)),
+    spared: [...spared],
   };
 }
+
+/** Returns a test for the connections that may own an exclusive queue. If an owner is unknown, any connection may be it. */
+export async function readQueueOwners(api: ManagementApi): Promise<(connection: Connection) => boolean> {
+  const queues = await listQueues(api, undefined, ['exclusive', 'owner_pid_details']).catch(asUnknown);
+  if (queues === undefined) return () => true;
+  const exclusive = queues.filter((queue) => queue.exclusive === true);
+  const ownerOf = (queue: Queue) => asRecord(queue.owner_pid_details).name;
+  const owners = new Set(exclusive.map(ownerOf));
+  // The statistics name the owner, and lack a new connection.
+  const unknownIn = new Set(exclusive.filter((queue) => !isName(ownerOf(queue))).map(({ vhost }) => vhost));
+  return ({ name, vhost }) => owners.has(name) || unknownIn.has(vhost);
+}
+
+const isName = (name: unknown): boolean => typeof name === 'string' && name !== 'unknown';
 
 /** `user shop at 10.0.0.7`. */
 export const clientText = ({ user, host }: Pick<Subscription, 'user' | 'host'>): string =>

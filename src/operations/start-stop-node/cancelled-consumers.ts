@@ -8,6 +8,7 @@ import {
   awaitConsumers,
   closeConnections,
   returningEarly,
+  sparedText,
 } from '../../runs/steps/reconnect-consumers.js';
 
 interface StopInput {
@@ -31,6 +32,7 @@ export async function announceConsumers({ cluster, flags, signal, note }: StopIn
     const early = await returningEarly(cluster, { ...exposure, consumers });
     const cancelled = await awaitCancelled(watch, early);
     if (cancelled.connections.length > 0) note(await closeConnections(watch, cancelled));
+    if (cancelled.spared.length > 0) note(`warning: ${sparedText(cancelled)}`);
     await awaitConsumers(watch, cancelled.consumers, 30);
     return stillMissing(consumers, await listSubscriptions(cluster.api));
   };

@@ -8,7 +8,9 @@ import {
   type Exposure,
   findCancelled,
   listClients,
+  listConsumers,
   listSubscriptions,
+  readQueueOwners,
   stillMissing,
 } from '../../checks/survey/exposed-consumers.js';
 import { connectionCloser } from '../../cluster/connection-closer.js';
@@ -30,8 +32,8 @@ const graceSeconds = 10;
 export async function awaitCancelled(watch: Watch, exposure: Exposure): Promise<Cancellation> {
   const { api } = watch.cluster;
   if (exposure.consumers.length === 0 || (await awaitConsumers(watch, exposure.consumers, graceSeconds)))
-    return { consumers: [], connections: [] };
-  return findCancelled(exposure, await listSubscriptions(api), await listClients(api));
+    return { consumers: [], connections: [], spared: [] };
+  return findCancelled(exposure, await listSubscriptions(api), await listClients(api), await readQueueOwners(api));
 }
 
 /** Keeps the consumers that can return while their node is down: Mnesia frees the name of a non-durable queue. Throws API errors. */
@@ -47,8 +49,10 @@ export async function awaitConsumers(
   consumers: readonly ExposedConsumer[],
   timeout: number,
 ): Promise<boolean> {
+  // Only a consumer that may return with another queue is recognised by its user, which can cost a request per connection.
+  const list = consumers.some(({ ends }) => ends !== undefined) ? listSubscriptions : listConsumers;
   const ask = async () => {
-    const missing = stillMissing(consumers, await listSubscriptions(cluster.api));
+    const missing = stillMissing(consumers, await list(cluster.api));
     const queues = [...new Set(missing.map(({ vhost, queue }) => queueName(vhost, queue)))];
     return (
       queues.length === 0 || { reason: `consumers have not come back to ${joinNames(queues)}`, left: queues.length }
@@ -72,6 +76,11 @@ export async function closeConnections(
   const explanation = 'the node of your queue was stopped: reconnect and declare the queue again';
   const close = connectionCloser(cluster.api, { rabbitmq, explanation, clock, signal });
   await mapSideBySide(connections, ({ name = '' }) => close(name));
-  const clients = new Set(connections.map(({ user, peer_host: host }) => clientText({ user, host })));
-  return `closed ${counted(connections.length, 'connection')}, so that cancelled consumers reconnect: ${joinNames([...clients])}`;
+  return `closed ${counted(connections.length, 'connection')}, so that cancelled consumers reconnect: ${clientsOf(connections)}`;
 }
+
+export const sparedText = ({ spared }: Cancellation): string =>
+  `left ${counted(spared.length, 'connection')} open that may have lost a consumer, but may also own an exclusive queue: ${clientsOf(spared)}`;
+
+const clientsOf = (connections: Cancellation['connections']): string =>
+  joinNames([...new Set(connections.map(({ user, peer_host: host }) => clientText({ user, host })))]);

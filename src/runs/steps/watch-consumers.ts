@@ -18,7 +18,14 @@ import { andMore } from '../../first-few.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { readNotes, writeNotes } from './application-notes.js';
-import { awaitCancelled, awaitConsumers, closeConnections, returningEarly, type Watch } from './reconnect-consumers.js';
+import {
+  awaitCancelled,
+  awaitConsumers,
+  closeConnections,
+  returningEarly,
+  sparedText,
+  type Watch,
+} from './reconnect-consumers.js';
 
 /** Stored beside the journal. After `reconnected`, it has only the consumers that did not come back by themselves. */
 interface ConsumerNotes extends Exposure {
@@ -40,9 +47,10 @@ export async function noteConsumers(
 ): Promise<void> {
   if (engine.spec.overrides['lost-consumers'] === undefined || peers.length === 0) return;
   const noted = stage === 'stop' ? readNotes<ConsumerNotes>(fileOf(engine)) : undefined;
+  const earlier = noted?.node === member.name ? noted : undefined;
   const read = async ({ node: { api } }: Member) =>
-    noted?.node === member.name ? withoutLeavers(noted, await listSubscriptions(api)) : readExposure(api, member.name);
-  const exposure = await engine.fromPeers(member, read).catch(asUnknown);
+    earlier ? withoutLeavers(earlier, await listSubscriptions(api)) : readExposure(api, member.name);
+  const exposure = (await engine.fromPeers(member, read).catch(asUnknown)) ?? earlier;
   if (exposure === undefined && stage === 'stop')
     warn('the cluster did not list its consumers, so the run cannot see those that this stop cancels');
   save(engine, exposure, stage);
@@ -65,6 +73,7 @@ export async function reconnectConsumers(engine: Engine, report: Watch['report']
     await engine.lock.check();
     engine.emit({ event: 'note', message: await closeConnections(watch, cancelled) });
   }
+  if (cancelled.spared.length > 0 && !isDown) engine.emit({ event: 'warning', message: sparedText(cancelled) });
   if (!isDown) save(engine, { ...notes, consumers: cancelled.consumers }, 'reconnected');
 }
 

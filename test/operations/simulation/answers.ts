@@ -33,7 +33,7 @@ export function answerOf(world: World, node: SimulatedNode, method: string, path
     case 'queues':
       if (rest[3] === 'replicas') return since('3.12.1') ? replicaAction(world, rest, asRecord(body)) : notFound;
       if (method === 'POST') return queueAction(world, rest, asRecord(body));
-      return ok(world.nonMembers.has(node.name) ? [] : queues(world));
+      return ok(world.nonMembers.has(node.name) ? [] : [...queues(world), ...exclusiveQueues(world)]);
     case 'policies':
       return policy(world, method, rest[1] ?? '', asRecord(body));
     case 'operator-policies':
@@ -43,6 +43,7 @@ export function answerOf(world: World, node: SimulatedNode, method: string, path
       return ok([]);
     case 'connections':
       if (method === 'DELETE') return closeClient(world, rest[0]);
+      if (rest[1] === 'sessions') return since('4.1.0') ? ok(sessionsOf(world, rest[0])) : notFound;
       return ok([
         ...connections(world),
         ...world.clients.map(({ name, protocol }) => ({ name, protocol, ...clientOfApp })),
@@ -52,10 +53,13 @@ export function answerOf(world: World, node: SimulatedNode, method: string, path
     case 'consumers':
       return ok([
         ...world.consumers.map((name) => ({ queue: { vhost: '/', name } })),
-        ...world.clients.flatMap(({ name, node, queue }) =>
+        ...world.clients.flatMap(({ name, node, queue, protocol }) =>
           queue === undefined
             ? []
-            : { queue: { vhost: '/', name: queue }, channel_details: { connection_name: name, node, ...clientOfApp } },
+            : {
+                queue: { vhost: '/', name: queue },
+                channel_details: protocol === 'AMQP 1-0' ? {} : { connection_name: name, node, ...clientOfApp },
+              },
         ),
       ]);
     case 'vhosts':
@@ -182,7 +186,21 @@ function queues(world: World) {
 }
 
 /** Each node has two clients, which disconnect soon after a drain, and a shovel's internal connection, which stays. */
+const exclusiveQueues = (world: World) =>
+  world.exclusiveQueues.map(({ name, owner }) => ({
+    name,
+    vhost: '/',
+    type: 'classic',
+    exclusive: true,
+    owner_pid_details: owner === undefined ? {} : { name: owner },
+  }));
+
 const clientOfApp = { vhost: '/', user: 'app', peer_host: '10.0.0.7' };
+
+const sessionsOf = ({ clients }: World, connection: string | undefined) =>
+  clients.flatMap(({ name, queue }) =>
+    name === connection && queue ? { outgoing_links: [{ queue_name: queue }] } : [],
+  );
 
 function closeClient(world: World, name: string | undefined) {
   const client = world.clients.find((one) => one.name === name);

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { endedOf, openScene, type SceneOptions } from '../../operations/simulation/scene.js';
+import { endedOf, openScene, patch, type SceneOptions, series } from '../../operations/simulation/scene.js';
 
 vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
 vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
@@ -14,8 +14,8 @@ vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
 const [home, other] = ['rabbit@mq2', 'rabbit@mq1'];
 
 /** The queue `pricing` lives on the node that stops. Its consumer ignores the cancel, and a publisher shares its user. */
-function open(options: SceneOptions['options'], { returns = true, node = other, args = {} } = {}) {
-  const scene = openScene({ options: { kind: 'restart', nodes: [home], overrides: [], ...options } });
+function open(options: SceneOptions['options'], { returns = true, node = other, args = {}, shape = patch } = {}) {
+  const scene = openScene({ shape, options: { kind: 'restart', nodes: [home], overrides: [], ...options } });
   onTestFinished(() => scene.end());
   const { world } = scene;
   world.queues.push({ name: 'pricing', type: 'classic', members: [home], leader: home, arguments: args });
@@ -53,6 +53,32 @@ it('closes the new connection of a consumer that the drain has moved', async () 
   };
   const { code } = await scene.use('run', { meanwhile: { 'verify-drain': move, 'prove-down': scene.cancel } });
   expect([code, scene.closed, scene.world.clients.includes(stream)]).toEqual([0, ['consumer'], true]);
+});
+
+it.each([
+  ['it owns an exclusive queue', 'moved', [], 75],
+  ['the owner of an exclusive queue is unknown', undefined, [], 75],
+  ['another connection owns the exclusive queue', 'publisher', ['consumer'], 0],
+] as const)('judges a new connection that may be the consumer, if %s', async (_, owner, closed, code) => {
+  const scene = open({}, { node: home });
+  const move = () => {
+    Object.assign(scene.consumer, { name: 'moved', node: other });
+    scene.world.exclusiveQueues.push({ name: 'replies', owner });
+  };
+  const ended = await scene.use('run', { meanwhile: { 'verify-drain': move, 'prove-down': scene.cancel } });
+  expect([ended.code, scene.closed], endedOf(scene)).toEqual([code, closed]);
+  expect(scene.world.story.some((line) => line.includes('may also own an exclusive queue'))).toBe(code === 75);
+});
+
+it.each([
+  ['closes its connection', series, ['consumer'], 0],
+  ['pauses if the server cannot name its connection', patch, [], 75],
+] as const)('for a cancelled consumer of AMQP 1.0, %s', async (_, shape, closed, code) => {
+  const scene = open({}, { shape });
+  Object.assign(scene.consumer, { protocol: 'AMQP 1-0' });
+  const ended = await scene.use('run', { meanwhile: { 'prove-down': scene.cancel } });
+  expect([ended.code, scene.closed], endedOf(scene)).toEqual([code, closed]);
+  expect(ended.printed.includes('It cannot close')).toBe(code === 75);
 });
 
 it('pauses for an expiring queue whose moved consumer stays away', async () => {
