@@ -21,6 +21,7 @@ export interface ContainerFacts {
     readonly Labels: Readonly<Record<string, string>> | null;
   };
   readonly HostConfig: { readonly AutoRemove?: boolean };
+  readonly NetworkSettings?: { readonly Networks?: Readonly<Record<string, unknown>> | null };
   readonly Mounts: readonly { Type: string; Name?: string; Source: string; Destination: string }[] | null;
 }
 

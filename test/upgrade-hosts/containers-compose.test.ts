@@ -70,6 +70,43 @@ withContainerLab('docker', 'the Compose project of the manual', (lab) => {
     expect(text).not.toMatch(/[0-9a-f]{32}/);
   });
 
+  test.each([
+    ['definition', '{ labels: { team: shop } }', /the definition of the network share_default has changed/],
+    ['name', '{ name: other }', /a new container would not be on the network share_default/],
+  ])('a plan blocks if the %s of a network has changed', async (_, network, problem) => {
+    lab().write('compose.yaml', `${compose}networks: { default: ${network} }\n`);
+    const { code, text } = await attempt(`rabbitctl rolling-upgrade plan --to ${imageVersions.new}`);
+    lab().write('compose.yaml', compose);
+    expect([code, text], text).toEqual([69, expect.stringMatching(problem)]);
+  });
+
+  test('a project that keeps no plugins blocks the plan, and the advised line keeps them', async () => {
+    const plain = compose.replace(/ {2}command:.*?(?= {2}environment:)/s, '').replace(/.*PLUGINS_FILE: .*\n/, '');
+    const network = 'networks: { default: { driver: bridge, labels: { b: "<&>", a: one }, attachable: true } }\n';
+    const project = `${plain
+      .replace(/ {2}mq2:.*/s, '')
+      .replaceAll('mq1', 'solo')
+      .replace(/671:/g, '679:')}volumes: { solo: {} }\n${network}`;
+    const config = block('default = "compose"').replace(/\[clusters.compose.node."rabbit@mq2.*/s, '');
+    await type('mkdir solo; cp .env solo');
+    lab().write('solo/compose.yaml', project);
+    lab().write(
+      'solo/config.toml',
+      config
+        .replace(/, "rabbit@mq."/g, '')
+        .replaceAll('mq1', 'solo')
+        .replace('671', '679'),
+    );
+    const inSolo = (lines: string) => attempt(`cd solo; export RABBITCTL_CONFIG=$PWD/config.toml; ${lines}`);
+    const upgrade = `rabbitctl rolling-upgrade --to ${imageVersions.new} --yes`;
+    const blocked = await inSolo(`docker compose up -d --wait; rabbitctl plugins enable rabbitmq_mqtt; ${upgrade}`);
+    expect(blocked.code, blocked.text).toBe(69);
+    const [, line = blocked.text] = /would not have rabbitmq_mqtt. Write "(.*)" into/.exec(blocked.text) ?? [];
+    lab().write('solo/compose.yaml', project.replace('  environment:\n', `$&    ${line}\n`));
+    const { code, text } = await inSolo(`${upgrade}; rabbitctl check_protocol_listener mqtt; docker compose down -v`);
+    expect(code, text).toBe(0);
+  });
+
   test('an image that fails to boot pauses the run, and abort restores the project', async () => {
     lab().write('old.conf', 'heartbeat = 30\n');
     lab().write('new.conf', 'heartbeet = 30\n');
@@ -88,6 +125,7 @@ withContainerLab('docker', 'the Compose project of the manual', (lab) => {
 
   test('the upgrade loses nothing, and leaves the project true', async () => {
     const variables = await type('chown 1234:1235 .env; chmod 640 .env; cat .env');
+    await type('rabbitctl plugins enable --all-nodes rabbitmq_mqtt');
     await underTraffic(async () => {
       const { code, text } = await attempt(block('rabbitctl rolling-upgrade --to'));
       expect(code, text).toBe(0);
@@ -98,6 +136,7 @@ withContainerLab('docker', 'the Compose project of the manual', (lab) => {
     expect(await type('cat .env')).toBe(variables.replace(imageVersions.old, imageVersions.new));
     expect(await type("stat -c '%u:%g %a' .env")).toBe('1234:1235 640\n');
     await expectTrueProject(imageVersions.new);
+    await type('for node in mq1 mq2 mq3; do rabbitctl -n $node check_protocol_listener mqtt; done');
     expect(await type('rabbitctl doctor')).not.toMatch(machineWords);
   });
 

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { commandOnEngine } from '../../advice.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError, Interrupted } from '../../errors.js';
@@ -6,9 +7,11 @@ import { askEngine, type ContainerFacts, inspectContainer } from '../../ssh/cont
 import { hasImage } from '../../ssh/packages/compose.js';
 import { type ComposeConfig, ComposeProject } from '../../ssh/packages/compose-project.js';
 import { versionInTag, versionVariable } from '../../ssh/packages/image-tag.js';
+import { pluginsOf } from '../../versions/config-rules.js';
 import { errorWithHint, joinNames } from '../finding.js';
+import { readNodePlugins } from '../survey/node-plugins.js';
 import { type MemberSurvey, pendingMembers } from '../survey/survey.js';
-import { type Check, type RunFinding, toVerdicts } from './verdict.js';
+import { type Check, notChecked, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Checks that Compose would give each container the new image, and take nothing away from it. */
 export const compose: Check = async (survey, options) => {
@@ -35,7 +38,7 @@ const warning = (message: string): RunFinding => ({ level: 'warning', message })
 
 async function findingsOf(
   container: Container,
-  { name, view, installed }: MemberSurvey,
+  { name, member, overview, view, installed }: MemberSurvey,
   target: string,
 ): Promise<readonly RunFinding[]> {
   const facts = await inspectContainer(container);
@@ -74,20 +77,92 @@ async function findingsOf(
     await wayBackProblem(container, facts, installed?.version ?? ''),
     hostNameProblem(facts, after, project),
     volumeProblem(facts, after, project, directory),
+    await networkProblem(container, facts, after, project),
   ].flatMap((message) => (message ? [blocker(message)] : []));
   if (problems.length > 0) return problems;
+  const isPulled = await hasImage(container, image, target);
+  // Until the run has pulled the new image, the old one stands for it.
+  const next = { container, facts, project, config: after, image: isPulled ? image : facts.Image };
   const changed = `its service differs from its container, and the new container gets those changes too. Check ${files}, and put the variables that came from a shell into ${envFile}`;
   return [
+    ...(overview === undefined ? [] : await pluginFindings(member, next)),
     ...(hash === project.hash ? [] : [warning(changed)]),
-    ...((await hasImage(container, image, target))
+    ...(isPulled
       ? []
       : [warning(`${image} is not on ${container.machine.name}: the run pulls and checks it before it stops a node`)]),
   ];
 }
 
+interface NextContainer {
+  readonly container: Container;
+  readonly facts: ContainerFacts;
+  readonly project: ComposeProject;
+  readonly config: ComposeConfig;
+  readonly image: string;
+}
+
+/** The official image keeps enabled_plugins outside its volume, so a new container has only the plugins of the image. */
+async function pluginFindings(member: Member, next: NextContainer): Promise<readonly RunFinding[]> {
+  const { service, files } = next.project;
+  const { plugins, file } = await readNodePlugins(member);
+  const given = await pluginsOfNext(next, file);
+  if (given === 'the same') return [];
+  if (given === 'unknown') return [notChecked(`the project gives a new container its own ${file}`)];
+  const lacking = plugins.filter((plugin) => !given.includes(plugin));
+  if (lacking.length === 0) return [];
+  const message = `a new container would not have ${lacking.join(', ')}. Write "RABBITMQ_ENABLED_PLUGINS: ${plugins.join(',')}" into the environment of ${service} in ${files.join(' and ')}`;
+  return [{ level: 'blocker', override: 'lost-plugins', message }];
+}
+
+async function pluginsOfNext({ container, facts, project, config, image }: NextContainer, file: string) {
+  const { environment, volumes = [], configs = [], command, entrypoint } = config.services[project.service] ?? {};
+  // Each boot writes this list into the file.
+  const listed = environment?.RABBITMQ_ENABLED_PLUGINS;
+  if (typeof listed === 'string') return listed === 'ALL' ? 'the same' : pluginsOf(listed);
+  const isSamePath = (environment?.RABBITMQ_ENABLED_PLUGINS_FILE ?? file) === file;
+  if (isSamePath && volumeProblem(facts, config, project, file) === undefined) return 'the same';
+  if ([...volumes, ...configs].some(({ target }) => `${file}/`.startsWith(`${target}/`))) return 'unknown';
+  const read = ['--entrypoint', 'sh', image, '-c', '[ ! -e "$0" ] || cat "$0"', file];
+  const ofImage = await askEngine(container, [...engineOf(container), 'run', '--rm', '--network', 'none', ...read]);
+  // A start script may enable further plugins.
+  return [...pluginsOf(ofImage), ...([entrypoint, command].join(' ').match(/\w+/g) ?? [])];
+}
+
+/** `up` recreates a network whose definition has changed. It disconnects the container, and fails while the peers use the network. */
+async function networkProblem(
+  container: Container,
+  { NetworkSettings }: ContainerFacts,
+  config: ComposeConfig,
+  { service, files }: ComposeProject,
+): Promise<string | undefined> {
+  const { networks = {}, network_mode: mode } = config.services[service] ?? {};
+  const next = Object.keys(networks).map((key) => config.networks?.[key]);
+  const remedy = `Undo that change in ${files.join(' and ')}. A network can change only while all nodes are stopped`;
+  for (const name of Object.keys(NetworkSettings?.Networks ?? {}).filter(
+    (one) => one !== (mode === 'default' ? 'bridge' : mode),
+  )) {
+    const network = next.find((one) => one?.name === name);
+    if (network === undefined)
+      return `a new container would not be on the network ${name}, and may not reach its peers. Give ${service} that network in ${files.join(' and ')}`;
+    if (network.external) continue;
+    const inspect = [...engineOf(container), 'network', 'inspect', '--format', '{{json .Labels}}', name];
+    const hash = JSON.parse(await askEngine(container, inspect))?.['com.docker.compose.config-hash'];
+    // Compose keeps a network without this label, which it has set since 2.31.
+    if (hash && hash !== networkHash(network))
+      return `the definition of the network ${name} has changed, and Compose would disconnect the container. ${remedy}`;
+  }
+  return undefined;
+}
+
+/** Compose hashes the JSON that `config` prints for a network, and its encoder escapes these three characters. */
+const networkHash = (network: object): string =>
+  createHash('sha256')
+    .update(JSON.stringify(network).replace(/[<>&]/g, (sign) => `\\u00${sign.charCodeAt(0).toString(16)}`))
+    .digest('hex');
+
 const usualDirectory = '/var/lib/rabbitmq/mnesia';
 
-/** The project's files may have changed since the plan. Throws CheckFailed if a new container would start empty. */
+/** The project's files may have changed since the plan. Throws CheckFailed if a new container would start empty or cut off. */
 export async function assertKeepsData({ name, node }: Member, version: string): Promise<void> {
   const { container } = node.host;
   if (container === undefined) return;
@@ -101,7 +176,8 @@ export async function assertKeepsData({ name, node }: Member, version: string): 
     : mounts.flatMap(({ Type, Destination }) => (Type === 'volume' ? Destination : []));
   const problem =
     hostNameProblem(facts, config, project) ??
-    directories.map((directory) => volumeProblem(facts, config, project, directory)).find(Boolean);
+    directories.map((directory) => volumeProblem(facts, config, project, directory)).find(Boolean) ??
+    (await networkProblem(container, facts, config, project));
   if (problem) throw new CheckFailed(`${name} cannot be recreated: ${problem}`, { node: name });
 }
 

@@ -8,6 +8,7 @@ import { script } from '../script.js';
 export interface ComposeConfig {
   readonly services: Readonly<Record<string, ComposeService | undefined>>;
   readonly volumes?: Readonly<Record<string, { readonly name?: string } | undefined>>;
+  readonly networks?: Readonly<Record<string, { readonly name?: string; readonly external?: boolean } | undefined>>;
 }
 
 export interface ComposeService {
@@ -15,6 +16,11 @@ export interface ComposeService {
   readonly hostname?: string;
   readonly environment?: Readonly<Record<string, string | null>>;
   readonly volumes?: readonly { readonly type: string; readonly source?: string; readonly target: string }[];
+  readonly configs?: readonly { readonly target?: string }[];
+  readonly command?: readonly string[] | null;
+  readonly entrypoint?: readonly string[] | null;
+  readonly networks?: Readonly<Record<string, unknown>>;
+  readonly network_mode?: string;
 }
 
 /** The Compose project and service of a container, as its labels name them. */
