@@ -23,7 +23,17 @@ export async function readNodePlugins({ name, node }: QueryableMember): Promise<
   const [file] = values('plugins_file');
   if (code !== 0 || file === undefined)
     throw new CheckFailed(`${name} did not list its plugins and listeners`, { node: name, hint: stderr.trim() });
-  return { plugins: values('plugin'), listeners: values('listener'), running: values('running'), file };
+  const running = values('running');
+  // A broker still lists the WebSocket listener of a plugin that was disabled since its boot.
+  const isClosed = (owner: string) => /^web_(mqtt|stomp)$/.test(owner) && !running.includes(`rabbitmq_${owner}`);
+  const listeners = values('listener').filter((listener) => !isClosed(ownerOfListener(listener)));
+  return { plugins: values('plugin'), listeners, running, file };
+}
+
+/** `web_mqtt` for `https/web-mqtt:15676`, `mqtt` for `mqtt/ssl:8883`. */
+export function ownerOfListener(listener: string): string {
+  const protocol = listener.replace(/^https?\/|(\/ssl)?:\d+$/g, '').replace('-', '_');
+  return protocol === 'amqp' ? 'rabbit' : /^https?$/.test(protocol) ? 'management' : protocol;
 }
 
 /** A plugin that the file no longer lists counts too: the next boot drops it. Libraries differ between versions. */

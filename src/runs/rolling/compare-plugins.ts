@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { type PluginsAndListeners, readNodePlugins } from '../../checks/survey/node-plugins.js';
+import { ownerOfListener, type PluginsAndListeners, readNodePlugins } from '../../checks/survey/node-plugins.js';
 import { asUnknown, CheckFailed, TimedOut } from '../../errors.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { pluginChangesBetween } from '../../versions/config-rules.js';
@@ -80,10 +80,4 @@ function ownerOfSetting(name: string): string | undefined {
     name,
   );
   return match === null ? undefined : (match[1] ?? 'rabbit');
-}
-
-/** `web_mqtt` for `https/web-mqtt:15676`, `mqtt` for `mqtt/ssl:8883`. */
-function ownerOfListener(listener: string): string {
-  const protocol = listener.replace(/^https?\/|(\/ssl)?:\d+$/g, '').replace('-', '_');
-  return protocol === 'amqp' ? 'rabbit' : /^https?$/.test(protocol) ? 'management' : protocol;
 }

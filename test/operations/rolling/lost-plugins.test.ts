@@ -61,6 +61,11 @@ it.each(['resume', 'resume --take-over'] as const)('compares after a kill and a 
   expect([code, scene.stops(), endedOf(scene)]).toEqual([75, 1, expect.stringContaining('without the plugin')]);
 });
 
+it('does not expect the listener of a plugin that was disabled before the run', async () => {
+  const scene = open(['http/web-mqtt:15675']);
+  expect((await scene.use('run', { meanwhile: scene.meanwhile })).code, endedOf(scene)).toBe(0);
+});
+
 it('does not begin if a node does not list its plugins', async () => {
   const scene = open([]);
   scene.setLacks('the answer');

@@ -80,7 +80,9 @@ function pluginsAndListeners({ plugins }: World, { lacks = [] }: SimulatedNode):
   const running = plugins.filter((name) => !lacks.includes(name));
   const lines = [
     ...running.flatMap((name) => [`running ${name}`, `plugin ${name}`]),
-    ...['amqp:5672', 'http:15672'].filter((name) => !lacks.includes(name)).map((name) => `listener ${name}`),
+    ...['amqp:5672', 'http:15672', 'http/web-mqtt:15675']
+      .filter((name) => !lacks.includes(name))
+      .map((name) => `listener ${name}`),
   ];
   return { stdout: `${lines.join('\n')}\nplugins_file /etc/rabbitmq/enabled_plugins\nok\n` };
 }
