@@ -10,7 +10,7 @@ export interface PluginsAndListeners {
 }
 
 export interface NodePlugins extends PluginsAndListeners {
-  /** All running plugins. */
+  /** All running applications, which include the plugins. */
   readonly running: readonly string[];
   /** The path of enabled_plugins. */
   readonly file: string;
@@ -38,7 +38,7 @@ export function ownerOfListener(listener: string): string {
 
 /** A plugin that the file no longer lists counts too: the next boot drops it. Libraries differ between versions. */
 const expression = `
-  Running = rabbit_plugins:active(),
+  Running = [App || {App, _, _} <- application:which_applications(30000)],
   {ok, File} = application:get_env(rabbit, enabled_plugins_file),
   Listed = rabbit_plugins:read_enabled(File),
   Needed = lists:append([Apps || P <- Running, {ok, Apps} <- [application:get_key(P, applications)]]),
