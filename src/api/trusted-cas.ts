@@ -2,10 +2,11 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import tls from 'node:tls';
 
-/** The bundles of Debian and Alpine, Red Hat, SUSE, and of macOS and the BSDs. */
+/** The bundles of Debian and Alpine, Red Hat, Fedora, SUSE, and of macOS and the BSDs. */
 const systemBundles = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
+  '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
   '/etc/ssl/ca-bundle.pem',
   '/etc/ssl/cert.pem',
 ];

@@ -21,7 +21,7 @@ export function insteadOnPods({ name, action }: ManagedBroker, pod: Container, {
   }
   if (kind === 'restart') return `${lead} To restart them: ${commandOnEngine(pod, ['rollout', 'restart', set])}`;
   if (kind === 'stop-cluster' || kind === 'start-cluster')
-    return `${lead} Change the number of replicas of ${set} instead`;
+    return `${lead} Change the number of replicas of ${set} instead\nWith the Cluster Operator, change spec.replicas of the RabbitmqCluster: 0 stops the cluster, and its earlier number starts it`;
   if (kind === 'backup') return `${lead} Omit --cold, and take snapshots of the volumes`;
   if (kind !== 'restart-node') return lead;
   if (action === 'start') return `${lead} See its state: ${commandOnEngine(pod, ['describe', 'pod', pod.name])}`;
