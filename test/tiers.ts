@@ -29,6 +29,7 @@ export const slowUnitFiles = [
   'operations/upgrade-via/way.test.ts',
   'release/chunks.test.ts',
   'release/install.test.ts',
+  'ssh/busybox.test.ts',
   'surface/shellcheck.test.ts',
   'test-journal.test.ts',
 ];

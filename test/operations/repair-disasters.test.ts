@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
 import { runsTier } from '../tiers.js';
@@ -64,6 +65,8 @@ describe('a lost majority', () => {
     ['--allow-lost-majority:', { overrides: [] }, {}],
     ['must name every other member', { gone: ['rabbit@mq1'] }, {}],
     ['still answers', {}, { look: 'answers rabbit@mq1' }],
+    ['Puppet or Chef', { overrides: [] }, {}],
+    ['/home/ops/.erlang.cookie', {}, { otherCookie: '/var/lib/rabbitmq/.erlang.cookie' }],
   ])('is blocked: %s', async (text, options, says) => {
     const ending = await opened(openLostMajority(says)).useWith('run', options);
     expect(ending).toMatchObject({ code: 69, printed: expect.stringContaining(text) });
@@ -89,6 +92,42 @@ describe('a lost majority', () => {
     expect((await scene.use('run')).code).toBe(75);
     expect(endedOf(scene)).toMatch(/: far.*resume/);
     expect((await scene.use('resume', { changed: { timeouts: {}, overrides: [override] } })).code).toBe(0);
+  });
+
+  it.each([
+    ['rabbitmq', 'free 9000000\noutside 9000000 /var/lib/rabbitmq'],
+    ['rabbitmq', 'free 10\noutside 9000000 /var/lib/rabbitmq'],
+    ['rabbitmq/mnesia', 'free 9000000\noutside 10 /var/lib/rabbitmq'],
+    ['rabbitmq/mnesia', 'free 9000000'],
+  ])('keeps one copy in /var/lib/%s with %j', async (directory, contents) => {
+    const says = { contents };
+    const scene = opened(openLostMajority(says));
+    const { printed } = await scene.use('run', { killedIn: 'start' });
+    expect(/Puppet\s+deletes/.test(printed)).toBe(directory.endsWith('mnesia'));
+    says.contents = 'free 9000000\noutside 9000000 /elsewhere';
+    expect((await scene.use('resume --take-over')).code).toBe(0);
+    const { dataAside } = scene.world.node(broken);
+    expect([dataAside.map((folder) => dirname(folder)), scene.world.violations]).toEqual([
+      [`/var/lib/${directory}`],
+      [],
+    ]);
+  });
+
+  it('does not replace the cookie after a resume with a login that it would lock out', async () => {
+    const says = { otherCookie: '' };
+    const scene = opened(openLostMajority(says));
+    await scene.use('run', { killedIn: 'stop' });
+    says.otherCookie = '/var/lib/rabbitmq/.erlang.cookie';
+    expect((await scene.use('resume --take-over')).code).toBe(75);
+    expect([endedOf(scene), scene.world.node(broken).dataAside]).toEqual([expect.stringContaining('locked out'), []]);
+  });
+
+  it('does not advise deleting the stream coordinator', async () => {
+    const scene = opened(openLostMajority({ replicas: 'coordinator down' }));
+    expect((await scene.use('run')).code).toBe(75);
+    expect(endedOf(scene)).toContain('has not recovered the stream coordinator');
+    expect((await scene.use('resume', { changed: { timeouts: {}, overrides: ['unavailable-queues'] } })).code).toBe(0);
+    expect(JSON.stringify(scene.events)).not.toContain('declare them again');
   });
 
   it('leaves no forced boot and no lock after an abort', async () => {

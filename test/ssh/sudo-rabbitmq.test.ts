@@ -13,7 +13,7 @@ const startsRest = (behind: string) =>
 
 it.each([
   ['runuser', startsRest('--')],
-  ['setpriv', startsRest('--')],
+  ['setpriv', `[ "$1" != --help ] || { echo ' --reuid <uid>'; exit; }; ${startsRest('--')}`],
   // Its shell gets the arguments after the user name.
   [
     'su',

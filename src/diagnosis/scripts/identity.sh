@@ -13,6 +13,8 @@ echo "named $(path_in_settings NODENAME '')"
 find_cookie
 printf '%s\n' "cookie $cookie_hash" "cookie-setting $cookie_setting"
 # The runtime parameter internal_cluster_id is plain text in Mnesia's tables and logs, and in Khepri's Raft files.
-timeout 20 grep -rhaos 'rabbitmq-cluster-id-[A-Za-z0-9_-]\{22\}' -- \
-  "$data"/rabbit_runtime_parameters.* "$data"/*.LOG "$data/coordination" | sort -u | sed 's/^/cluster /'
+ids=$(timeout 20 grep -rhaos 'rabbitmq-cluster-id-[A-Za-z0-9_-]\{22\}' -- \
+  "$data"/rabbit_runtime_parameters.* "$data"/*.LOG "$data/coordination")
+# A search that was cut short may have found only the id from before the node joined.
+[ $? -gt 2 ] || printf '%s\n' "$ids" | sort -u | sed -n 's/^./cluster &/p'
 exit 0

@@ -9,6 +9,7 @@ import { runAsKeeper } from '../../ssh/broker-scripts.js';
 import { quoteWord } from '../../ssh/quote.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner, runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
+import type { RepairPlan } from './options.js';
 
 /** A node's data directory, read while the node runs or not. */
 export interface DataContents {
@@ -24,6 +25,8 @@ export interface DataContents {
   /** In bytes; NaN if unknown. */
   readonly size: number;
   readonly free: number;
+  /** If the data is in a directory `mnesia`: the directory above that, unless rabbitmq cannot write there. */
+  readonly outside?: { readonly directory: string; readonly free: number };
   readonly queues: readonly StoredQueue[];
 }
 
@@ -60,7 +63,9 @@ export function parseDataContents(text: string): DataContents {
       const [, vhost, name] = pattern.exec(line) ?? [];
       return vhost === undefined || name === undefined ? { type, name: line } : { type, vhost, name };
     });
+  const [, freeOutside, outside] = /^outside (\d+) (.+)$/m.exec(text) ?? [];
   return {
+    ...(outside !== undefined && { outside: { directory: outside, free: Number(freeOutside) * 1024 } }),
     ...{
       directory: all('directory')[0] ?? '',
       obstacles: all('obstacle'),
@@ -127,16 +132,13 @@ function streamFolders(vhost: string, name: string): readonly string[] {
 
 const folderName = (run: string): string => `rabbitctl-repair-${run}`;
 
-/** The folder beside the data directory that keeps the data of one run. */
-const asideFolder = (directory: string, run: string): string => posix.join(posix.dirname(directory), folderName(run));
-
-/** Describes that folder for a plan, whose run has no id yet. */
-export const asideText = (directory: string): string =>
-  `a new folder in ${posix.dirname(directory)}, whose name begins with ${folderName('')}`;
+/** Describes the folder that keeps the data for a plan, whose run has no id yet. */
+export const asideText = (directory: string, copyIn = posix.dirname(directory)): string =>
+  `a new folder in ${copyIn}, whose name begins with ${folderName('')}`;
 
 /** Finds the data directory, and whether this run has set the data aside. Throws if the machine cannot say. */
-export async function findData({ name, node }: QueryableMember, run: string) {
-  const argv = ['sh', '-c', findScript, 'rabbitctl', name, folderName(run)];
+export async function findData({ name, node }: QueryableMember, run: string, copyIn?: string) {
+  const argv = ['sh', '-c', findScript, 'rabbitctl', name, posix.join(copyIn ?? '', folderName(run))];
   const { code, stdout, stderr } = await readData(node.host, argv, { deadline: 60_000 });
   const [directory = '', kept, shutOut] = stdout.split('\n');
   const movedParts = /^parts(.*)$/m.exec(stdout)?.[1] ?? '';
@@ -145,16 +147,16 @@ export async function findData({ name, node }: QueryableMember, run: string) {
   return {
     directory,
     movedParts,
-    aside: asideFolder(directory, run),
+    aside: posix.join(copyIn ?? posix.dirname(directory), folderName(run)),
     isSetAside: kept === 'kept',
     isShutOut: shutOut === 'shut-out',
   };
 }
 
 /** Moves or copies the data of a stopped node, or one `part` of it, into the run's folder. Throws CheckFailed. */
-export async function setDataAside(context: NodeContext, how: 'move' | 'copy', part = ''): Promise<void> {
+export async function setDataAside(context: NodeContext<RepairPlan>, how: 'move' | 'copy', part = ''): Promise<void> {
   const { member, engine, timeout } = context;
-  const { directory, aside, movedParts } = await findData(member, engine.run);
+  const { directory, aside, movedParts } = await findData(member, engine.run, engine.plan.copyIn);
   const text = `node=${quoteWord(member.name)} moved_parts=${quoteWord(movedParts)}${setAsideScript}`;
   const argv = ['sh', '-c', text, 'rabbitctl', how, posix.join(directory, part), aside];
   const { code, stderr } = await engine.stopwatch.waiting(() =>

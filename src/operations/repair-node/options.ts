@@ -13,6 +13,8 @@ export interface RepairPlan extends Plan {
   readonly options: RepairRunOptions;
   /** The quorum queues and streams that get a replica on the node, as `VHOST\0NAME`. */
   readonly replicas?: readonly string[];
+  /** The directory that gets the run's folder. If absent, the folder is beside the data directory. */
+  readonly copyIn?: string;
 }
 
 /** The diagnosis that a repair was planned for (`Incident`). */

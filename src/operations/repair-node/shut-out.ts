@@ -1,15 +1,20 @@
 import { readGivenUp, writeGivenUp } from '../../cluster/runs/given-up.js';
+import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import { runJob } from '../../runs/engine/job.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';
 import { runAsKeeper } from '../../ssh/broker-scripts.js';
 import { isDown } from '../../ssh/broker-service.js';
+import type { Output } from '../../ssh/host.js';
 import { script } from '../../ssh/script.js';
+import { runAsOwner } from '../../ssh/sudo.js';
 import { findData } from './node-data.js';
 import type { RepairPlan } from './options.js';
 import { proveDown } from './steps.js';
 
 const shutOutScript = script('operations/repair-node/scripts/shut-out.sh');
+const toolCookieScript = script('operations/repair-node/scripts/tool-cookie.sh');
+const otherCookieScript = script('operations/repair-node/scripts/other-cookie.sh');
 
 /**
  * Gives the survivor a new Erlang cookie, and notes the lost nodes in its data. With the old cookie, they would depose
@@ -18,7 +23,7 @@ const shutOutScript = script('operations/repair-node/scripts/shut-out.sh');
 export async function shutOut(context: NodeContext<RepairPlan>): Promise<void> {
   const { engine, member } = context;
   const { gone = [], overrides } = engine.plan.options;
-  const { directory, aside, isShutOut } = await findData(member, engine.run);
+  const { directory, aside, isShutOut } = await findData(member, engine.run, engine.plan.copyIn);
   if (isShutOut) return;
   await engine.lock.check();
   // A reboot since the copy has started the broker with the old cookie.
@@ -34,6 +39,26 @@ export async function shutOut(context: NodeContext<RepairPlan>): Promise<void> {
       accept: { override: 'old-cookie', lead: 'If its cookie cannot be replaced' },
     });
   if (cookie === 'new') context.note(`has a new Erlang cookie; the old one is in ${aside}/erlang.cookie`);
+}
+
+/** Says why a new cookie would lock the node tool out, and how to prevent that. Throws CheckFailed and the errors of `runAsOwner`. */
+export async function findToolLockout({ name, node }: QueryableMember): Promise<string | undefined> {
+  const answerOf = ({ code, stdout, stderr }: Output): string => {
+    if (code === 0) return stdout.trim();
+    throw new CheckFailed(`the cookie of the node tool of ${name} cannot be found`, {
+      node: name,
+      hint: stderr.trim(),
+    });
+  };
+  const limits = { deadline: 60_000 };
+  const mode = node.sudo === false ? 'plain' : 'sudo';
+  const used = answerOf(await node.host.run(['sh', '-c', toolCookieScript, 'rabbitctl', mode, 'rabbitmqctl'], limits));
+  const own = answerOf(await runAsOwner(node.host, ['sh', '-c', otherCookieScript, 'rabbitctl', name, used], limits));
+  if (own === '') return undefined;
+  const remedy = used.startsWith('/')
+    ? `${mode === 'plain' ? 'Set sudo = true in the config file, or log' : 'Log'} in as the broker's user (ssh.user). For root, a symbolic link to the broker's file is enough`
+    : 'Remove that variable from the environment of the login user';
+  return `its node tool reads the cookie from ${used}, and would be locked out by a new one in ${own}\n${remedy}.`;
 }
 
 /** Notes the lost nodes in the cluster, where `health` finds them without SSH. Throws API errors. */

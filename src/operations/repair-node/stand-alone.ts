@@ -17,6 +17,7 @@ export interface StageResult {
   /** The queues without a copy on the survivor, and those whose copy has no leader. */
   readonly lost: readonly string[];
   readonly down: readonly string[];
+  readonly isCoordinatorDown: boolean;
 }
 
 const program = script('operations/repair-node/scripts/stand-alone.erl').replace(/\n\s*/g, ' ').trim();
@@ -49,5 +50,6 @@ export async function runStage(
     waits: all('waits')[0],
     lost: queues('lost'),
     down: queues('down'),
+    isCoordinatorDown: all('coordinator').length > 0,
   };
 }

@@ -13,7 +13,8 @@ import { checkGone } from './gone-nodes.js';
 import { asideText, type DataContents, readDataContents } from './node-data.js';
 import type { RepairPlan, RepairRunOptions } from './options.js';
 import { canBeManaged, nodePlan, noSurvey, obstacles } from './plan.js';
-import { neverReturn } from './texts.js';
+import { findToolLockout } from './shut-out.js';
+import { neverReturn, stopAgents } from './texts.js';
 
 /** Plans a cluster of one. The survivor may run, wait for the others, or be stopped. */
 export async function planSurvivor(
@@ -36,24 +37,34 @@ export async function planSurvivor(
   if (isDone) return { plan, verdicts: [] };
   const rows = survivor.view && (await listNodes(member.node.api, ['name', 'disk_free_limit']).catch(asUnknown));
   const freeLimit = rows?.find((row) => row.name === name)?.disk_free_limit ?? defaultFreeLimit;
+  const keepsCookie = options.overrides.includes('old-cookie');
+  const { outside } = data;
+  const copyIn = outside && data.size + freeLimit < outside.free ? outside.directory : undefined;
+  const copyFindings = copyIn
+    ? obstacles({ ...data, free: outside?.free ?? 0 }, freeLimit)
+    : [...obstacles(data, freeLimit), ...(keepsCookie ? [] : exposedCopy(data))];
   const verdicts = await preflight(noSurvey, options, {
     gone: () =>
       toVerdicts('gone', canAsk ? blockers : [...blockers, notChecked(unasked, name)], 'no other member answers'),
     survivor: () => toVerdicts('survivor', survivorBlockers(survivor, installed?.rabbitmq), 'it can run alone'),
     broker: canBeManaged(member),
-    'data-directory': () => toVerdicts('data-directory', obstacles(data, freeLimit), 'the data can be copied'),
-    cookie: () =>
-      toVerdicts('cookie', cookieBlockers(survivor, data, options), 'a new Erlang cookie can shut the lost nodes out'),
+    'data-directory': () => toVerdicts('data-directory', copyFindings, 'the data can be copied'),
+    cookie: async () =>
+      toVerdicts(
+        'cookie',
+        cookieBlockers(survivor, data, keepsCookie, keepsCookie ? undefined : await findToolLockout(member)),
+        'a new Erlang cookie can shut the lost nodes out',
+      ),
     'only-copy': () =>
       toVerdicts('only-copy', lostQueues(queues, name, installed?.rabbitmq), 'every queue has a copy on the node'),
-    'lost-majority': () => toVerdicts('lost-majority', [consent(name, gone)], ''),
+    'lost-majority': () => toVerdicts('lost-majority', [consent(name, gone, keepsCookie)], ''),
   });
   const details = [
     `Gone for good: ${gone.join(', ')}.`,
     ...facts.flatMap(({ unseen }) => (unseen === undefined ? [] : `  ${unseen}`)),
-    `Its data in ${data.directory} is copied to ${asideText(data.directory)}.`,
+    `Its data in ${data.directory} is copied to ${asideText(data.directory, copyIn)}.`,
   ];
-  return { plan: { ...plan, details }, verdicts };
+  return { plan: { ...plan, details, ...(copyIn && { copyIn }) }, verdicts };
 }
 
 const unasked = 'whether it reaches the others, because it is down. The run asks it during its boot';
@@ -72,11 +83,20 @@ function survivorBlockers({ name, machine, unseen }: NodeFacts, version: string 
   );
 }
 
-/** A new cookie file must take effect, and must cut off no other broker. */
+function exposedCopy({ directory, outside }: DataContents): readonly RunFinding[] {
+  const [above] = /^.*?(?=\/mnesia\/)/.exec(directory) ?? [];
+  if (above === undefined) return [];
+  const reason = outside ? 'has no room for it' : 'is not writable for the user rabbitmq';
+  const message = `the copy stays in ${above}/mnesia, which Puppet deletes after a change of the cookie, because ${above} ${reason}. Move the copy elsewhere after the repair`;
+  return [{ level: 'warning', message }];
+}
+
+/** A new cookie file must take effect, and must cut off neither another broker nor the node tool. */
 function cookieBlockers(
   { name, machine }: NodeFacts,
   data: DataContents,
-  { overrides }: RepairRunOptions,
+  keepsCookie: boolean,
+  toolLockout: string | undefined,
 ): readonly RunFinding[] {
   const others = machine?.others ?? [];
   const reasons = [
@@ -84,8 +104,9 @@ function cookieBlockers(
       ? ['-setcookie or RABBITMQ_ERLANG_COOKIE sets it. Remove that setting, and stop the node']
       : []),
     ...(others.length > 0 ? [`other brokers on its machine may read the same file: ${others.join(', ')}`] : []),
+    ...(toolLockout === undefined ? [] : [toolLockout]),
   ].map((reason) => `its Erlang cookie cannot be replaced, because ${reason}`);
-  if (reasons.length === 0 && overrides.includes('old-cookie')) reasons.push('it keeps its Erlang cookie');
+  if (reasons.length === 0 && keepsCookie) reasons.push('it keeps its Erlang cookie');
   return reasons.map((message) => ({ level: 'blocker', node: name, message, override: 'old-cookie' }));
 }
 
@@ -106,7 +127,7 @@ function lostQueues(queues: readonly QueueCopies[] | undefined, node: string, ve
   return [{ level: 'blocker', message, override: 'queue-loss' }];
 }
 
-const consent = (node: string, gone: readonly string[]): RunFinding => ({
+const consent = (node: string, gone: readonly string[], keepsCookie: boolean): RunFinding => ({
   level: 'blocker',
   override: 'lost-majority',
   message: [
@@ -114,5 +135,6 @@ const consent = (node: string, gone: readonly string[]): RunFinding => ({
     'Messages that were acknowledged may be delivered again.',
     'A node that does not answer may still run behind a broken network: make sure that it does not.',
     neverReturn(gone),
+    ...(keepsCookie ? [] : [stopAgents(node)]),
   ].join('\n'),
 });

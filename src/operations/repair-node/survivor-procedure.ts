@@ -14,7 +14,7 @@ import { writeDefinitions } from '../../runs/steps/before-nodes.js';
 import { checkGone } from './gone-nodes.js';
 import { findData, setForcedBoot } from './node-data.js';
 import type { RepairPlan } from './options.js';
-import { recordGivenUp, shutOut } from './shut-out.js';
+import { findToolLockout, recordGivenUp, shutOut } from './shut-out.js';
 import { runStage, type Stage, type StageResult } from './stand-alone.js';
 import { always, awaitEarlierStop, proveDown, type RepairFacts, setAside, start, stop } from './steps.js';
 import { planSurvivor } from './survivor-plan.js';
@@ -34,7 +34,7 @@ export const recoverSurvivor: Procedure<RepairPlan> = {
       always('start', startAlone),
       always('stand-alone', standAlone),
     ],
-    look: ({ member, engine }) => findData(member, engine.run),
+    look: ({ member, engine }: Context) => findData(member, engine.run, engine.plan.copyIn),
     isBegun: ({ isSetAside }) => isSetAside,
     touchesIn: 'stop',
     stopped: async ({ context: { state } }) =>
@@ -48,7 +48,7 @@ export const recoverSurvivor: Procedure<RepairPlan> = {
   }),
   planRollback: async (engine, { name }) => {
     const member = survivorOf(engine, name);
-    const { isSetAside, aside } = await findData(member, engine.run);
+    const { isSetAside, aside } = await findData(member, engine.run, engine.plan.copyIn);
     const data = isSetAside
       ? `it may already have given up the other members. Its earlier data and Erlang cookie stay in ${aside}: put both back before one of them returns`
       : 'it has not given up the other members';
@@ -76,14 +76,23 @@ async function gate(context: Context): Promise<void> {
   await awaitEarlierStop(context);
   const { survivor, blockers } = await checkGone(engine.cluster, member, gone);
   const blocker = blockers.find(({ override }) => override === undefined || !overrides.includes(override));
-  if (blocker === undefined) return survivor.view && saveDefinitionsEarly(context);
+  const { isSetAside, isShutOut } = await findData(member, engine.run, engine.plan.copyIn);
+  if (blocker === undefined) {
+    if (!isShutOut && !overrides.includes('old-cookie')) await assertToolSurvives(context);
+    return survivor.view && saveDefinitionsEarly(context);
+  }
   const [message, ...advice] = blocker.message.split('\n');
-  const { isSetAside } = await findData(member, engine.run);
   const facts = blocker.override
     ? { accept: { override: 'unreached-node', lead: 'If you know that it is gone' } }
     : // Once the node may have been forced, only the last advice holds: to give the other up.
       { hint: advice.slice(isSetAside ? -1 : 0).join('\n') };
   throw new Paused('gate', `${blocker.node} ${message}`, facts);
+}
+
+/** A resumed run may have another login than its plan. */
+async function assertToolSurvives({ member }: Context): Promise<void> {
+  const [message, hint = ''] = (await findToolLockout(member))?.split('\n') ?? [];
+  if (message !== undefined) throw new Paused('gate', message, { node: member.name, hint });
 }
 
 /** Mnesia needs a file before the boot. Khepri can be forced only while the boot waits for it. */
@@ -129,11 +138,16 @@ async function standAlone(context: Context): Promise<void> {
   const lost = await forgetLostNodes(context, false);
   if (lost.length > 0) await deleteLostQueues(context, lost);
   await recordGivenUp(context, false);
-  const down = await shrinkQueues(context);
-  if (down.length === 0) return;
-  const message = `RabbitMQ has not recovered these queues or streams: ${down.join(', ')}`;
+  const { down, isCoordinatorDown } = await shrinkQueues(context);
+  const missing = [
+    ...(isCoordinatorDown ? ['the stream coordinator, which manages all streams'] : []),
+    ...(down.length > 0 ? [`these queues or streams: ${down.join(', ')}`] : []),
+  ];
+  if (missing.length === 0) return;
+  const message = `RabbitMQ has not recovered ${missing.join(', and ')}`;
+  const advice = '. Delete these queues and declare them again; the copy of the data keeps their files';
   if (context.engine.plan.options.overrides.includes('unavailable-queues'))
-    return context.warn(`${message}. Delete them and declare them again; the copy of the data keeps their files`);
+    return context.warn(down.length === 0 ? message : message + advice);
   throw new Paused('stand-alone', message, {
     hint: 'All others work. A long queue may still be reading its log: resume later.',
     accept: { override: 'unavailable-queues', lead: 'To finish without them' },
@@ -156,7 +170,7 @@ async function forgetLostNodes(context: Context, mayDelete: boolean): Promise<re
 async function deleteLostQueues(context: Context, lost: readonly string[]): Promise<void> {
   const message = `these queues have no usable copy on the node: ${lost.join(', ')}`;
   if (!allowsQueueLoss(context)) {
-    const down = await shrinkQueues(context);
+    const down = leaderless(await shrinkQueues(context));
     const others = down.length === 0 ? 'All other queues work.' : `These have no leader yet: ${joinNames(down)}.`;
     throw new Paused('stand-alone', message, {
       hint: others,
@@ -172,22 +186,29 @@ const allowsQueueLoss = ({ engine }: Context): boolean => engine.plan.options.ov
 /** In seconds without progress. An election among one replica takes a moment. */
 const settleTimeout = 60;
 
-/** Returns the queues and streams that get no leader. */
-async function shrinkQueues(context: Context): Promise<readonly string[]> {
-  let down: readonly string[] = [];
+type Unrecovered = Pick<StageResult, 'down' | 'isCoordinatorDown'>;
+
+const leaderless = ({ down, isCoordinatorDown }: Unrecovered): readonly string[] =>
+  isCoordinatorDown ? ['the stream coordinator', ...down] : down;
+
+/** Returns what gets no leader. */
+async function shrinkQueues(context: Context): Promise<Unrecovered> {
+  const none: Unrecovered = { down: [], isCoordinatorDown: false };
+  let left = none;
   const poll: Poll = async () => {
-    down = [];
+    left = none;
     const result = await perform(context, 'replicas', allowsQueueLoss(context));
     if (result.waits !== undefined) return result.waits;
-    down = result.down;
+    left = result;
+    const down = leaderless(left);
     return down.length === 0 || { reason: `no leader yet: ${joinNames(down)}`, left: down.length };
   };
   try {
     await context.wait(poll, { timeout: Math.min(settleTimeout, context.timeout) });
   } catch (error) {
-    if (!(error instanceof TimedOut) || down.length === 0) throw error;
+    if (!(error instanceof TimedOut) || leaderless(left).length === 0) throw error;
   }
-  return down;
+  return left;
 }
 
 /** Throws Paused if the survivor reaches a lost node, or has a member that was not named. */

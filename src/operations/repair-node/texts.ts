@@ -31,6 +31,9 @@ const goneNames = ({ options }: RepairPlan): string => options.gone?.join(' and 
 export const neverReturn = (gone: readonly string[]): string =>
   `${gone.join(' and ')} must never return with the old data: that would start a second cluster with the same queues. With the Erlang cookie of the survivor, it would also erase confirmed messages there.`;
 
+export const stopAgents = (node: string): string =>
+  `If Puppet or Chef manages ${node}, stop its agent first: when the Erlang cookie has changed, it erases the node's data.`;
+
 export const survivorTexts: RunTexts<RepairPlan> = {
   subject: nodeNames,
   course: ({ overrides }) =>
@@ -43,7 +46,7 @@ export const survivorTexts: RunTexts<RepairPlan> = {
       neverReturn(plan.options.gone ?? []),
       plan.options.overrides.includes('old-cookie')
         ? 'It still has its old cookie, so keep their machines off.'
-        : 'Its new cookie shuts them out. If a tool such as Ansible or Puppet manages that file, give the tool the new cookie.',
+        : "Its new cookie shuts them out. If a tool manages that file, give it the new cookie before it runs again, also on the machines that you add: Puppet and Chef would erase the node's data.",
       'Each queue now has one replica. Add machines that have no data, or remove these nodes from the config file:',
       ...(plan.options.gone ?? []).map(
         (name) =>

@@ -149,7 +149,7 @@ const plan = single('json', {
   }),
   ...each(integer, 'already_done replicas_missing'),
   replicas: texts,
-  put_stamp: text,
+  ...each(text, 'put_stamp copy_in'),
   ...each(orElse(texts, []), 'members to_do details'),
   ...{ together: orElse(boolean, false), afterwards, verdicts: objects(verdict) },
 });

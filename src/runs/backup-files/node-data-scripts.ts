@@ -28,7 +28,7 @@ umask 077; file=$1/rabbitctl-$2.tar.gz at=$3
 truncate -s "$at" -- "$file" && cat >> "$file"
 `)}`;
 
-// Checks only this node: other brokers on the machine may keep running. A service in transition counts as running.
+// Checks only this node: other brokers on the machine may keep running. A service in transition, or without an answer, counts as running.
 const brokerRunsFunction = `
 node=$4
 ${locateBroker}
@@ -37,7 +37,7 @@ runs() {
   find_broker
   [ -z "$pid" ] || return 0
   [ -n "$service" ] || return 1
-  case $(systemctl is-active "$service") in active | activating | deactivating | reloading) ;; *) return 1 ;; esac
+  case $(systemctl is-active "$service") in inactive | failed | unknown) return 1 ;; esac
 }
 `;
 
@@ -86,7 +86,7 @@ export const isRestoredScript = `${belongsToNode}${marksNode}
 mark=\${own_marks:-$1/mnesia}/rabbitctl-restored-$2 node=$3 data=\${4:-$1/mnesia}
 marks_node "$mark" && [ -d "$data/$node" ] || exit
 for path in "$data"/*; do
-  ! belongs_to_node "$path" || [ -z "$(find "$path" -newer "$mark" -type f -print -quit 2>/dev/null)" ] || exit
+  ! belongs_to_node "$path" || { newer=$(find "$path" -newer "$mark" -type f -print -quit) && [ -z "$newer" ]; } || exit
 done
 `;
 

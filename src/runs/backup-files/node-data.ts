@@ -113,7 +113,7 @@ export async function listPreviousData(
 
 /** Returns why, according to its settings, the node's data is not in the packages' default location. Empty if it is. */
 export async function findCustomDataLocation(member: Member): Promise<string> {
-  const { stdout } = await runDataScript(member, dataLocationScript, [dataHome, member.name]);
+  const stdout = await readDataLocation(member);
   const defaults = [`MNESIA_BASE=${dataHome}/mnesia`, `MNESIA_DIR=${dataHome}/mnesia/${member.name}`];
   const isDefault = (line: string) =>
     defaults.some((end) => line.replaceAll(/["']/g, '').replace(/\/$/, '').endsWith(end));
@@ -126,12 +126,20 @@ export async function findCustomDataLocation(member: Member): Promise<string> {
 
 /** Returns the node's custom RABBITMQ_MNESIA_BASE, if all its settings agree on one literal path. */
 export async function findCustomBase(member: Member): Promise<string | undefined> {
-  const { stdout } = await runDataScript(member, dataLocationScript, [dataHome, member.name]);
+  const stdout = await readDataLocation(member);
   const [base, ...others] = stdout
     .split('\n')
     .filter((line) => line.includes('MNESIA_'))
     .map((line) => /MNESIA_BASE=(["']?)(\/[\w@%+.:/-]*\w)\/?\1$/.exec(line)?.[2]);
   return base !== `${dataHome}/mnesia` && others.every((other) => other === base) ? base : undefined;
+}
+
+/** An empty answer means the default location, so a failure throws CheckFailed. */
+async function readDataLocation(member: Member): Promise<string> {
+  const { name: node } = member;
+  const { code, stdout, stderr } = await runDataScript(member, dataLocationScript, [dataHome, node]);
+  if (code !== 0) throw new CheckFailed(`the data of ${node} cannot be found`, { node, hint: stderr.trim() });
+  return stdout;
 }
 
 async function upload(

@@ -77,7 +77,7 @@ const findData = `
 find_data() {
   if grep -qsaEz '^rabbit(_prelaunch)?$' /dev/null $(grep -ls '^beam' /proc/[0-9]*/comm | sed 's/comm$/cmdline/'); then
     echo 'a broker runs on it'
-  elif [ -n "$(ls -A /var/lib/rabbitmq/mnesia/ 2>/dev/null | grep -vxF lost+found)" ]; then
+  elif [ -d /var/lib/rabbitmq/mnesia ] && { ! names=$(ls -A /var/lib/rabbitmq/mnesia/) || [ -n "\${names#lost+found}" ]; }; then
     echo '/var/lib/rabbitmq/mnesia is not empty'
   fi
 }

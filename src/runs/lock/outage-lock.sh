@@ -5,7 +5,7 @@ ended=/var/lib/rabbitctl/ended-outages-$1; end="ended ${3%% *}"
 show() { [ ! -e "$1" ] || cat "$1"; }
 keep() { sync "$1.new" && mv -f "$1.new" "$1"; }
 other_ends() { show "$ended" | { grep -vxF "$end" || [ $? = 1 ]; }; }
-[ "$2" != read ] || { show "$file"; show "$ended"; exit; }
+[ "$2" != read ] || { show "$file" && show "$ended"; exit; }
 [ "$2" != plan ] || { show "$plan"; exit; }
 mkdir -p -m 755 /var/lib/rabbitctl && mkdir -p "$directory" && exec 9<"$directory" && flock -w 30 9 || exit 1
 case $2 in

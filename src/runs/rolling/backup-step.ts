@@ -117,12 +117,13 @@ function tarArguments({ kind, withSecrets = false }: RunOptions, create: TarMode
 }
 
 // Adds options after $1 for copies of the cookie, and for the target of a linked one. The broker's data is never excluded.
-const excludeCookies = `${holdsCookie}
+const excludeCookies = `${holdsCookie}${script('ssh/scripts/read-tree.sh')}
 node=$1; shift
+small=$(search /var/lib/rabbitmq -type d \\( -name '*@*' -o -name 'rabbitctl-*' -o -name mnesia \\) -prune -o -type f -size -64k -print) || exit
 while IFS= read -r file; do
   if [ -f "$file" ] && holds_cookie "$file"; then set -- --no-wildcards "--exclude=\${file#/}" --wildcards "$@"; fi
 done <<END
-$(find /var/lib/rabbitmq -type d \\( -name '*@*' -o -name 'rabbitctl-*' -o -name mnesia \\) -prune -o -type f -size -64k -print)
+$small
 END
 set -- "$node" "$@"
 `;

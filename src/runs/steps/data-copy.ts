@@ -4,6 +4,7 @@ import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { withBrokerPaths } from '../../ssh/broker-scripts.js';
+import type { Output } from '../../ssh/host.js';
 import { runAsRoot, wrapAsRabbitmq } from '../../ssh/sudo.js';
 import { seriesOf } from '../../versions/capabilities.js';
 import type { NodeContext } from '../engine/node-turn.js';
@@ -70,10 +71,13 @@ export async function isDataKept({ name, node, packages }: Member, plan: NodePla
   const now = await packages.installed();
   const isOld = now.version === plan.installed && plan.installed !== plan.candidate;
   const argv = ['sh', '-c', keptScript, 'rabbitctl', copyPathForRun(run, plan), isOld ? String(now.installedAt) : ''];
-  const { code, stderr } = await runAsRoot(node.host, argv, { deadline: 60_000 });
+  return isYes(await runAsRoot(node.host, argv, { deadline: 60_000 }), name);
+}
+
+/** Only the exit code 1 means "no copy", which would start the old version on converted data, or replace the copy. */
+function isYes({ code, stderr }: Output, node: string): boolean {
   if (code === 0 || code === 1) return code === 0;
-  // "No copy" would start the old version on converted data, or replace the copy.
-  throw new CheckFailed(`the copy of the data of ${name} cannot be checked`, { node: name, hint: stderr.trim() });
+  throw new CheckFailed(`the copy of the data of ${node} cannot be checked`, { node, hint: stderr.trim() });
 }
 
 /** True if the node's data is on the machine, and none of it was written after `time` (seconds since 1970, rounded down). */
@@ -107,7 +111,7 @@ export async function dropDataCopy(context: NodeContext): Promise<void> {
 
 /** Returns the path of the copy, usable or not; undefined if there is none. */
 export async function findDataCopy(context: NodeContext): Promise<string | undefined> {
-  return (await runCopyScript(context, 'test -d "$1"')).code === 0 ? copyPath(context) : undefined;
+  return isYes(await runCopyScript(context, 'test -d "$1"'), context.member.name) ? copyPath(context) : undefined;
 }
 
 /** Returns the commands for restoring the copy manually. */
@@ -154,13 +158,15 @@ const keepScript = `
 copy=$1 data=$3 flags=$4
 [ ! -d "$copy" ] || exit 0
 cd -- "$data" || exit
-needs=$(du -sk . | cut -f1) free=$(df -Pk . | awk 'NR==2 { print $4 }')
+needs=$(du -sk .) || exit
+needs=\${needs%%[!0-9]*} free=$(df -Pk . | awk 'NR==2 { print $4 }')
 [ $((needs + $2)) -lt "$free" ] ||
   { echo "$needs kB are needed, $free kB are free, and with less than $2 kB RabbitMQ blocks all publishers" >&2; exit 1; }
-files() { (cd "$1" && find . ! -type d -printf '%s %p\\n' | sort | sha256sum); }
+files() { list=$(cd "$1" && find . ! -type d -exec stat -c '%s %n' {} +) && printf '%s\\n' "$list" | sort; }
 [ -z "$flags" ] || cp -p -- "$flags" "$copy.flags" || exit
 rm -rf "$copy.unfinished" && cp -a --reflink=auto "$data" "$copy.unfinished" && sync || exit
-[ "$(files "$data")" = "$(files "$copy.unfinished")" ] || { echo 'the copy does not have the same files as the data' >&2; exit 1; }
+original=$(files "$data") && copied=$(files "$copy.unfinished") || exit
+[ "$original" = "$copied" ] || { echo 'the copy does not have the same files as the data' >&2; exit 1; }
 mv "$copy.unfinished" "$copy"
 `;
 

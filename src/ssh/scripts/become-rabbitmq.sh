@@ -3,6 +3,7 @@ become_rabbitmq() {
   [ "$(id -un)" = rabbitmq ] && exec "$@"
   HOME=~rabbitmq; export HOME
   command -v runuser >/dev/null 2>&1 && exec runuser -u rabbitmq -- "$@"
-  command -v setpriv >/dev/null 2>&1 && exec setpriv --reuid=rabbitmq --regid=rabbitmq --init-groups -- "$@"
+  # The setpriv of BusyBox cannot change the user.
+  case $(setpriv --help 2>&1 </dev/null) in *--reuid*) exec setpriv --reuid=rabbitmq --regid=rabbitmq --init-groups -- "$@" ;; esac
   exec su -s /bin/sh -c 'exec "$0" "$@"' -- rabbitmq "$@"
 }

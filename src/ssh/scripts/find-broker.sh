@@ -8,9 +8,18 @@ no_root=$RABBITCTL_NO_ROOT records=/var/lib/rabbitctl/brokers
 [ -z "$no_root" ] || records=$HOME/.local/state/rabbitctl/brokers
 head=${node%%@*} host=${node#*@} record=$records/$node
 
+# Prints the processes that look like a broker. If pgrep is missing or fails, a running broker must not pass for a stopped one.
+candidates() {
+  boots='beam.* -s (rabbit|rabbit_prelaunch) (boot|start)'
+  pgrep -f -- "$boots" 2>/dev/null || [ $? = 1 ] || for process in /proc/[0-9]*; do
+    { read -r program <"$process/comm" && [ "${program#beam}" != "$program" ] && tr '\0' ' ' <"$process/cmdline"; } 2>/dev/null |
+      grep -qE -- "$boots" && echo "${process#/proc/}"
+  done
+}
+
 # Only the process's user may read exe in a default container, and without root.
 runtimes() {
-  for one in $(pgrep -f -- 'beam.* -s (rabbit|rabbit_prelaunch) (boot|start)'); do
+  for one in $(candidates); do
     case $(readlink "/proc/$one/exe" || cat "/proc/$one/comm" 2>/dev/null) in */beam* | beam*) echo "$one" ;; esac
   done
 }

@@ -22,7 +22,7 @@ if [ -n "$pid" ] && [ -r "/proc/$pid/stat" ]; then
   ticks=$(sed 's/.*) //' "/proc/$pid/stat" | cut -d' ' -f20)
   echo "Instance=$(cat /proc/sys/kernel/random/boot_id):$pid:$ticks"
   elapsed=$(ps -o etimes= -p "$pid" | tr -d ' ')
-  echo "StartedAt=$(( $(date +%s) - ${elapsed:-0} ))"
+  [ -z "$elapsed" ] || echo "StartedAt=$(( $(date +%s) - elapsed ))"
   echo Processes=1
   # Ra keeps this file open and never replaces it, unlike its logs.
   ls -l "/proc/$pid/fd" 2>/dev/null | sed -n 's,.*/coordination/[^/]*/names\.dets$,MetadataFiles=present,p; s,.*/coordination/[^/]*/names\.dets (deleted)$,MetadataFiles=deleted,p'

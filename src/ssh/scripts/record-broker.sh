@@ -8,6 +8,8 @@ lives() { grep -qs '^State:[^ZX]*$' "/proc/$pid/status"; }
 write_record() {
   mkdir -p -m 700 "$records" && (
     umask 077
+    # Without its environment, the broker could return with another name or data directory.
+    cat "/proc/$pid/environ" >/dev/null || exit
     {
       output=$(readlink "/proc/$pid/fd/1")
       echo "# How $node was started, by: $(stat -c %U "/proc/$pid")"

@@ -117,7 +117,7 @@ async function lostMajority(scene: IncidentScene): Promise<string> {
   const closing = await scene.run(0, 'repair-node', 'resume');
   await scene.sh(
     survivor,
-    `ls -d ${data}/rabbitctl-repair-*/${survivor.node}/quorum; test ! -e ${data}/${survivor.node}/force_load`,
+    `ls -d ${data}/../rabbitctl-repair-*/${survivor.node}/quorum && test ! -e ${data}/${survivor.node}/force_load`,
   );
   expect.soft(await boundQueues(scene)).toEqual(['events', 'orders']);
   return closing;

@@ -1,5 +1,6 @@
 // Damaged Raft data and a lost majority on the last of three nodes.
 import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { SilentMachine } from '../../../src/ssh/connect-failures.js';
 import { broken, repairScript, scriptsOf } from './incidents.js';
 import { crash } from './machine.js';
@@ -55,7 +56,7 @@ export function openDeadReplica(): Scene {
   return scene;
 }
 
-/** `says` has further lines that the survivor prints in a stage. */
+/** `says` has further lines that the survivor prints in a stage, and in `otherCookie` and `contents` those of two scripts. */
 export function openLostMajority(says: Readonly<Record<string, string>> = {}): Scene {
   const scene = openScene({
     options: { kind: 'repair-node', nodes: [broken], overrides: ['lost-majority'], gone: others },
@@ -67,13 +68,14 @@ export function openLostMajority(says: Readonly<Record<string, string>> = {}): S
     scene.world.node(name).loginError = new SilentMachine('no route');
   }
   let isShutOut = false;
-  const shutOut: Program = (world, node) => {
-    if (node.broker !== undefined || node.dataAside.length === 0) world.violated('the cookie changes too early');
+  const shutOut: Program = (world, node, argv) => {
+    if (node.broker !== undefined || !node.dataAside.some((folder) => argv.includes(folder)))
+      world.violated('the cookie changes too early');
     isShutOut = true;
     return {};
   };
-  const findData: Program = (_, { name, dataAside }) => ({
-    stdout: `/var/lib/rabbitmq/mnesia/${name}\n${dataAside.length > 0 ? 'kept\n' : ''}${isShutOut ? 'shut-out\n' : ''}`,
+  const findData: Program = (_, { name, dataAside }, argv) => ({
+    stdout: `/var/lib/rabbitmq/mnesia/${name}\n${dataAside.includes(resolve('/var/lib/rabbitmq/mnesia', argv.at(-1) ?? '')) ? 'kept\n' : ''}${isShutOut ? 'shut-out\n' : ''}`,
   });
   const standAlone: Program = (world, node, argv) => {
     if (node.broker === undefined) return { code: 69 };
@@ -89,6 +91,12 @@ export function openLostMajority(says: Readonly<Record<string, string>> = {}): S
     ['stage_done', standAlone],
     [repairScript('shut-out'), shutOut],
     [repairScript('find-kept-data'), findData],
+    [
+      repairScript('data-contents'),
+      () => ({ stdout: `directory /var/lib/rabbitmq/mnesia/${broken}\nsize 1000\n${says.contents ?? 'free 9000000'}` }),
+    ],
+    [repairScript('tool-cookie'), () => ({ stdout: '/home/ops/.erlang.cookie\n' })],
+    [repairScript('other-cookie'), () => ({ stdout: says.otherCookie ?? '' })],
     ...scriptsOf('partitioned'),
   ]);
   return scene;

@@ -4,7 +4,7 @@
 # shellcheck disable=SC2154 # locate_broker sets the variables
 . ssh/scripts/become-rabbitmq.sh
 . ssh/scripts/locate-data.sh
-on_one_disk() { [ "$(stat -c %d -- "$1")" = "$(stat -c %d -- "$2")" ]; }
+on_one_disk() { disk=$(stat -c %d -- "$1") && [ "$disk" = "$(stat -c %d -- "$2")" ]; }
 has_all_parts() {
   for part in $moved_parts; do case ${part#*:}/ in "$1"/*) ;; *) return 1 ;; esac; done
   [ -z "$has_mounts" ]

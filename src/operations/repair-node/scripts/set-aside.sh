@@ -4,7 +4,7 @@
 # shellcheck disable=SC2154 # the caller sets them
 . ssh/scripts/part-entries.sh
 how=$1 data=$2 aside=$3
-kept=$aside/$(basename -- "$data")
+kept=$aside/${data##*/}
 mkdir -p -m 700 -- "$aside" || exit
 # The copy of a killed run goes on, and would pass off this attempt's half of a copy as its own.
 exec 9<"$aside" && flock 9 || exit

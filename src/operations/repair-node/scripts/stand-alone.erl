@@ -97,7 +97,7 @@ Perform = fun
     try
       rabbit_stream_coordinator:recover(),
       (whereis(rabbit_stream_coordinator) =:= undefined andalso Own(rabbit_stream_queue) =:= []) orelse ShrinkStreams()
-    catch _:_ -> Say(down, "~s", [base64:encode(<<"/", 0, "the stream coordinator">>)])
+    catch _:_ -> Say(coordinator, "down", [])
     end,
     %% The coordinator may never answer for a stream that has no replica, so the deletion does not wait for it.
     Each([Q || MayDelete, Q <- Lost()], fun(Q) ->

@@ -17,6 +17,6 @@ for part in $moved_parts; do
     "--exclude=${from#/}/$entries" "--exclude=${from#/}/rabbitctl-*" --wildcards-match-slash --no-anchored "$@"
   cd / || exit
   # shellcheck disable=SC2086 # the entries are a pattern
-  ! ls -d ".$from"/$entries >/dev/null 2>&1 || set -- "$@" -C / ".$from"/$entries
+  ! has_match ".$from"/$entries || set -- "$@" -C / ".$from"/$entries
 done
 [ -z "$renames" ] || set -- --transform "${renames#;}" "$@"

@@ -8,7 +8,7 @@ locate_data
 [ $# = 0 ] || [ ! -L "$data_dir" ] || add_obstacle "$data_dir is a symbolic link"
 for found in "$quorum_dir" "$wal_dir" "$stream_dir"; do
   [ $# -gt 0 ] || break
-  [ "$(readlink -m -- "$1")" = "$found" ] || add_obstacle "the broker uses $1, but its settings name $found"
+  [ "$(real_path "$1")" = "$found" ] || add_obstacle "the broker uses $1, but its settings name $found"
   shift
 done
 printf '%s\n' "$data_obstacles" | sed -n 's/^./obstacle &/p'
@@ -16,7 +16,7 @@ printf '%s\n' "$data_obstacles" | sed -n 's/^./obstacle &/p'
 for part in $moved_parts; do
   near=${part#*:}
   # shellcheck disable=SC2046 # the entries are a pattern
-  size=$(du -skc --apparent-size -- "$near"/$(part_entries "${part%%:*}") 2>/dev/null | tail -1 | cut -f1)
+  size=$(du -sbc -- "$near"/$(part_entries "${part%%:*}") 2>/dev/null | awk 'END { if (NR) printf "%.0f", $1 / 1024; else print "unknown" }')
   while [ ! -d "$near" ]; do near=$(dirname -- "$near"); done
   (become_keeper test -w "$near") && access=writable || access=closed
   echo "moved ${part%%:*} ${part#*:} $size $access"

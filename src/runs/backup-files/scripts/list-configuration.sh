@@ -2,6 +2,7 @@
 # old certificate with a new key breaks TLS at the next start.
 node=$1 mode=$2; shift 2
 . ssh/scripts/locate-broker.sh
+. ssh/scripts/read-tree.sh
 . runs/backup-files/scripts/holds-cookie.sh
 locate_own_broker
 # A service's start script may set variables that its unit does not show.
@@ -12,10 +13,11 @@ process_home=$(variable HOME)
 # An unpacked archive may keep its settings in the directory of the packages.
 shared_dir=$conf_dir
 for file; do case $file in /etc/rabbitmq/*) shared_dir=/etc/rabbitmq ;; esac; done
-{
-  [ "$mode" = these ] || find -L "$conf_dir" "$shared_dir" -type f 2>/dev/null
-  for file; do if [ -f "$file" ]; then printf '%s\n' "$file"; fi; done
-} | sort -u | while IFS= read -r file; do
+found=
+[ "$mode" = these ] || found=$(search -L "$conf_dir" "$shared_dir" -type f) || exit
+found=$(printf '%s\n' "$found" "$@" | sort -u) || exit
+printf '%s\n' "$found" | while IFS= read -r file; do
+  [ -f "$file" ] || continue
   kind=plain
   case $file in *.key | *.crt | *.cer | *.der | *.p12 | *.pfx | *.jks) kind=key;; esac
   if grep -q -e 'PRIVATE KEY-----' -e 'BEGIN CERTIFICATE-----' -- "$file" || holds_cookie "$file"; then kind=key; fi

@@ -12,5 +12,5 @@ done)
 [ -z "$links" ] || { echo "nothing was written, because these paths are now symlinks or under a symlink: $links" >&2; exit 1; }
 printf '%s\n' "$files" | while IFS= read -r file; do
   file=${file#.}
-  enter "${file%/*}" && cp -T --remove-destination --preserve=mode,ownership,timestamps "$new$file" "./${file##*/}" || exit
+  enter "${file%/*}" && cp -T --remove-destination -p "$new$file" "./${file##*/}" || exit
 done

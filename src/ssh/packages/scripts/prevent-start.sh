@@ -3,7 +3,8 @@
 # condition, which makes a start a successful no-op. Fails if the unit already runs, as it does after a reboot.
 nothing_starts() {
   keep_down "$1" || return
-  case $(systemctl show -p ActiveState --value "$1") in
+  state=$(systemctl show -p ActiveState --value "$1") || { systemctl unmask --runtime "$1"; return 1; }
+  case $state in
   active | activating | deactivating) echo "$1 is running: stop it first" >&2; systemctl unmask --runtime "$1"; return 1 ;;
   esac
 }
