@@ -30,7 +30,9 @@ describe.each([
     scene.world.mayStop = true;
     const { code, printed } = await scene.use('run', { meanwhile: { stop: () => node().mishaps.add('boot-fails') } });
     expect([code, endedOf(scene)], printed).toEqual([75, expect.stringContaining('failed to start')]);
-    expect((await scene.use('status')).printed).toMatch(/paused.*failed to start.*To resume: +resume$/ms);
+    const status = (await scene.use('status')).printed;
+    expect(status).toMatch(/paused.*failed to start.*To resume: +resume$/ms);
+    expect(status).not.toMatch(/process 0|heartbeat/);
     node().mishaps.clear();
     await scene.sleep(60);
   }
@@ -42,6 +44,15 @@ describe.each([
     await fail();
     expect(await scene.use(action)).toMatchObject({ code, error: undefined });
     expect([node().service, versionOf(node()), scene.world.parameters.size]).toEqual(['active', version, 0]);
+  });
+
+  it('abort still works after a resume that fails again', async () => {
+    await fail();
+    node().mishaps.add('boot-fails');
+    expect((await scene.use('resume')).code).toBe(75);
+    node().mishaps.clear();
+    await scene.sleep(60);
+    expect([(await scene.use('abort')).code, versionOf(node())]).toEqual([76, '4.1.2']);
   });
 
   it('abort leaves the lock to another run that has it when the node is back', async () => {

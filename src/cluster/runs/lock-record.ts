@@ -104,7 +104,7 @@ export function parsePausedMoves(value: unknown): readonly { readonly lock: Lock
 export function describeLockHolder(record: LockRecord): string {
   const { owner, started, heartbeat, node, state, paused } = record;
   const place = node === undefined ? (state ?? 'the beginning') : `${node}: ${state}`;
-  return `${owner.user} on ${owner.host} (process ${owner.pid}), since ${started}, last seen ${heartbeat}, ${paused ? 'paused' : 'running'} at ${place}`;
+  return `${owner.user} on ${owner.host}${owner.pid === 0 ? '' : ` (process ${owner.pid})`}, since ${started}, last seen ${heartbeat}, ${paused ? 'paused' : 'running'} at ${place}`;
 }
 
 /** Where a run is, as its lock shows it. */

@@ -110,7 +110,9 @@ function summariseRun(
 ): Omit<RunStatus, 'nodes'> {
   const ended = recorded?.events.findLast(({ event }) => event === 'ended');
   const last = recorded?.events.findLast((event) => event.event === 'state');
-  const heartbeatAge = held && Math.max(0, (clock.now() - Date.parse(held.heartbeat)) / 1000);
+  // The journal that stands in for a lock knows no process that has ended, and no heartbeat.
+  const signed = held?.owner.pid === 0 ? undefined : held;
+  const heartbeatAge = signed && Math.max(0, (clock.now() - Date.parse(signed.heartbeat)) / 1000);
   const silent = held !== undefined && (isDeadHere(held) || (heartbeatAge ?? 0) * 1000 > heartbeatIntervalMs * 3);
   const lastEnd = claim !== 'gone' && ended?.event === 'ended' && held?.paused !== false ? ended : undefined;
   const place = held?.state === undefined && last?.event === 'state' ? last : held;
@@ -121,7 +123,7 @@ function summariseRun(
     claim,
     ...(plan.options.target !== undefined && { target: plan.options.target }),
     ...(plan.options.erlang !== undefined && { erlang: plan.options.erlang }),
-    ...(held !== undefined && { owner: held.owner }),
+    ...(signed !== undefined && { owner: signed.owner }),
     ...(heartbeatAge !== undefined && { heartbeatAge }),
     ...(place?.node !== undefined && { node: place.node }),
     ...(place?.state !== undefined && { state: place.state }),
