@@ -58,7 +58,13 @@ async function guardKhepri(caller: Caller, request: Request, viaTool?: readonly 
     members = found[0]?.members ?? members;
   }
   const obstacle = khepriObstacle(members);
-  if (obstacle !== undefined) throw refusal(`khepri_db cannot be enabled now: ${obstacle}`);
+  if (obstacle !== undefined) {
+    const allowsOthers = request.name === 'all' && flagObstacle(members) === undefined;
+    const others = allowsOthers
+      ? `\nEnable the other flags by name. To list them: ${commandToType('list_feature_flags')}`
+      : '';
+    throw refusal(`khepri_db cannot be enabled now: ${obstacle}${others}`);
+  }
   if (request.allowsRetainedLoss || (viaTool === undefined && !(await mayServeMqtt(cluster.api)))) return;
   const [loss] = await retainedLoss(known);
   if (loss === undefined) return;

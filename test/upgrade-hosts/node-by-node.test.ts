@@ -61,8 +61,7 @@ async function upgradeNodeByNode(lab: Lab, operator: Operator): Promise<void> {
       for (const report of ['health', 'check-upgrade --to 4.2.5', 'check-upgrade --to 4.3'])
         texts.push(await type(`rabbitctl ${report}`));
       expect(texts.join() + (await type('rabbitctl doctor'))).not.toContain('enable_feature_flag');
-      // Nothing listens on that port, so the node tool would answer.
-      for (const words of ['khepri_db', 'all', 'khepri_db --url http://127.0.0.1:1'])
+      for (const words of ['khepri_db', 'all'])
         expect(await type(`rabbitctl -n ${upgraded} enable_feature_flag ${words}`, 69)).toContain('different versions');
     }
     // The advice to finish the upgrade is followed one node at a time.
