@@ -56,15 +56,7 @@ withLab('trixie', 'consumers whose queue ends with its node', (lab) => {
     expect(resumed.code, resumed.stdout + resumed.stderr).toBe(0);
   });
 
-  /** With Khepri, two nodes have no majority without one of them. */
-  const restartSecond = () =>
-    operator.run(
-      'restart-node',
-      second.node,
-      '--yes',
-      '--allow-unavailable-queues',
-      '--state-timeout=watch-clients=20',
-    );
+  const restartSecond = () => operator.run('restart-node', second.node, '--yes', '--state-timeout', 'watch-clients=20');
 
   async function declareOnSecond(name: string) {
     const connection = (await connect(target(second))).on('error', () => {});
