@@ -7,7 +7,7 @@ import { httpTo, rootSshTo } from '../cli/support/access.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { chooseTarget } from '../operations/rolling-upgrade/choose-target.js';
-import { upgradeKindOf } from '../operations/rolling-upgrade/options.js';
+import { packageChoices, upgradeKindOf } from '../operations/rolling-upgrade/options.js';
 import { allAtOnceSpec } from '../operations/upgrade-all-at-once/spec.js';
 import { upgradeViaSpec } from '../operations/upgrade-via/spec.js';
 import { currentUpgradeKind, upgradeSpecs } from '../operations/upgrade-via/upgrade-specs.js';
@@ -49,7 +49,7 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
     trial: rabbitctlOnly(flag('with plan: also boot the target version in isolation on each node, as a run does')),
     'skip-trial': rabbitctlOnly(flag('run without the trial boot of the target version')),
     ...grouped('PACKAGES', {
-      packages: rabbitctlOnly(oneOf('package manager', ['auto', 'apt', 'dnf', 'command'], 'auto')),
+      packages: rabbitctlOnly(oneOf('package manager', packageChoices, 'auto')),
       'install-command': rabbitctlOnly(commandOption('with --packages command: installs {version} on {host}')),
       'stage-command': rabbitctlOnly(commandOption('command to download the packages in advance')),
       hold: rabbitctlOnly(flag('leave the package on hold afterwards')),

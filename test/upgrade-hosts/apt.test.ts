@@ -6,7 +6,7 @@ import type { JobState, Launcher } from '../../src/ssh/launcher.js';
 import { systemdLauncher } from '../../src/ssh/launcher.js';
 import { aptPackages } from '../../src/ssh/packages/apt.js';
 import type { Package, PackageManager } from '../../src/ssh/packages/package-manager.js';
-import { detectPackageManager } from '../../src/ssh/packages/package-manager.js';
+import { detectPackageManager } from '../../src/ssh/packages/package-systems.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { packagesOf, patchedPackages, presentPackages } from '../lab/packages.js';

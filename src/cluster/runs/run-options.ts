@@ -1,4 +1,5 @@
 import type { CommandTemplates } from '../../ssh/packages/command.js';
+import type { PackageSystemName } from '../../ssh/packages/package-systems.js';
 import { isUpgrade, type RunKind } from './run-kind.js';
 import type { StateName } from './state-name.js';
 
@@ -95,7 +96,7 @@ export interface RunOptions {
   readonly drainQueues?: boolean;
   /** Seconds by state, where they differ from the defaults. */
   readonly timeouts: Readonly<Partial<Record<StateName, number>>>;
-  readonly packages: 'auto' | 'apt' | 'dnf' | 'command';
+  readonly packages: 'auto' | PackageSystemName | 'command';
   readonly commands?: CommandTemplates;
   /** The commands are those of the containers' engine and of Compose: `packages` is `command`, without `commands`. */
   readonly byEngine?: true;

@@ -4,12 +4,9 @@ import type { Cluster, Node } from '../../cluster/cluster.js';
 import { CliError, UsageError } from '../../errors.js';
 import type { OperationInput } from '../../runs/runner/dispatch.js';
 import { nodeBroker } from '../../ssh/broker-service.js';
-import { aptPackages } from '../../ssh/packages/apt.js';
-import { availableVersions } from '../../ssh/packages/available-versions.js';
-import { dnfPackages } from '../../ssh/packages/dnf.js';
+import { detectPackageManager, packageSystems } from '../../ssh/packages/package-systems.js';
 import {
   comparePackageVersions,
-  detectPackageManager,
   isRelease,
   rabbitVersion,
 } from '../../ssh/packages/package-manager.js';
@@ -89,11 +86,11 @@ async function surveyVersions(cluster: Cluster) {
 async function versionsOf(node: Node): Promise<NodeVersions | string> {
   const { name, host } = node;
   try {
-    const isApt = (await detectPackageManager(host)) === 'apt';
+    const system = packageSystems[await detectPackageManager(host)];
     const [{ rabbitmq }, { version }, available] = await Promise.all([
       node.version(),
-      (isApt ? aptPackages : dnfPackages)(host).installed(),
-      availableVersions(host),
+      system.open(host).installed(),
+      system.versions(host),
     ]);
     return { name, running: rabbitmq, installed: version, available };
   } catch (error) {

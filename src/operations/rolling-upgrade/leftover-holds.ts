@@ -2,6 +2,7 @@ import { commandOnMachine } from '../../advice.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { unfinishedRun } from '../../runs/records/journal.js';
 import type { Plan } from '../../runs/records/plan.js';
+import { packageSystems } from '../../ssh/packages/package-systems.js';
 
 /**
  * Warns if the local journal has an unfinished upgrade whose lock is gone but whose package holds remain. A restart
@@ -16,6 +17,9 @@ export function leftoverHoldWarnings(stateDirectory: string, plan: Plan): readon
   const wasFree = new Set(before.plan.nodes.filter(({ held }) => !held).map(({ name }) => name));
   const names = nodes.filter(({ name, held }) => held && wasFree.has(name)).map(({ name }) => name);
   if (names.length === 0) return [];
-  const message = `run ${before.run} never finished and left rabbitmq-server held on ${names.join(', ')}. This run leaves it held, too. Release the hold ${commandOnMachine('each of these machines', ['apt-mark', 'unhold', 'rabbitmq-server'])}, or ${commandOnMachine('machines with dnf', ['dnf', 'versionlock', 'delete', 'rabbitmq-server'])}`;
+  const releases = Object.entries(packageSystems).map(([name, { unholdArgv }], index) =>
+    commandOnMachine(index === 0 ? 'each of these machines' : `machines with ${name}`, unholdArgv),
+  );
+  const message = `run ${before.run} never finished and left rabbitmq-server held on ${names.join(', ')}. This run leaves it held, too. Release the hold ${releases.join(', or ')}`;
   return [{ check: 'lock', level: 'warning', message }];
 }

@@ -5,8 +5,12 @@ import { UsageError } from '../../errors.js';
 import { checkErlang, definedFields, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 import type { CommandTemplates } from '../../ssh/packages/command.js';
 import { rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { anyPackageSystem, packageSystemNames } from '../../ssh/packages/package-systems.js';
 import { compareVersions } from '../../versions/capabilities.js';
 import { checkFileName } from '../rolling-restart/options.js';
+
+/** The values of `--packages`. */
+export const packageChoices = ['auto', ...packageSystemNames, 'command'] as const;
 
 export interface UpgradeFlags extends OperationFlags {
   readonly to?: string | undefined;
@@ -101,7 +105,7 @@ function viaOf(flags: UpgradeFlags): RunOptions['via'] {
   if (versions.slice(1).some((version, index) => compareVersions(versions[index] ?? '', version) >= 0))
     throw new UsageError('--via takes versions in rising order, all below that of --to');
   if (via === 'auto' && flags.packages === 'command') {
-    throw new UsageError('--via auto needs apt or dnf to list the versions', {
+    throw new UsageError(`--via auto needs ${anyPackageSystem} to list the versions`, {
       hint: 'With --packages command, name them: --via 3.13.7,4.2.5',
     });
   }

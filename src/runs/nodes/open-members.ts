@@ -9,7 +9,6 @@ import { asUnknown, Defect, Unavailable } from '../../errors.js';
 import { type BrokerProbe, type BrokerService, nodeBroker } from '../../ssh/broker-service.js';
 import { directLauncher, machineLauncher } from '../../ssh/launcher.js';
 import { localHost } from '../../ssh/local.js';
-import { aptPackages } from '../../ssh/packages/apt.js';
 import { archivePackages } from '../../ssh/packages/archive.js';
 import {
   type CommandTemplates,
@@ -19,8 +18,8 @@ import {
   type RunningBroker,
   type TemplateTarget,
 } from '../../ssh/packages/command.js';
-import { dnfPackages } from '../../ssh/packages/dnf.js';
-import { detectPackageManager, type PackageManager } from '../../ssh/packages/package-manager.js';
+import type { PackageManager } from '../../ssh/packages/package-manager.js';
+import { detectPackageManager, packageSystems } from '../../ssh/packages/package-systems.js';
 import { engineMember } from './by-engine.js';
 
 /**
@@ -113,8 +112,8 @@ function packageMember(node: Node, { packages, byEngine }: RunOptions): Member {
     // A package manager reports its packages without root, which the probe of another user's broker needs.
     const archive = packages === 'auto' ? (await anyProbe().catch(asUnknown))?.archiveVersion : undefined;
     if (archive !== undefined) return archivePackages(name, archive);
-    const manager = packages === 'apt' || packages === 'dnf' ? packages : await detectPackageManager(host);
-    return manager === 'apt' ? aptPackages(host) : dnfPackages(host);
+    const manager = packages === 'auto' || packages === 'command' ? await detectPackageManager(host) : packages;
+    return packageSystems[manager].open(host);
   };
   return {
     ...{ name, node },

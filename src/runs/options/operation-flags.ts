@@ -4,6 +4,7 @@ import { defaultTimeouts, type StateName } from '../../cluster/runs/state-name.j
 import { UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
 import type { CommandTemplates } from '../../ssh/packages/command.js';
+import { anyPackageSystem } from '../../ssh/packages/package-systems.js';
 
 /** The subcommands of every operation. */
 export const actions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;
@@ -91,7 +92,7 @@ export function checkErlang({
     throw new UsageError(`--erlang takes a version such as 27, 27.3.4 or 1:27.3.4-1, not "${erlang}"`);
   }
   if (packages === 'command') {
-    throw new UsageError('--erlang needs apt or dnf', {
+    throw new UsageError(`--erlang needs ${anyPackageSystem}`, {
       hint: 'With --packages command, omit --erlang and let your --install-command install Erlang.',
     });
   }

@@ -9,11 +9,8 @@ import type { Member } from '../../cluster/runs/member.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { CliError } from '../../errors.js';
 import { counted } from '../../format/prose.js';
-import { aptPackages, packageSpec as aptSpec } from '../../ssh/packages/apt.js';
-import { unpackScript as aptUnpack } from '../../ssh/packages/apt-scripts.js';
-import { dnfPackages, packageSpec as dnfSpec } from '../../ssh/packages/dnf.js';
-import { unpackScript as dnfUnpack } from '../../ssh/packages/dnf-scripts.js';
-import { detectPackageManager, rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { anyPackageSystem, detectPackageManager, packageSystems } from '../../ssh/packages/package-systems.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { seriesOf } from '../../versions/capabilities.js';
 import { verifyDefinitionsText } from '../backup-files/verify.js';
@@ -145,16 +142,9 @@ async function tryMember(
   const isCustom = packages.name === 'command';
   try {
     // Custom commands may act anywhere, so the trial never runs them. It takes the files from the package manager.
-    const isApt = (await detectPackageManager(node.host)) === 'apt';
-    const version = isCustom ? await (isApt ? aptPackages : dnfPackages)(node.host).candidate(candidate) : candidate;
-    const unpackArgv = [
-      'sh',
-      '-c',
-      isApt ? aptUnpack : dnfUnpack,
-      'rabbitctl',
-      version,
-      ...erlang.map(isApt ? aptSpec : dnfSpec),
-    ];
+    const system = packageSystems[await detectPackageManager(node.host)];
+    const version = isCustom ? await system.open(node.host).candidate(candidate) : candidate;
+    const unpackArgv = system.unpackArgv(version, erlang);
     const to = rabbitVersion(version);
     const target = { version: to, isPatch: seriesOf(to) === seriesOf(from), unpackArgv };
     return (await runTrial(node, { ...request, target })).findings;
@@ -162,7 +152,7 @@ async function tryMember(
     if (!(error instanceof CliError) || request.signal.aborted) throw error;
     if (isCustom && node.host.container) return notTried('a trial cannot boot another image').findings;
     if (!isCustom) return unchecked('the boot', error);
-    return notTried(`with --packages command, a trial needs root and the files from apt or dnf: ${error.message}`)
+    return notTried(`with --packages command, a trial needs root and the files from ${anyPackageSystem}: ${error.message}`)
       .findings;
   }
 }

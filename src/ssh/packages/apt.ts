@@ -13,6 +13,7 @@ import {
   restoreScript,
   simulateScript,
   stageScript,
+  unpackScript,
 } from './apt-scripts.js';
 import { erlangRuntime, withErlangText } from './erlang-packages.js';
 import {
@@ -21,8 +22,18 @@ import {
   type Package,
   type PackageChange,
   type PackageManager,
+  type PackageSystem,
   rabbitVersion,
 } from './package-manager.js';
+
+export const apt: PackageSystem = {
+  // A removed package may have left its configuration files.
+  detect: `case $(dpkg-query -W -f '\${db:Status-Status}' rabbitmq-server 2>/dev/null) in '' | not-installed | config-files) false ;; esac`,
+  open: aptPackages,
+  versions: aptVersions,
+  unpackArgv: (version, erlang) => ['sh', '-c', unpackScript, 'rabbitctl', version, ...erlang.map(packageSpec)],
+  unholdArgv: ['apt-mark', 'unhold', 'rabbitmq-server'],
+};
 
 /**
  * Manages RabbitMQ as a Debian package. Uses the machine's current package lists and never runs `apt-get update`. A
@@ -92,8 +103,7 @@ export function aptPackages(host: Host): PackageManager {
   };
 }
 
-/** Lists the installed version and those in the package lists, newest first. */
-export async function aptVersions(host: Host): Promise<readonly string[]> {
+async function aptVersions(host: Host): Promise<readonly string[]> {
   return serverVersions(await readPolicy(host, serverPackage, [serverPackage]));
 }
 

@@ -11,6 +11,7 @@ import {
   restoreScript,
   simulateScript,
   stageScript,
+  unpackScript,
   versionsScript,
 } from './dnf-scripts.js';
 import { erlangRuntime, withErlangText } from './erlang-packages.js';
@@ -20,8 +21,17 @@ import {
   type Package,
   type PackageChange,
   type PackageManager,
+  type PackageSystem,
   rabbitVersion,
 } from './package-manager.js';
+
+export const dnf: PackageSystem = {
+  detect: `rpm -q rabbitmq-server >/dev/null 2>&1 && { command -v dnf >/dev/null 2>&1 || ! echo 'an RPM, but dnf is missing'; }`,
+  open: dnfPackages,
+  versions: dnfVersions,
+  unpackArgv: (version, erlang) => ['sh', '-c', unpackScript, 'rabbitctl', version, ...erlang.map(packageSpec)],
+  unholdArgv: ['dnf', 'versionlock', 'delete', 'rabbitmq-server'],
+};
 
 /**
  * Manages RabbitMQ as an RPM with dnf 4 or 5. Versions are VERSION-RELEASE as rpm prints them: `4.0.5-1.el8`. Like dnf,
@@ -99,8 +109,7 @@ export function dnfPackages(host: Host): PackageManager {
   };
 }
 
-/** Lists the installed version and those in the repositories, newest first. */
-export async function dnfVersions(host: Host): Promise<readonly string[]> {
+async function dnfVersions(host: Host): Promise<readonly string[]> {
   const output = await runAsRoot(host, ['sh', '-c', versionsScript, 'rabbitctl', serverPackage], { deadline: 300_000 });
   if (output.code !== 0 || isFetchFailure(output))
     throw downloadError(host, `the versions of ${serverPackage}`, output);
@@ -108,7 +117,7 @@ export async function dnfVersions(host: Host): Promise<readonly string[]> {
 }
 
 const serverPackage = 'rabbitmq-server';
-export const packageSpec = ({ name, version }: Package): string => `${name}-${version}`;
+const packageSpec = ({ name, version }: Package): string => `${name}-${version}`;
 const specsOf = (version: string, erlang: readonly Package[]) =>
   [{ name: serverPackage, version }, ...erlang].map(packageSpec);
 

@@ -1,4 +1,3 @@
-import { CheckFailed } from '../../errors.js';
 import type { Host } from '../host.js';
 import { script } from '../script.js';
 
@@ -43,7 +42,8 @@ export interface PackageTarget {
  * NotPermitted if sudo refuses, DataError for an unavailable version, and CheckFailed if the package manager fails.
  */
 export interface PackageManager {
-  readonly name: 'apt' | 'dnf' | 'command';
+  /** Its name in `packageSystems`, or `command`. */
+  readonly name: string;
   /** Changes nothing. */
   installed(): Promise<InstalledPackages>;
   /**
@@ -74,28 +74,18 @@ export interface PackageManager {
   hold(held: boolean): Promise<void>;
 }
 
-/** Detects the package manager that installed RabbitMQ. Throws CheckFailed if none did, and the errors of Host.run. */
-export async function detectPackageManager(host: Host): Promise<'apt' | 'dnf'> {
-  const { stdout } = await host.run(['sh', '-c', detectScript], { deadline: 60_000 });
-  const found = stdout.trim();
-  if (found === 'apt' || found === 'dnf') return found;
-  throw new CheckFailed(
-    `rabbitmq-server is not installed with apt or dnf on ${host.name}${found && ` (it is ${found})`}`,
-    {
-      hint: 'For a tarball, a container or another installation, use --packages command with your own commands.',
-    },
-  );
+/** A package manager of an operating system, as `packageSystems` lists it. Its functions throw like a `PackageManager`. */
+export interface PackageSystem {
+  /** A shell script that succeeds if this manager has installed RabbitMQ. If it fails, it may print what it found instead. */
+  readonly detect: string;
+  open(host: Host): PackageManager;
+  /** Lists the installed version of RabbitMQ and those in the repositories, newest first. */
+  versions(host: Host): Promise<readonly string[]>;
+  /** Returns the command that unpacks these packages in the sandbox of a trial boot. */
+  unpackArgv(version: string, erlang: readonly Package[]): readonly string[];
+  /** The command that releases the hold of RabbitMQ, for advice. */
+  readonly unholdArgv: readonly string[];
 }
-
-// A removed package may have left its configuration files.
-const detectScript = `
-case $(dpkg-query -W -f '\${db:Status-Status}' rabbitmq-server 2>/dev/null) in
-'' | not-installed | config-files) ;;
-*) echo apt; exit ;;
-esac
-rpm -q rabbitmq-server >/dev/null 2>&1 || exit 0
-command -v dnf >/dev/null 2>&1 && echo dnf || echo 'an RPM, but dnf is missing'
-`;
 
 /** Whether every package of the target is completely installed. */
 export function hasTarget(

@@ -20,7 +20,8 @@ vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
   ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
 }));
-vi.mock('../../../src/ssh/packages/available-versions.js', async () => ({
+vi.mock('../../../src/ssh/packages/package-systems.js', async (original) => ({
+  ...(await original<object>()),
   availableVersions: (await import('./way-scene.js')).offeredVersions,
 }));
 vi.mock('../../../src/operations/migrate-queues/procedure.js', async () => ({

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Host } from '../../../src/ssh/host.js';
 import { localHost } from '../../../src/ssh/local.js';
-import { detectPackageManager } from '../../../src/ssh/packages/package-manager.js';
+import { detectPackageManager } from '../../../src/ssh/packages/package-systems.js';
 
 let tools: string;
 beforeEach(() => {
