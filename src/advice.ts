@@ -71,9 +71,8 @@ const vhostArgs = (vhost: string): readonly string[] => (vhost.startsWith('-') ?
 export function commandOnMachine(machine: string, argv: readonly string[]): string {
   const container = containers.get(machine);
   if (container !== undefined) {
-    const { kind, name, inPod } = container;
-    const target = kind === 'pod' ? [...(inPod === undefined ? [] : ['-c', inPod]), name, '--'] : [name];
-    return `in its ${kind === 'pod' ? kind : 'container'}: ${commandOnEngine(container, ['exec', ...target, ...argv])}`;
+    const { engine } = container;
+    return `in its ${engine.noun}: ${commandOnEngine(container, [...engine.execWords(container), ...argv])}`;
   }
   return `on ${machine.includes('@') ? `the machine of ${machine}` : machine}: ${quoteWords(argv)}`;
 }
@@ -93,16 +92,16 @@ export const containerOfNode = (node: string): Container | undefined => containe
 export const usesContainers = (): boolean => [...containers.values()].some((container) => container !== undefined);
 
 /** Formats a command of a container's engine: `kubectl -n shop describe pod mq-0`. */
-export function commandOnEngine({ engine, machine }: Container, words: readonly string[]): string {
-  return `${machine.name === 'this machine' ? '' : `on ${machine.name}: `}${quoteWords([...engine, ...words])}`;
+export function commandOnEngine({ cli, machine }: Container, words: readonly string[]): string {
+  return `${machine.name === 'this machine' ? '' : `on ${machine.name}: `}${quoteWords([...cli, ...words])}`;
 }
 
-/** Returns `lead` and the command that starts a node. Only Kubernetes can start a pod. */
+/** Returns `lead` and the command that starts a node. Only its scheduler can start a pod. */
 export function startAdvice(node: string, lead: string, container = containers.get(node)): string {
-  if (container?.kind !== 'pod')
+  if (container?.engine.scheduler === undefined)
     return `${lead}${lead.trim() === '' ? '' : ': '}${commandToType('start-node', [node])}`;
-  const describe = commandOnEngine(container, ['describe', 'pod', container.name]);
-  return lead.trim() === '' ? `${lead}${describe}` : `Kubernetes starts its pod. See what keeps it down: ${describe}`;
+  const [instead, words = []] = container.engine.remedies(container.name, {}).stopped[0] ?? [];
+  return `${lead.trim() === '' ? lead : `${instead}: `}${commandOnEngine(container, words)}`;
 }
 
 /** Formats a command of another program, to run on this machine. */

@@ -1,13 +1,13 @@
-import { commandOnEngine, startAdvice } from '../advice.js';
+import { commandOnEngine } from '../advice.js';
 import { CliError, Interrupted } from '../errors.js';
-import { type Container, containerText } from '../ssh/container.js';
+import { type Container, type ContainerState, containerText, type DeadPhase } from '../ssh/container.js';
 import { logWords, readContainerLog, readPreviousLog } from '../ssh/container-log.js';
-import { type ContainerState, readContainerState } from '../ssh/container-state.js';
+import { readContainerState } from '../ssh/container-state.js';
 import { explainFailedBoot } from './failed-boot.js';
 
 /** Why a node's container does not run. */
 export interface DeadContainer {
-  readonly phase: Exclude<ContainerState['phase'], 'running'>;
+  readonly phase: DeadPhase;
   /** `pod mq-0 is in CrashLoopBackOff …`, with the reason from its log. */
   readonly message: string;
   readonly advice: string;
@@ -16,50 +16,33 @@ export interface DeadContainer {
 }
 
 /** Asks the engine about a container. Undefined if it runs. Throws like `readContainerState`. */
-export async function explainContainer(node: string, container: Container): Promise<DeadContainer | undefined> {
+export async function explainContainer(container: Container): Promise<DeadContainer | undefined> {
   const state = await readContainerState(container);
-  if (state.phase !== 'failed' || state.wasOutOfMemory) return describeContainer(node, container, state);
+  if (state.phase !== 'failed' || state.wasOutOfMemory) return describeContainer(container, state);
   const source = state.init === undefined ? container : { ...container, inPod: state.init };
   try {
-    return describeContainer(node, source, state, await readConsoleTail(source));
+    return describeContainer(source, state, await readConsoleTail(source));
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    const dead = describeContainer(node, source, state);
+    const dead = describeContainer(source, state);
     return dead && { ...dead, advice: `Its reason is unknown, because ${error.message}.\n${dead.advice}` };
   }
 }
 
 export function describeContainer(
-  node: string,
   container: Container,
-  { phase, text, wasOutOfMemory, isReplaced }: ContainerState,
+  state: ContainerState,
   log?: string,
 ): DeadContainer | undefined {
+  const { phase, text, wasOutOfMemory } = state;
   if (phase === 'running') return undefined;
   const { reason, excerpt } = log === undefined ? { reason: undefined, excerpt: '' } : explainFailedBoot(log);
-  const { kind, name } = container;
-  const engine = (...words: readonly string[]) => commandOnEngine(container, words);
-  // start-node cannot start a container whose command does not name the broker.
-  const start = (lead: string) =>
-    kind === 'pod' ? startAdvice(node, lead, container) : `${lead}: ${engine('start', name)}`;
-  const events = `See its events: ${engine('describe', 'pod', name)}`;
-  const replace = `\nA StatefulSet may not update a broken pod. If the old one stays, delete it: ${engine('delete', 'pod', name)}`;
-  const correct =
-    kind === 'pod'
-      ? `Correct the cause. Kubernetes then starts it.${isReplaced ? replace : ''}`
-      : start('Correct the cause, then start it');
-  const advice = {
-    starting: [`Wait for it. ${events}`],
-    blocked: kind === 'pod' ? [events, correct] : [correct],
-    paused: [`Find out who paused it, then let it continue: ${engine('unpause', name)}`],
-    stopped: [start('Start it')],
-    failed: [wasOutOfMemory ? outOfMemoryAdvice : `See its log: ${logCommand(container)}`, correct],
-    missing: [
-      kind === 'pod'
-        ? `Check its name in the exec prefix, and the replicas of its StatefulSet: ${engine('get', 'pods,statefulsets')}`
-        : `Check its name in the exec prefix, or create it again with its volume. List the containers: ${engine('ps', '-a')}`,
-    ],
-  }[phase].join('\n');
+  const { engine, name } = container;
+  const failure = wasOutOfMemory ? outOfMemoryAdvice : `See its log: ${logCommand(container)}`;
+  const steps = engine
+    .remedies(name, state)
+    [phase].map(([lead, words]) => (words === undefined ? lead : `${lead}: ${commandOnEngine(container, words)}`));
+  const advice = [...(phase === 'failed' ? [failure] : []), ...steps].join('\n');
   const message = `${containerText(container)} ${text}${reason === undefined ? '' : `: ${reason}`}`;
   return { phase, message, advice, ...(excerpt !== '' && { excerpt }) };
 }

@@ -63,7 +63,7 @@ export async function inspectMachine(node: Node, apiOnly: boolean): Promise<Insp
   if (container === undefined) return found;
   // A container that crashes may end between two probes.
   const mayBeDead = !apiOnly && (found.probe?.service !== 'active' || found.unanswered?.length !== 0);
-  const dead = mayBeDead ? await explainContainer(node.name, container).catch(asUnknown) : undefined;
+  const dead = mayBeDead ? await explainContainer(container).catch(asUnknown) : undefined;
   const items = dead === undefined ? found.items : [skipped('SSH', 'not possible while it does not run')];
   const labelled = items.map((item) => (item.name === 'SSH' ? { ...item, label: 'exec' } : item));
   return { ...(dead === undefined ? found : { dead }), container, items: labelled };

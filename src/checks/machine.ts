@@ -15,7 +15,7 @@ import { deletedMetadata } from './metadata-files.js';
 export function checkMachine(node: string, machine: InspectedMachine): Branch {
   const { probe, facts, container, dead } = machine;
   return {
-    title: container === undefined ? 'its machine, over SSH' : `its ${container.kind === 'pod' ? 'pod' : 'container'}`,
+    title: container === undefined ? 'its machine, over SSH' : `its ${container.engine.noun}`,
     items: [
       ...machine.items,
       ...(dead === undefined ? [] : [failure('service', dead.message, dead.advice)]),

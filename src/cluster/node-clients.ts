@@ -5,7 +5,8 @@ import type { NodeSettings, NodeSshSettings } from '../config/node-settings.js';
 import type { Passwords, Tokens } from '../config/secrets.js';
 import type { ProcessContext } from '../config/settings.js';
 import { ConfigError, Interrupted } from '../errors.js';
-import { containerOf, containerText } from '../ssh/container.js';
+import { containerText } from '../ssh/container.js';
+import { containerOf } from '../ssh/engines.js';
 import type { Host, SshSettings } from '../ssh/host.js';
 
 // Both clients load on first use, so an HTTP command never loads SSH and vice versa.
@@ -24,7 +25,7 @@ export function createNodeHost(settings: NodeSettings, options: ProcessContext):
   const prefix = exec.value;
   const container = prefix && containerOf(prefix, machine);
   const { portForward } = settings.api;
-  if (portForward && container?.kind !== 'pod') {
+  if (portForward && !container?.engine.forwardsPorts) {
     throw new ConfigError(`port_forward (${portForward.origin}) needs an exec prefix with kubectl or oc`, {
       hint: 'Add one, or remove port_forward: ssh = { exec = ["kubectl", "-n", "NAMESPACE", "exec", "-i", "{short_host}", "--"] }',
     });

@@ -243,7 +243,7 @@ export const bootFailure = ({ name }: NodeFacts, { bootFailure: reason, bootLoop
   cause: 'boot-failure',
   evidence: bootLoop ? ['systemd restarts it again and again.'] : [],
   message: `is down, and its last start failed${reason === undefined ? '' : `: ${reason}`}`,
-  advice: `See its log: ${commandToType('doctor', [name])}\n${containerOfNode(name)?.kind === 'pod' ? 'Correct the cause. Kubernetes then starts it.' : startAdvice(name, 'Correct the cause, then start it')}`,
+  advice: `See its log: ${commandToType('doctor', [name])}\n${containerOfNode(name)?.engine.scheduler ? 'Correct the cause. Kubernetes then starts it.' : startAdvice(name, 'Correct the cause, then start it')}`,
 });
 
 export function deadContainer({ name }: NodeFacts, { phase, message, advice }: DeadContainer): Incident {

@@ -1,7 +1,8 @@
 import { Unavailable } from '../errors.js';
 import type { BrokerProbe, BrokerService } from './broker-service.js';
-import { type Container, containerText, engineOf } from './container.js';
+import { type Container, containerText } from './container.js';
 import { withoutCompose } from './container-state.js';
+import { engineOf } from './docker.js';
 import { directLauncher, type JobState, type Launcher } from './launcher.js';
 
 /** The fields of `docker inspect` that runs read. `Config.Env` holds secrets. */
@@ -57,8 +58,8 @@ export type BootCheck = (mayAskTool: boolean) => Promise<boolean>;
 
 /** A broker that is the main program of its container, so that the engine stops and starts it. */
 export function containerBroker(container: Container, isUp: BootCheck): { service: BrokerService; launcher: Launcher } {
-  const { engine, name, machine } = container;
-  const startArgv = [...engine, 'start', name];
+  const { cli, name, machine } = container;
+  const startArgv = [...cli, 'start', name];
   const probe = async (): Promise<BrokerProbe> => {
     const { Id, State, RestartCount } = await inspectContainer(container);
     const runs = State.Status === 'running' || State.Status === 'paused';
@@ -73,7 +74,7 @@ export function containerBroker(container: Container, isUp: BootCheck): { servic
     };
   };
   // By default, the engine kills a broker that needs more than 10 s to stop.
-  const service = { probe, startArgv, stopArgv: [...engine, 'stop', '-t', '600', name] };
+  const service = { probe, startArgv, stopArgv: [...cli, 'stop', '-t', '600', name] };
 
   const direct = directLauncher(machine);
   const boots = new Map<string, () => Promise<JobState>>();

@@ -49,11 +49,8 @@ export async function streamContainerLog(
     ...['--tail', String(lines), ...(since === undefined ? [] : ['--since', `${since}s`])],
     ...[...(previous ? ['--previous'] : []), ...(follow ? ['--follow'] : [])],
   ];
-  const argv = [...found.engine, ...logWords(found, options)];
-  // Only kubectl joins the container's stdout and stderr in their order.
-  const joined = container.kind === 'pod' ? argv : ['sh', '-c', 'exec "$@" 2>&1', 'rabbitctl', ...argv];
   let end = '';
-  const { code, stderr } = await container.machine.run(joined, {
+  const { code, stderr } = await container.machine.run(found.engine.logArgv(found, logWords(found, options)), {
     ...(follow ? {} : { deadline: 60_000 }),
     ...limits,
     onOutput: (stream, chunk) => {
@@ -72,7 +69,7 @@ export const logWords = ({ name, inPod }: Container, options: readonly string[])
 
 /** Reads what a pod's container logged before its last restart. Returns undefined if Kubernetes gives no such log. */
 export async function readPreviousLog(container: Container, window: LogWindow) {
-  if (container.kind !== 'pod') return undefined;
+  if (!container.engine.keepsPreviousLog) return undefined;
   return readContainerLog(container, { ...window, previous: true }).catch((error: unknown) => {
     if (!(error instanceof CliError) || error instanceof Interrupted || error instanceof NotPermitted) throw error;
     return undefined;

@@ -2,65 +2,66 @@ import type { Host } from './host.js';
 
 /** The container that an `exec` prefix enters. */
 export interface Container {
-  /** `service` is entered through Compose, which knows it by the name of its service. */
-  readonly kind: 'pod' | 'container' | 'service';
+  readonly engine: ContainerEngine;
   readonly name: string;
   /** The engine's command line up to its verb, with the options that hold for every verb: `kubectl -n shop`. */
-  readonly engine: readonly string[];
+  readonly cli: readonly string[];
+  /** It is entered through Compose, which knows it by the name of its service. */
+  readonly isService?: boolean;
   /** The container in a pod, if the prefix names one. */
   readonly inPod?: string;
   /** Where the engine's commands run. */
   readonly machine: Host;
 }
 
-/** Reads an `exec` prefix of docker, podman, nerdctl, kubectl or oc. Returns undefined for any other program. */
-export function containerOf(prefix: readonly string[], machine: Host): Container | undefined {
-  const verb = prefix.indexOf('exec');
-  const before = prefix.slice(0, Math.max(0, verb));
-  const program = before.map((word) => engines.exec(word)?.[1]).find(Boolean);
-  if (program === undefined) return undefined;
-  const isPod = program === 'kubectl' || program === 'oc';
-  const { names, options } = splitArguments(prefix.slice(verb + 1), isPod ? podValueOptions : valueOptions);
-  const [name] = names;
-  if (name === undefined) return undefined;
-  if (!isPod) {
-    const isService = program.endsWith('compose') || before.includes('compose');
-    return { kind: isService ? 'service' : 'container', name, engine: before, machine };
-  }
-  // kubectl takes its options on either side of the verb.
-  const inPod = options.findLast(([option]) => option === '-c' || option === '--container')?.[1];
-  const global = options.filter(([option = '']) => !ownOptionsOfExec.test(option));
-  const engine = [...before, ...global.flatMap((words) => (words[0]?.startsWith('--') ? [words.join('=')] : words))];
-  return { kind: 'pod', name: name.replace(/^(pods?|po)\//, ''), engine, machine, ...(inPod && { inPod }) };
+/** What differs between the engines of `src/containers/engines.ts`. "Words" follow the `cli` of a container. */
+export interface ContainerEngine {
+  /** Matches the names of its programs. */
+  readonly programs: RegExp;
+  /** Matches the options of `exec` that take a value. */
+  readonly valueOptions: RegExp;
+  /** What messages call its containers. */
+  readonly noun: string;
+  /** Set if a scheduler, such as Kubernetes, stops and starts its containers. Runs then never do. */
+  readonly scheduler?: string;
+  /** It has `port-forward`, as kubectl does. */
+  readonly forwardsPorts?: true;
+  /** It starts a new log with each restart, and `logs --previous` prints the one before. */
+  readonly keepsPreviousLog?: true;
+  /** How to run commands as root in its containers. */
+  readonly rootAdvice: string;
+  /** Reads an `exec` prefix: the words before the verb, and the name and the options, each with its value, after it. */
+  parse(cli: readonly string[], name: string, options: readonly string[][]): Omit<Container, 'engine' | 'machine'>;
+  execWords(container: Container): readonly string[];
+  /** The command that prints the log to stdout, given the words of `logs`. */
+  logArgv(container: Container, words: readonly string[]): readonly string[];
+  /** The words that print the JSON for `stateOf`. */
+  stateWords(name: string): readonly string[];
+  stateOf(json: string, container: Container): ContainerState;
+  /** What to do about a container that does not run. A failure's own advice precedes these steps. */
+  remedies(name: string, state: Pick<ContainerState, 'isReplaced'>): Readonly<Record<DeadPhase, readonly Remedy[]>>;
 }
 
-const engines = /(?:^|\/)(?:\w+\.)?((?:docker|podman)(?:-compose)?|nerdctl|kubectl|oc)$/;
-const valueOptions = /^(-[euw]|--(env|env-file|user|workdir|detach-keys|index))$/;
-const podValueOptions =
-  /^(-[cnsv]|--(container|namespace|context|cluster|kubeconfig|server|user|as|as-group|\w+-timeout|pod-running-timeout))$/;
-const ownOptionsOfExec = /^(-[itq]+|-c|--(container|stdin|tty|quiet|pod-running-timeout))$/;
+/** A sentence, and the words of the engine's command that ends it. */
+export type Remedy = readonly [lead: string, words?: readonly string[]];
 
-/** Separates the options, each with its value if it has one, from the other words. */
-function splitArguments(words: readonly string[], takesValue: RegExp) {
-  const names: string[] = [];
-  const options: string[][] = [];
-  const rest = [...words];
-  for (let word = rest.shift(); word !== undefined && word !== '--'; word = rest.shift()) {
-    if (!word.startsWith('-')) names.push(word);
-    else if (takesValue.test(word)) options.push([word, ...rest.splice(0, 1)]);
-    else options.push(/^([^=]+)=(.*)$/s.exec(word)?.slice(1) ?? [word]);
-  }
-  return { names, options };
+export type DeadPhase = Exclude<ContainerState['phase'], 'running'>;
+
+/** A container as its engine or Kubernetes reports it. */
+export interface ContainerState {
+  /** `blocked` cannot start until a person acts. `failed` has ended with an error, and may be restarted again and again. */
+  readonly phase: 'running' | 'starting' | 'blocked' | 'paused' | 'stopped' | 'failed' | 'missing';
+  /** Text that follows the container's name: `has exited with code 1`. */
+  readonly text: string;
+  /** The kernel ended its last process for lack of memory. */
+  readonly wasOutOfMemory?: boolean;
+  /** The init container that keeps the pod from starting. */
+  readonly init?: string;
+  /** The pod belongs to a StatefulSet, which replaces it if it is deleted. */
+  readonly isReplaced?: boolean;
+  /** Lines of `NAME=value`, for masking. Values that a pod takes from a Secret are absent. */
+  readonly environment?: readonly string[];
 }
 
 /** `pod mq-server-0` or `container mq1`, for messages. */
-export const containerText = ({ kind, name }: Container): string => `${kind === 'pod' ? 'pod' : 'container'} ${name}`;
-
-/** The engine's command line without Compose: `docker` for `docker compose -f mq.yaml`. */
-export function engineOf({ kind, engine }: Container): readonly string[] {
-  if (kind !== 'service') return engine;
-  const at = engine.findIndex((word) => /(^|(docker|podman)-)compose$/.test(word));
-  return engine[at] === 'compose'
-    ? engine.slice(0, at)
-    : [...engine.slice(0, at), ...(/docker|podman/.exec(engine[at] ?? '') ?? [])];
-}
+export const containerText = ({ engine, name }: Container): string => `${engine.noun} ${name}`;

@@ -48,7 +48,7 @@ class Forward {
 
   constructor(pod: Container, port: number) {
     this.#pod = pod;
-    const argv = [...pod.engine, 'port-forward', '--address=127.0.0.1', `pod/${pod.name}`, `:${port}`];
+    const argv = [...pod.cli, 'port-forward', '--address=127.0.0.1', `pod/${pod.name}`, `:${port}`];
     let timer: NodeJS.Timeout | undefined;
     let [stdout, startedAt] = ['', 0];
     let listens = (_?: number) => {};
@@ -129,13 +129,13 @@ class Forward {
   }
 }
 
-function forwardError({ engine, name }: Container, port: number, stderr: string, code?: number): CliError {
+function forwardError({ cli, name }: Container, port: number, stderr: string, code?: number): CliError {
   const said = stderr
     .trim()
     .split('\n')
     .at(-1)
     ?.replace(/^error: /, '');
-  if (code === 127) return new MissingProgram(`${engine[0]} is not installed, and port_forward needs it`);
+  if (code === 127) return new MissingProgram(`${cli[0]} is not installed, and port_forward needs it`);
   if (/forbidden|unauthorized|must be logged in/i.test(stderr)) {
     return new NotPermitted(`Kubernetes refuses a port-forward to pod ${name}: ${said}`, {
       hint: 'You need the rights to get pods and to create pods/portforward: docs/containers.md',

@@ -39,10 +39,7 @@ async function runScript(
 
 export const noRootInContainer = (container: Container): CliError =>
   new MissingProgram(`this needs root, but commands in ${containerText(container)} run as another user`, {
-    hint:
-      container.kind === 'pod'
-        ? "The pod's securityContext sets that user."
-        : 'Add "-u", "root" after "exec" in the prefix of the config file.',
+    hint: container.engine.rootAdvice,
   });
 
 /** Returns the argv that runs a program as root, for output too large to collect. Run it with `runPastSudo`. */

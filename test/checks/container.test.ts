@@ -3,8 +3,9 @@ import { readRefusals } from '../../src/checks/applications/read-refusals.js';
 import { explainContainer } from '../../src/checks/container.js';
 import { readLogTail } from '../../src/checks/machine-inspection.js';
 import { Unavailable } from '../../src/errors.js';
-import { type Container, containerOf } from '../../src/ssh/container.js';
+import type { Container } from '../../src/ssh/container.js';
 import { readContainerLog } from '../../src/ssh/container-log.js';
+import { containerOf } from '../../src/ssh/engines.js';
 import type { Host } from '../../src/ssh/host.js';
 import { localHost } from '../../src/ssh/local.js';
 
@@ -88,7 +89,7 @@ ${start} PLAIN login refused: user 'ops' - invalid credentials\n`;
 
 describe('the reason why a container does not run', () => {
   const explain = (prefix: string, answers: Readonly<Record<string, string | object>>) =>
-    explainContainer('rabbit@mq-0', engine(prefix, answers).container);
+    explainContainer(engine(prefix, answers).container);
   const unplaced = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'Insufficient memory.' };
   const init = { name: 'prepare', state: { terminated: { exitCode: 2 } } };
 

@@ -1,13 +1,20 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { containerOf } from '../../src/ssh/container.js';
+import { containerOf } from '../../src/ssh/engines.js';
 import { localHost } from '../../src/ssh/local.js';
 import { seeded } from '../properties.js';
 
 const machine = localHost();
 const read = (line: string) => {
   const found = containerOf(line.split(' '), machine);
-  return found && [found.kind, found.name, found.engine.join(' '), ...(found.inPod ? [found.inPod] : [])];
+  return (
+    found && [
+      found.isService ? 'service' : found.engine.noun,
+      found.name,
+      found.cli.join(' '),
+      ...(found.inPod ? [found.inPod] : []),
+    ]
+  );
 };
 
 it.each([

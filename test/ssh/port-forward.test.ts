@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { MissingProgram, NotPermitted, Unavailable } from '../../src/errors.js';
+import { kubernetes } from '../../src/ssh/kubernetes.js';
 import { localHost } from '../../src/ssh/local.js';
 import { PodPorts } from '../../src/ssh/port-forward.js';
 import { until } from '../lab/until.js';
@@ -17,7 +18,7 @@ async function openPod(lines: string, program = 'sh') {
   const listen = `echo "Forwarding from 127.0.0.1:${(server.address() as AddressInfo).port} -> 15672"`;
   writeFileSync(join(folder, 'kubectl'), `echo $$ >>'${folder}/pids'\n${lines.replace('LISTEN', listen)}`);
   const engine = [program, join(folder, 'kubectl')];
-  const ports = new PodPorts({ kind: 'pod', name: 'mq-0', engine, machine: localHost() });
+  const ports = new PodPorts({ engine: kubernetes, name: 'mq-0', cli: engine, machine: localHost() });
   onTestFinished(async () => {
     await ports.close();
     server.close();

@@ -88,7 +88,7 @@ function serviceFindings(
   if (service === 'activating' || service === 'deactivating') {
     return [{ ...blocker(`${unit} is ${service}: wait until it has finished`), lasting: 'transient' }];
   }
-  if (container?.kind === 'pod' && options.commands !== undefined) {
+  if (container?.engine.scheduler && options.commands !== undefined) {
     const revive = commandToType('revive', [], { node: name });
     return [stopHookWarning(name, `The run drains it before --stop-command. If that command hangs: ${revive}`)];
   }
@@ -141,7 +141,7 @@ export function brokerFindings(
     if (isSkipped) return finding('warning', systemctlFailure);
     return finding('blocker', `${systemctlFailure}\nRepair systemd on that machine, then try again.\n${advice}`.trim());
   }
-  if (container?.kind === 'pod' && (probe.runner === 'container' || probe.service === 'unknown'))
+  if (container?.engine.scheduler && (probe.runner === 'container' || probe.service === 'unknown'))
     return finding('blocker', insteadOnPods(broker, container, options));
   if (probe.service === 'unknown') {
     const there = others.length === 0 ? 'No other broker runs there' : `Other brokers there: ${others.join(', ')}`;

@@ -126,7 +126,7 @@ const checks: Readonly<Record<string, Check>> = {
   },
   'stop-hook': ({ members }, { nodes = [] }) =>
     members
-      .filter(({ name, member }) => nodes.includes(name) && member.node.host.container?.kind === 'pod')
+      .filter(({ name, member }) => nodes.includes(name) && member.node.host.container?.engine.scheduler)
       .map(({ name }) => ({
         check: 'stop-hook',
         ...stopHookWarning(

@@ -4,12 +4,8 @@ import type { Cluster, Node } from '../../cluster/cluster.js';
 import { CliError, UsageError } from '../../errors.js';
 import type { OperationInput } from '../../runs/runner/dispatch.js';
 import { nodeBroker } from '../../ssh/broker-service.js';
+import { comparePackageVersions, isRelease, rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { detectPackageManager, packageSystems } from '../../ssh/packages/package-systems.js';
-import {
-  comparePackageVersions,
-  isRelease,
-  rabbitVersion,
-} from '../../ssh/packages/package-manager.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import { checkUpgradePath } from '../../versions/upgrade-path.js';
 import type { UpgradeFlags } from './options.js';

@@ -16,7 +16,7 @@ export async function chooseEngine(cluster: Cluster, options: RunOptions, only?:
   if (!isPossible || !(only ?? cluster.nodes).some(({ host }) => host.container)) return options;
   const answers = await Promise.all(
     (only ?? (await cluster.members())).map(({ host: { container } }) =>
-      container === undefined || container.kind === 'pod'
+      container === undefined || container.engine.scheduler
         ? false
         : inspectContainer(container).then(isBrokerContainer, asUnknown),
     ),

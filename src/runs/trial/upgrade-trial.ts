@@ -152,7 +152,8 @@ async function tryMember(
     if (!(error instanceof CliError) || request.signal.aborted) throw error;
     if (isCustom && node.host.container) return notTried('a trial cannot boot another image').findings;
     if (!isCustom) return unchecked('the boot', error);
-    return notTried(`with --packages command, a trial needs root and the files from ${anyPackageSystem}: ${error.message}`)
-      .findings;
+    return notTried(
+      `with --packages command, a trial needs root and the files from ${anyPackageSystem}: ${error.message}`,
+    ).findings;
   }
 }

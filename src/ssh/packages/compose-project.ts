@@ -1,6 +1,8 @@
 import { CheckFailed } from '../../errors.js';
-import { type Container, containerText, engineOf } from '../container.js';
+import { type Container, containerText } from '../container.js';
 import type { ContainerFacts } from '../container-broker.js';
+import { engineOf } from '../docker.js';
+import { isProgramOf } from '../engines.js';
 import { quoteWords } from '../quote.js';
 import { script } from '../script.js';
 
@@ -103,7 +105,7 @@ export class ComposeProject {
     const words = engineOf(this.#container);
     const at = Math.max(
       0,
-      words.findIndex((word) => /(^|[/.])(docker|podman|nerdctl)$/.test(word)),
+      words.findIndex((word) => isProgramOf(this.#container.engine, word)),
     );
     return { before: words.slice(0, at), engine: words.slice(at) };
   }

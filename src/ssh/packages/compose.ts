@@ -1,6 +1,7 @@
 import { CheckFailed, DataError, Defect, Unavailable } from '../../errors.js';
-import { type Container, engineOf } from '../container.js';
+import type { Container } from '../container.js';
 import { askEngine, type ContainerFacts, inspectContainer } from '../container-broker.js';
+import { engineOf } from '../docker.js';
 import { ComposeProject } from './compose-project.js';
 import { versionInTag, versionVariable } from './image-tag.js';
 import type { PackageManager } from './package-manager.js';
