@@ -41,11 +41,6 @@ export function commandToType(command: string, words: readonly string[] = [], op
   const { node, vhost, ...others } = options;
   const nodeArgs =
     typeof node !== 'string' || route.node.includes(node) ? route.node : [...route.otherNode, '-n', node];
-  const optionArgs = Object.entries(others).flatMap(([name, value]) => {
-    if (value === undefined || value === false) return [];
-    if (value === true) return [`--${name}`];
-    return [value].flat().flatMap((one) => (one.startsWith('-') ? [`--${name}=${one}`] : [`--${name}`, one]));
-  });
   return quoteWords([
     ...[
       'rabbitctl',
@@ -55,12 +50,22 @@ export function commandToType(command: string, words: readonly string[] = [], op
       ...command.split(' '),
     ],
     ...(typeof vhost === 'string' && vhost !== '/' ? vhostArgs(vhost) : []),
-    ...optionArgs,
+    ...optionArgs(others),
     // A queue may be called --all.
     ...(words.some((word) => word.startsWith('-')) ? ['--'] : []),
     ...words,
   ]);
 }
+
+/** Formats options by themselves: `--put 90-new.conf --sync-mirrors`. */
+export const optionsToType = (options: AdviceOptions): string => quoteWords(optionArgs(options));
+
+const optionArgs = (options: AdviceOptions): readonly string[] =>
+  Object.entries(options).flatMap(([name, value]) => {
+    if (value === undefined || value === false) return [];
+    if (value === true) return [`--${name}`];
+    return [value].flat().flatMap((one) => (one.startsWith('-') ? [`--${name}=${one}`] : [`--${name}`, one]));
+  });
 
 const vhostArgs = (vhost: string): readonly string[] => (vhost.startsWith('-') ? [`--vhost=${vhost}`] : ['-p', vhost]);
 

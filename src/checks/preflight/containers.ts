@@ -1,4 +1,5 @@
-import { commandOnEngine, commandToType } from '../../advice.js';
+import { commandOnEngine, commandToType, optionsToType } from '../../advice.js';
+import { flagsOf } from '../../cluster/runs/command-line.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { Container } from '../../ssh/container.js';
@@ -47,7 +48,7 @@ export function insteadOnContainers(container: Container, options: RunOptions): 
 export function optionNeedingMachine(options: RunOptions): string | undefined {
   const names = ['erlang', 'put', 'coldBackup', 'hookStopped', 'reboot', 'ifNeeded'];
   const [name] = Object.entries(options).find(([key, value]) => value && names.includes(key)) ?? [];
-  return name && `--${name.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)}`;
+  return name && optionsToType(flagsOf({ [name]: true }));
 }
 
 /** A drain stops the node's replicas, and `await_online_quorum_plus_one` in the hook then waits for them. */

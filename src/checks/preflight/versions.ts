@@ -1,4 +1,5 @@
 import { commandToType } from '../../advice.js';
+import { inSeveralHops, upgradeCommand } from '../../cluster/runs/command-line.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { isErlangOnly } from '../../cluster/runs/run-options.js';
 import { erlangRuntime, isErlangPackage } from '../../ssh/packages/erlang-packages.js';
@@ -32,7 +33,7 @@ export const versions: Check = (survey, options) => {
   }
   const present = distinctVersions([...running, ...survey.members.map(({ installed }) => installed?.rabbitmq)]);
   if (isErlangOnly(options) && present.length > 1) {
-    const both = commandToType('rolling-upgrade', ['plan'], { to: present.at(-1), erlang: options.erlang });
+    const both = upgradeCommand(options, { to: present.at(-1) }, ['plan']);
     const message = `members run or have installed RabbitMQ ${present.join(' and ')}, so Erlang cannot be upgraded alone. Upgrade both: ${both}`;
     return toVerdicts('versions', [{ level: 'blocker', message }], '');
   }
@@ -90,7 +91,7 @@ export const path: Check = (survey, options) => {
   if (judged.kind === 'illegal') {
     const label = isBeyondTables(to) ? 'the path, whose last hop is unknown' : 'the supported path';
     const way = judged.chain.length > 0 ? `; ${label}: ${judged.chain.join(' → ')}` : '';
-    const inHops = commandToType('rolling-upgrade', ['plan'], { to: options.target, via: 'auto' });
+    const inHops = upgradeCommand(options, inSeveralHops, ['plan']);
     const how = options.byEngine ? 'Run one upgrade for each hop' : `To take these hops with one command: ${inHops}`;
     const advice = way === '' || options.via === 'auto' ? '' : `\n${how}`;
     const message = `${from} → ${to} is not supported: ${judged.reason}${way}${advice}`;

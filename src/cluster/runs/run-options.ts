@@ -129,6 +129,19 @@ export interface RunOptions {
   readonly khepri: boolean;
 }
 
+/** The options of a command line that gives none. */
+export const defaultOptions = {
+  soak: 0,
+  parallelStage: 5,
+  timeouts: {},
+  packages: 'auto',
+  hold: false,
+  coldBackup: false,
+  overrides: [],
+  featureFlags: 'ask',
+  khepri: false,
+} as const satisfies Omit<RunOptions, 'kind'>;
+
 /** Returns the node that `replace-node` replaces. It may be down or drained before its turn. */
 export const replacedNode = ({ kind, nodes = [] }: RunOptions): string | undefined =>
   kind === 'replace-node' ? nodes[0] : undefined;

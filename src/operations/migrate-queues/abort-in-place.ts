@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { deletePolicy, listPolicies } from '../../api/policies.js';
 import { isFound } from '../../api/refusals.js';
 import { joinNames } from '../../checks/finding.js';
@@ -17,6 +16,7 @@ import type { MigrationRunOptions } from './options.js';
 import { refusalReminder } from './plan/client-checks.js';
 import { messagesText } from './plan/report.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
+import { migrationCommandLine } from './plan/vhost-plan.js';
 import { ofType, restoreQueues } from './replace.js';
 
 /** Says what an abort will do, before its question. */
@@ -157,7 +157,7 @@ async function refusals({ engine, record }: MigrationRun, isPartial: boolean): P
   const unknown = [`It was not checked whether the quorum queues of ${vhost} accept a declaration without a type.`];
   const lines = (await refusalReminder(engine.cluster, [vhost]).catch(asUnknown)) ?? unknown;
   if (lines.length === 0 || !isPartial || defaultQueueType !== 'quorum') return lines;
-  const { migration: { pattern, policy, drop } = {} }: MigrationRunOptions = engine.plan.options;
-  const again = commandToType('migrate-queues run', [], { vhost, pattern, policy, drop: drop?.join(',') });
+  const { migration }: MigrationRunOptions = engine.plan.options;
+  const again = migrationCommandLine({ ...migration, vhost });
   return [...lines, `Converting the other queues also ends the refusals: ${again}`];
 }

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { reachAndInstall } from '../../checks/preflight/all-at-once.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { capacity, disk, shape } from '../../checks/preflight/capacity.js';
@@ -27,6 +26,7 @@ import { reach, withoutSsh } from '../../checks/preflight/reach.js';
 import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
 import type { Check, Verdict } from '../../checks/preflight/verdict.js';
 import { lastingVersions, packages, path, sharedPackages, versions } from '../../checks/preflight/versions.js';
+import { upgradeCommand } from '../../cluster/runs/command-line.js';
 
 /** The checks of a rolling upgrade, in display order. */
 export const rollingUpgradeChecks: Readonly<Record<string, Check>> = {
@@ -42,6 +42,17 @@ export const rollingUpgradeChecks: Readonly<Record<string, Check>> = {
   federation,
 };
 
+/** A full stop takes none of the other options here. */
+const fullStop = {
+  'all-at-once': true,
+  nodes: false,
+  canary: false,
+  soak: false,
+  put: false,
+  via: false,
+  'migrate-queues': false,
+};
+
 /** Advises --all-at-once for a lasting blocker, unless `counterpart`, the same check of a full stop, blocks too. */
 function orAllAtOnce(check: Check, counterpart?: Check): Check {
   return async (survey, options) => {
@@ -54,15 +65,7 @@ function orAllAtOnce(check: Check, counterpart?: Check): Check {
     if (options.byEngine || !verdicts.some(isSolvable)) return verdicts;
     const remaining = await counterpart?.(survey, { ...options, kind: 'upgrade-all-at-once' });
     if (remaining?.some(({ level }) => level === 'blocker')) return verdicts;
-    const how =
-      options.commands === undefined
-        ? commandToType('rolling-upgrade', ['plan'], {
-            to: options.target,
-            erlang: options.erlang,
-            'all-at-once': true,
-          })
-        : 'add --all-at-once';
-    const advice = `Or upgrade with one outage of the whole cluster: ${how}`;
+    const advice = `Or upgrade with one outage of the whole cluster: ${upgradeCommand(options, fullStop, ['plan'])}`;
     return verdicts.map((one) => (isSolvable(one) ? { ...one, message: `${one.message}\n${advice}` } : one));
   };
 }

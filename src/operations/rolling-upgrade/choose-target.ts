@@ -1,6 +1,6 @@
-import { commandToType } from '../../advice.js';
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
+import { upgradeCommand } from '../../cluster/runs/command-line.js';
 import { CliError, UsageError } from '../../errors.js';
 import type { OperationInput } from '../../runs/runner/dispatch.js';
 import { nodeBroker } from '../../ssh/broker-service.js';
@@ -8,7 +8,7 @@ import { comparePackageVersions, isRelease, rabbitVersion } from '../../ssh/pack
 import { detectPackageManager, packageSystems } from '../../ssh/packages/package-systems.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import { checkUpgradePath } from '../../versions/upgrade-path.js';
-import type { UpgradeFlags } from './options.js';
+import { type UpgradeFlags, upgradeOptionsOf } from './options.js';
 
 /** The package versions of one node. */
 export interface NodeVersions {
@@ -34,11 +34,8 @@ export async function chooseTarget(input: OperationInput & { readonly flags: Upg
     for (const line of lines) input.note(line);
     if (await input.confirm(`Plan the upgrade to ${next}?`)) return next;
   }
-  const { 'all-at-once': allAtOnce, 'drain-queues': drainQueues } = input.flags;
   const to = next ?? 'VERSION';
-  const command = isPlan
-    ? commandToType('rolling-upgrade', ['plan'], { to, 'all-at-once': allAtOnce, 'drain-queues': drainQueues })
-    : commandToType('rolling-upgrade', [], { to, 'all-at-once': allAtOnce, 'drain-queues': drainQueues });
+  const command = upgradeCommand(upgradeOptionsOf({ ...input.flags, to }), { to }, isPlan ? ['plan'] : []);
   throw new UsageError('missing target version', {
     hint: [...(asks ? [] : lines), `Specify it with --to: ${command}`].join('\n'),
   });

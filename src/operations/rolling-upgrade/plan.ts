@@ -5,6 +5,7 @@ import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/
 import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import { initialProgress } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import { upgradeCommand } from '../../cluster/runs/command-line.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { PlanResult, Procedure } from '../../runs/engine/procedure.js';
@@ -56,19 +57,7 @@ export async function planWithFile(
 
 /** Advises the same upgrade with `--put`, if it can take that option. */
 export function rolloutByUpgrade(options: RunOptions, syncMirrors = false): Rollout {
-  const { target, erlang, via = [], migrateQueues, khepri, put, overrides } = options;
   if (options.packages === 'command' || options.nodes !== undefined) return {};
-  const { hookBefore, hookAfter, backupDir, canary, soak, hold, timeouts, featureFlags, trial } = options;
-  const hasMore = hookBefore || hookAfter || backupDir || canary || soak || hold || Object.keys(timeouts).length > 0;
-  const command = (file: string) =>
-    hasMore
-      ? `Then repeat your command with --put ${file}${syncMirrors ? ' --sync-mirrors' : ''}`
-      : commandToType('rolling-upgrade', [], {
-          ...{ to: target, erlang, via: [via].flat().join(',') || undefined, 'migrate-queues': migrateQueues, khepri },
-          ...{ put: file, 'sync-mirrors': syncMirrors || options.syncMirrors, 'skip-trial': trial !== true },
-          ...{ 'feature-flags': featureFlags === 'ask' ? undefined : featureFlags },
-          ...{ 'keep-connections': options.keepConnections },
-          ...Object.fromEntries(overrides.map((name) => [`allow-${name}`, true])),
-        });
-  return { command, put };
+  const command = (put: string) => upgradeCommand(options, { put, 'sync-mirrors': syncMirrors || options.syncMirrors });
+  return { command, put: options.put };
 }

@@ -1,9 +1,10 @@
 // Puts the advised settings and a corrected boot file into an order that works.
-import { commandToType } from '../../advice.js';
+
 import { type Rollout, restartWith } from '../../checks/preflight/advised-settings.js';
 import { mirrorSync } from '../../checks/preflight/cluster-health.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Survey } from '../../checks/survey/survey.js';
+import { upgradeCommand } from '../../cluster/runs/command-line.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { denyGlobalQos, relaxCheck } from '../migrate-queues/plan/client-checks.js';
 import { rolloutByUpgrade } from '../rolling-upgrade/plan.js';
@@ -11,16 +12,12 @@ import { rolloutByUpgrade } from '../rolling-upgrade/plan.js';
 const correctsBootFile = ({ message }: Verdict): boolean => message.includes('--boot-file');
 
 /** A hop or restart before the conversion would apply corrected boot definitions too early. */
-export function afterBoot(
-  verdict: Verdict,
-  { put = '', syncMirrors }: RunOptions,
-  version: string | false | undefined,
-): Verdict {
+export function afterBoot(verdict: Verdict, options: RunOptions, version: string | false | undefined): Verdict {
   if (!correctsBootFile(verdict)) return verdict;
   const [problem, ...remedy] = verdict.message.split('\n');
   const first = version
-    ? `Upgrade to ${version} before you type the commands below: ${commandToType('rolling-upgrade', [], { to: version, via: 'auto', put: put || undefined })}`
-    : `Roll out the settings before you type the commands below: ${restartWith(put, syncMirrors)}`;
+    ? `Upgrade to ${version} before you type the commands below: ${upgradeCommand(options, { to: version, via: 'auto', erlang: false, 'migrate-queues': false, khepri: false })}`
+    : `Roll out the settings before you type the commands below: ${restartWith(options.put ?? '', options.syncMirrors)}`;
   return { ...verdict, message: [problem, first, ...remedy].join('\n') };
 }
 

@@ -1,5 +1,11 @@
 import type { RunKind } from '../../cluster/runs/run-kind.js';
-import { type Hook, type Override, overrides, type RunOptions } from '../../cluster/runs/run-options.js';
+import {
+  defaultOptions,
+  type Hook,
+  type Override,
+  overrides,
+  type RunOptions,
+} from '../../cluster/runs/run-options.js';
 import { defaultTimeouts, type StateName } from '../../cluster/runs/state-name.js';
 import { UsageError } from '../../errors.js';
 import { nearest } from '../../nearest.js';
@@ -67,15 +73,14 @@ export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
     ...(flags['sync-mirrors'] === true && { syncMirrors: true }),
     ...(flags['sync-cookie'] === true && { syncCookie: true }),
     ...(flags['keep-connections'] === true && { keepConnections: true }),
-    soak: flags.soak ?? 0,
-    parallelStage: 5,
-    timeouts: flags['state-timeout'] ?? {},
-    packages: commands === undefined ? 'auto' : 'command',
-    hold: false,
+    ...defaultOptions,
+    ...definedFields({
+      soak: flags.soak,
+      timeouts: flags['state-timeout'],
+      packages: commands && ('command' as const),
+    }),
     coldBackup,
     overrides: overridesOf(flags),
-    featureFlags: 'ask',
-    khepri: false,
   };
 }
 

@@ -19,7 +19,14 @@ import { type MigrationPlan, planMigration } from './migration-plan.js';
 import { firstLines, foldWarnings, largestFirst, mostListed } from './shorten.js';
 import { type Backlog, type Speed, totalOf } from './speed.js';
 import { changeSubject } from './vhost-checks.js';
-import { convertedQueues, type PlannedQueue, type Selection, sizeText, type VhostPlan } from './vhost-plan.js';
+import {
+  convertedQueues,
+  migrationCommandLine,
+  type PlannedQueue,
+  type Selection,
+  sizeText,
+  type VhostPlan,
+} from './vhost-plan.js';
 
 interface PlanInput {
   readonly flags: Selection & { readonly measure: boolean };
@@ -71,17 +78,9 @@ export function migrationJson(plan: MigrationPlan): object {
 export function migrationText(plan: MigrationPlan, leftovers: readonly string[] = []): string {
   const { survey, selection, vhosts, verdicts } = plan;
   const withWork = vhosts.filter((vhost) => convertedQueues(vhost).length > 0);
-  const { pattern, policy, into, drop } = selection;
   const isBrief = vhosts.length > mostDescribed;
   const commands = firstLines(isBrief ? largestFirst(withWork) : withWork, ({ name }) =>
-    commandToType('migrate-queues run', [], {
-      vhost: name,
-      pattern,
-      policy,
-      into,
-      'skip-federation': selection['skip-federation'],
-      drop: drop?.join(','),
-    }),
+    migrationCommandLine({ ...selection, vhost: name }),
   );
   const next =
     withWork.length === 0 ? 'Nothing to convert.' : ['To start:', ...commands.map((line) => `  ${line}`)].join('\n');

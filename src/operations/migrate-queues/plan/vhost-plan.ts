@@ -1,5 +1,7 @@
+import { commandToType } from '../../../advice.js';
 import type { Queue } from '../../../api/queues.js';
 import type { Binding } from '../../../api/topology.js';
+import { flagsOf } from '../../../cluster/runs/command-line.js';
 import {
   convertVhost,
   lackingFeature,
@@ -25,6 +27,18 @@ export interface Selection {
   readonly 'skip-federation'?: boolean | undefined;
   /** The features that the user gives up. */
   readonly drop?: readonly string[] | undefined;
+}
+
+/** Returns the command line that converts a selection. */
+export function migrationCommandLine({
+  vhost,
+  pattern,
+  policy,
+  into,
+  'skip-federation': skipFederation,
+  drop,
+}: Selection): string {
+  return commandToType('migrate-queues run', [], flagsOf({ vhost, pattern, policy, into, skipFederation, drop }));
 }
 
 export type PlannedQueue = QueueConversion & Backlog;

@@ -1,0 +1,68 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { splitCommandLine } from '../../src/cli/bridge.js';
+import { parseInput } from '../../src/cli/parse.js';
+import { upgradeCommand } from '../../src/cluster/runs/command-line.js';
+import RollingUpgrade from '../../src/commands/rolling-upgrade.js';
+import { type UpgradeFlags, upgradeOptionsOf } from '../../src/operations/rolling-upgrade/options.js';
+import { commandLinesIn } from '../cli/example-words.js';
+import { seeded } from '../properties.js';
+import { table } from '../surface/snapshot.js';
+
+const values: Record<string, string> = {
+  erlang: '27',
+  via: '4.1.3,4.2.5',
+  put: "it's new/90-a.conf",
+  nodes: 'mq1,mq2',
+  canary: '1',
+  soak: '2m',
+  'backup-dir': '-old backups',
+  'state-timeout': 'install=15m,verify=20',
+  packages: 'dnf',
+  'parallel-stage': '2',
+  'feature-flags': 'enable',
+};
+
+/** The operator's programs, and the options that concern one invocation instead of the run. */
+const notRepeated = /^(to|hook-.*|.*-command|commands-on|trial|progress|detailed-exit-codes|take-over)$/;
+
+const everyOption = Object.keys(RollingUpgrade.flags)
+  .filter((name) => !notRepeated.test(name))
+  .map((name) => (name in values ? `--${name}=${values[name]}` : `--${name}`));
+
+async function optionsOf(argv: readonly string[]) {
+  const { flags } = await parseInput(RollingUpgrade, 'rolling-upgrade', argv);
+  return upgradeOptionsOf(flags as UpgradeFlags);
+}
+
+async function typedAgain(line: string) {
+  const [words = []] = commandLinesIn(line);
+  return optionsOf(splitCommandLine(words, table).argv);
+}
+
+it.each(everyOption)('the advised upgrade keeps %s', async (option) => {
+  const needed = { '--cold-backup': ['--backup-dir=here'], '--drain-queues': ['--all-at-once'] }[option] ?? [];
+  const options = await optionsOf(['--to=4.3.6', option, ...needed]);
+  expect(options).not.toEqual(await optionsOf(['--to=4.3.6', ...needed]));
+  expect(await typedAgain(upgradeCommand(options, {}))).toEqual(options);
+});
+
+it('the advised upgrade keeps every valid combination of options', async () => {
+  const property = fc.asyncProperty(fc.shuffledSubarray(everyOption, { maxLength: 8 }), async (given) => {
+    const options = await optionsOf(['--to=4.3.6', ...given]).catch(() => undefined);
+    fc.pre(options !== undefined);
+    expect(await typedAgain(upgradeCommand(options, {}))).toEqual(options);
+  });
+  await fc.assert(property, seeded(100));
+});
+
+it('adds no option that was not given', async () => {
+  expect(upgradeCommand(await optionsOf(['--to=4.3.6']), { put: 'a.conf' }, ['plan'])).toBe(
+    'rabbitctl rolling-upgrade --to 4.3.6 --put a.conf plan',
+  );
+});
+
+it('does not repeat the arguments of a hook', async () => {
+  const options = await optionsOf(['--to=4.3.6', '--hook-before=/opt/notify s3cret']);
+  expect(upgradeCommand(options, { put: 'a b.conf', nodes: false })).toBe("repeat your command with --put 'a b.conf'");
+});
