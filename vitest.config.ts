@@ -25,6 +25,7 @@ const withHosts = ['test/lab', 'test/parity', 'test/hosts', 'test/standalone'].f
 const withOwnProcess = [
   'test/release/**/*.test.ts',
   'test/ssh/**/*.test.ts',
+  'test/machines/**/*.test.ts',
   ...['amqp', 'api', 'cli', 'operations', 'runs'].flatMap((folder) =>
     testsIn(`test/${folder}`).filter((file) => /\b(vi|process)\./.test(readFileSync(file, 'utf8'))),
   ),

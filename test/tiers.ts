@@ -19,6 +19,7 @@ export const slowUnitFiles = [
   'cli/pager.test.ts',
   'cli/process.test.ts',
   'cli/shells.test.ts',
+  'machines/busybox.test.ts',
   'operations/all-at-once.test.ts',
   'operations/every-run-can-be-ended.test.ts',
   'operations/no-guess/steps.test.ts',
@@ -29,7 +30,6 @@ export const slowUnitFiles = [
   'operations/upgrade-via/way.test.ts',
   'release/chunks.test.ts',
   'release/install.test.ts',
-  'ssh/busybox.test.ts',
   'surface/shellcheck.test.ts',
   'test-journal.test.ts',
 ];

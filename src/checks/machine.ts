@@ -1,7 +1,7 @@
 import { commandOnMachine, commandToType, startAdvice } from '../advice.js';
 import { headOf } from '../config/addresses.js';
+import { slowBootWarning } from '../machines/broker/boot-time.js';
 import { megabytes } from '../quantities.js';
-import { slowBootWarning } from '../ssh/boot-time.js';
 import { latestInLog } from './boot-failures.js';
 import { checkMachineClock } from './clock.js';
 import { logCommand } from './container.js';

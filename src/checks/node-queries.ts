@@ -6,7 +6,7 @@ import { asRecord } from '../api/shapes.js';
 import type { Node } from '../cluster/cluster.js';
 import { withToolOptions } from '../cluster/tool-words.js';
 import { CheckFailed, CliError, Interrupted, NotFound, TimedOut } from '../errors.js';
-import { parseToolJson } from '../ssh/rabbitmqctl.js';
+import { parseToolJson } from '../machines/broker/rabbitmqctl.js';
 import { type Feature, hasFeature } from '../versions/capabilities.js';
 import { type CheckName, type HealthFinding, type Outcome, outcome } from './finding.js';
 import { type AnsweringNode, answering, type Snapshot } from './snapshot.js';

@@ -191,7 +191,7 @@ function endCompletion(): void {
   setTimeout(() => process.kill(process.pid, 'SIGKILL'), hasPendingLookup ? 0 : 100).unref();
 }
 
-/** rabbitctl called a node tool that is a link to rabbitctl. The line is the one that ssh/scripts/find-tool.sh prints for a missing tool. */
+/** rabbitctl called a node tool that is a link to rabbitctl. The line is the one that machines/broker/scripts/find-tool.sh prints for a missing tool. */
 function refuseRecursion(): void {
   process.stderr.write('rabbitctl-cannot: rabbitmq-missing\n');
   process.exitCode = 69;

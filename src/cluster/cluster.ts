@@ -14,7 +14,7 @@ export interface NodeVersion {
 export interface ToolCallOptions extends ExecOptions {
   /** Suppresses the tool's banner. */
   readonly quiet?: boolean;
-  /** Needed by commands that read stdin: ssh/scripts/run-tool.sh recognises them only with --longnames before --node. */
+  /** Needed by commands that read stdin: machines/broker/scripts/run-tool.sh recognises them only with --longnames before --node. */
   readonly longnamesFirst?: boolean;
   /** false if stdout goes to a file unparsed: text that sudo mixed in is then an error. */
   readonly toleratesText?: boolean;

@@ -1,7 +1,7 @@
 import { Unavailable } from '../errors.js';
 import type { PassThroughResult } from '../format/result.js';
+import { readContainerLog, streamContainerLog, withoutColours } from '../machines/containers/container-log.js';
 import type { Container } from '../ssh/container.js';
-import { readContainerLog, streamContainerLog, withoutColours } from '../ssh/container-log.js';
 import type { Node } from './cluster.js';
 
 /** Returns the node's container, unless its node tool answers and names a log file. */

@@ -5,8 +5,8 @@ import type { NodeSettings, NodeSshSettings } from '../config/node-settings.js';
 import type { Passwords, Tokens } from '../config/secrets.js';
 import type { ProcessContext } from '../config/settings.js';
 import { ConfigError, Interrupted } from '../errors.js';
+import { containerOf } from '../machines/containers/engines.js';
 import { containerText } from '../ssh/container.js';
-import { containerOf } from '../ssh/engines.js';
 import type { Host, SshSettings } from '../ssh/host.js';
 
 // Both clients load on first use, so an HTTP command never loads SSH and vice versa.
@@ -37,14 +37,14 @@ export function createNodeHost(settings: NodeSettings, options: ProcessContext):
   const inside = lazyHost(isEvident ? name : `${name} on ${machine.name}`, options.signal, async () =>
     options.openHost
       ? machine
-      : (await import('../ssh/prefixed-host.js')).prefixedHost(unsignalled, prefix, options.debug),
+      : (await import('../machines/containers/prefixed-host.js')).prefixedHost(unsignalled, prefix, options.debug),
   );
   const ports =
     portForward &&
     container &&
     lazyResource(
       `the port-forward to ${name}`,
-      async () => new (await import('../ssh/port-forward.js')).PodPorts(container),
+      async () => new (await import('../machines/containers/port-forward.js')).PodPorts(container),
     );
   return {
     ...{ ...inside, needsExactOutput, container },

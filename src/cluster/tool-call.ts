@@ -1,8 +1,8 @@
 import { hostOf } from '../config/addresses.js';
 import type { PassThroughResult } from '../format/result.js';
+import { passTool, runTool, type ToolOptions, toolJson } from '../machines/broker/rabbitmqctl.js';
 import type { ExecOptions, Host, Output } from '../ssh/host.js';
 import { CommandLimits } from '../ssh/limits.js';
-import { passTool, runTool, type ToolOptions, toolJson } from '../ssh/rabbitmqctl.js';
 import type { Node, ToolCallOptions } from './cluster.js';
 import { actsOnOwnMachine, chooseToolHost } from './tool-host.js';
 

@@ -13,7 +13,7 @@ import { addressOfCluster, nodesBehind } from '../cluster/load-balancer.js';
 import { lockRecordOf } from '../cluster/runs/lock-record.js';
 import { isFullName } from '../config/addresses.js';
 import { CheckFailed, CliError, Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
-import { nodeBroker } from '../ssh/broker-service.js';
+import { nodeBroker } from '../machines/broker/broker-service.js';
 import { SilentMachine } from '../ssh/connect-failures.js';
 import { script } from '../ssh/script.js';
 import { runAsOwner } from '../ssh/sudo.js';

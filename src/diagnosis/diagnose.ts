@@ -1,7 +1,7 @@
 import { isStrayId } from '../checks/cluster-id.js';
 import { goneForGoodAdvice, hasLostMajority } from '../checks/lost-majority.js';
 import { headOf, hostOf, shortHost } from '../config/addresses.js';
-import { brokerUnit } from '../ssh/broker-service.js';
+import { brokerUnit } from '../machines/broker/broker-service.js';
 import { isMajority, type MachineFacts, type NodeFacts, ownMembers, runs, usesKhepri, viewOf } from './facts.js';
 import { givenUpBy, isGivenUp } from './given-up.js';
 import type { Incident } from './incident.js';

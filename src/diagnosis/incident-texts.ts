@@ -5,7 +5,7 @@ import { commandOnMachine, commandToType, containerOfNode, startAdvice } from '.
 import type { DeadContainer } from '../checks/container.js';
 import { goneForGoodAdvice, lostMajorityMessage } from '../checks/lost-majority.js';
 import { headOf, hostOf } from '../config/addresses.js';
-import { brokerUnit } from '../ssh/broker-service.js';
+import { brokerUnit } from '../machines/broker/broker-service.js';
 import { hasBroker, type MachineFacts, type NodeFacts, runs, usesKhepri } from './facts.js';
 import type { Incident } from './incident.js';
 import type { Side } from './sides.js';

@@ -7,8 +7,8 @@ import { hashPassword } from '../definitions/password-hash.js';
 import { DataError, FileError, UsageError } from '../errors.js';
 import { writingFile } from '../file-error.js';
 import { type Result, value } from '../format/result.js';
+import { versionInTag, versionVariable } from '../machines/packages/image-tag.js';
 import { makePrivateDirectory } from '../make-folder.js';
-import { versionInTag, versionVariable } from '../ssh/packages/image-tag.js';
 import { quoteWords } from '../ssh/quote.js';
 import { fileResult, formatEndpoint } from './file-text.js';
 import {

@@ -3,9 +3,9 @@ import { readRefusals } from '../../src/checks/applications/read-refusals.js';
 import { explainContainer } from '../../src/checks/container.js';
 import { readLogTail } from '../../src/checks/machine-inspection.js';
 import { Unavailable } from '../../src/errors.js';
+import { readContainerLog } from '../../src/machines/containers/container-log.js';
+import { containerOf } from '../../src/machines/containers/engines.js';
 import type { Container } from '../../src/ssh/container.js';
-import { readContainerLog } from '../../src/ssh/container-log.js';
-import { containerOf } from '../../src/ssh/engines.js';
 import type { Host } from '../../src/ssh/host.js';
 import { localHost } from '../../src/ssh/local.js';
 

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { crashReasons, logExcerpt } from '../../src/checks/crash-reasons.js';
 import { explainFailedBoot } from '../../src/checks/failed-boot.js';
-import { parseBootTime, slowBootWarning } from '../../src/ssh/boot-time.js';
+import { parseBootTime, slowBootWarning } from '../../src/machines/broker/boot-time.js';
 import { script } from '../../src/ssh/script.js';
 import { seeded } from '../properties.js';
 

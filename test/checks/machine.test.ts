@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkMachine } from '../../src/checks/machine.js';
 import type { InspectedFacts, InspectedMachine } from '../../src/checks/machine-inspection.js';
-import type { BrokerProbe } from '../../src/ssh/broker-service.js';
+import type { BrokerProbe } from '../../src/machines/broker/broker-service.js';
 
 const healthy: InspectedFacts = {
   ...{ cookieOwner: 'rabbitmq 400', cookieHash: 'c0', version: '4.0.5-5' },

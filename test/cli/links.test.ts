@@ -15,7 +15,7 @@ import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { tools } from '../../src/cli/program.js';
 import { installLinks } from '../../src/commands/install-links.js';
-import { toolScript } from '../../src/ssh/tool-script.js';
+import { toolScript } from '../../src/machines/broker/tool-script.js';
 import { builtTool } from './built-tool.js';
 import { ended, runTool, start } from './run-tool.js';
 

@@ -7,7 +7,7 @@ it.each(['cluster', 'config'])(
   (name) => {
     const folder = new URL(`../../src/${name}/`, import.meta.url);
     const heavy =
-      /^import (?!type)[^;]*from '(\.\.\/ssh\/(?!container\.js|engines\.js)|[^']*\/(tool-call|console-log)\.js|\.\.\/api\/(client\.js|transport)|smol-toml)/m;
+      /^import (?!type)[^;]*from '(\.\.\/(ssh|machines)\/(?!container\.js|containers\/engines\.js)|[^']*\/(tool-call|console-log)\.js|\.\.\/api\/(client\.js|transport)|smol-toml)/m;
     // These two import the SSH code, so they count as heavy themselves. The table of engines imports none of it.
     const lazy = ['tool-call.ts', 'console-log.ts'];
     const files = readdirSync(folder).filter((file) => file.endsWith('.ts') && !lazy.includes(file));

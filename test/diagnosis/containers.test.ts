@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { noteContainer } from '../../src/advice.js';
 import { diagnose } from '../../src/diagnosis/diagnose.js';
 import type { NodeFacts } from '../../src/diagnosis/facts.js';
-import { containerOf } from '../../src/ssh/engines.js';
+import { containerOf } from '../../src/machines/containers/engines.js';
 import type { Host } from '../../src/ssh/host.js';
 
 const folder = join(import.meta.dirname, '../fixtures/incidents');

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { withBrokerPaths } from '../../src/ssh/broker-scripts.js';
+import { withBrokerPaths } from '../../src/machines/broker/broker-scripts.js';
 import { run } from '../lab/child-process.js';
 import { OwnBroker } from '../lab/own-broker.js';
 import { until } from '../lab/until.js';

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { prefixedHost } from '../../src/machines/containers/prefixed-host.js';
 import type { Host } from '../../src/ssh/host.js';
 import { localHost } from '../../src/ssh/local.js';
-import { prefixedHost } from '../../src/ssh/prefixed-host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import { labUnavailable } from '../lab/debian-packages.js';
 import { EngineContainer } from '../lab/engine-container.js';

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { toolArgv } from '../../src/ssh/rabbitmqctl.js';
+import { toolArgv } from '../../src/machines/broker/rabbitmqctl.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.js';
 import { asRootArgv, runAsRoot } from '../../src/ssh/sudo.js';

@@ -28,7 +28,8 @@ vi.mock('../../src/runs/nodes/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/ssh/packages/available-versions.js', async () => ({
+vi.mock('../../src/machines/packages/package-systems.js', async (original) => ({
+  ...(await original<object>()),
   availableVersions: (await import('./upgrade-via/way-scene.js')).offeredVersions,
 }));
 

@@ -2,8 +2,8 @@ import { createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
 import { DataError, Interrupted, TimedOut, Unavailable } from '../../src/errors.js';
+import { prefixedHost } from '../../src/machines/containers/prefixed-host.js';
 import { localHost } from '../../src/ssh/local.js';
-import { prefixedHost } from '../../src/ssh/prefixed-host.js';
 import { awkwardArguments } from './awkward.js';
 import { eventually, freePort, processesWith } from './sshd.js';
 

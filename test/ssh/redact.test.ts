@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { toolArgv } from '../../src/ssh/rabbitmqctl.js';
+import { toolArgv } from '../../src/machines/broker/rabbitmqctl.js';
 import { commandName, redactedLine } from '../../src/ssh/redact.js';
 import { asRootArgv } from '../../src/ssh/sudo.js';
 

@@ -3,10 +3,10 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { toolArgv } from '../../src/machines/broker/rabbitmqctl.js';
 import type { ExecOptions, Host } from '../../src/ssh/host.js';
 import { markedArgv } from '../../src/ssh/marks.js';
 import { commandLine } from '../../src/ssh/quote.js';
-import { toolArgv } from '../../src/ssh/rabbitmqctl.js';
 import { filteringSudo, modulesCode, modulesPrefix, plainSudo } from '../../src/ssh/sudo/functions.js';
 import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.js';
 import { asRootArgv } from '../../src/ssh/sudo.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { CheckFailed, Unavailable } from '../../src/errors.js';
-import { nodeBroker } from '../../src/ssh/broker-service.js';
+import { nodeBroker } from '../../src/machines/broker/broker-service.js';
 import type { Host, Output } from '../../src/ssh/host.js';
 import { systemdLauncher } from '../../src/ssh/launcher.js';
 

@@ -8,7 +8,7 @@ const sources = importsOfSources();
 /** What rabbitctl knows about a cluster and its contents. */
 const model = ['definitions/', 'queues/', 'status/', 'cluster/', 'versions/'];
 
-const belowChecks = [...model, 'config/', 'api/', 'ssh/', 'errors.ts'];
+const belowChecks = [...model, 'config/', 'api/', 'machines/', 'ssh/', 'errors.ts'];
 
 /** The pure files of `format` that folders use to write text for people. */
 const text = ['result', 'visible', 'colours', 'prose', 'grouped', 'time-text'].map((name) => `format/${name}.ts`);
@@ -64,12 +64,12 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'nearest.ts',
   ],
   config: ['api/', 'ssh/host.ts', 'ssh/terminal.ts', 'errors.ts', 'make-folder.ts', 'nearest.ts'],
-  definitions: ['queues/', 'cluster/', 'ssh/', 'file-error.ts', 'nearest.ts', ...belowCluster],
+  definitions: ['queues/', 'cluster/', 'machines/', 'ssh/', 'file-error.ts', 'nearest.ts', ...belowCluster],
   queues: ['cluster/', ...belowCluster],
   status: ['cluster/', ...belowCluster],
   'versions/khepri.ts': ['api/feature-flags.ts'],
   'versions/refusals': ['api/', 'nearest.ts'],
-  cluster: ['config/', 'ssh/', 'clock.ts', ...belowCluster],
+  cluster: ['config/', 'machines/', 'ssh/', 'clock.ts', ...belowCluster],
   amqp: [...model, 'api/', 'errors.ts', 'file-error.ts', 'clock.ts', 'format/prose.ts'],
   checks: [...belowChecks, 'items.ts', 'file-error.ts'],
   diagnosis: ['checks/', ...belowChecks],
@@ -86,13 +86,14 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'format/visible.ts',
     'file-error.ts',
     'make-folder.ts',
-    'ssh/packages/image-tag.ts',
+    'machines/packages/image-tag.ts',
     'ssh/quote.ts',
   ],
   operations: ['runs/', ...belowRuns],
   runs: belowRuns,
   api: ['errors.ts', 'items.ts', 'nearest.ts', 'clock.ts'],
   output: ['format/', 'api/json.ts', 'errors.ts'],
+  machines: ['ssh/', 'format/result.ts', 'errors.ts'],
   ssh: [
     'format/result.ts',
     'format/visible.ts',
@@ -221,19 +222,19 @@ it("the filter for sudo's text has one entrance", () => {
 });
 
 it('node tools are called through node.tool(), except for discovery and streamed output', () => {
-  const outsideSsh = [...sources.keys()].filter((file) => !file.startsWith('src/ssh/'));
+  const outsideBroker = [...sources.keys()].filter((file) => !file.startsWith('src/machines/broker/'));
   const importers = (wanted: string) =>
-    outsideSsh.filter((file) => sources.get(file)?.some(({ target }) => target === wanted));
+    outsideBroker.filter((file) => sources.get(file)?.some(({ target }) => target === wanted));
   // parseToolJson only parses text, so any file may import it.
   const importsRunner = (file: string) =>
     readFileSync(file, 'utf8')
       .replace(/^import \{ parseToolJson \} from .*$/m, '')
-      .includes('ssh/rabbitmqctl.js');
-  expect(importers('src/ssh/rabbitmqctl.ts').filter(importsRunner)).toEqual(['src/cluster/tool-call.ts']);
+      .includes('broker/rabbitmqctl.js');
+  expect(importers('src/machines/broker/rabbitmqctl.ts').filter(importsRunner)).toEqual(['src/cluster/tool-call.ts']);
   expect(new Set(importers('src/cluster/tool-call.ts'))).toEqual(
     new Set(['src/cluster/broker-node.ts', 'src/cluster/discovery.ts', 'src/cli/node-tool.ts']),
   );
-  const addLongnames = outsideSsh.filter((file) => readFileSync(file, 'utf8').includes("'--longnames'"));
+  const addLongnames = outsideBroker.filter((file) => readFileSync(file, 'utf8').includes("'--longnames'"));
   expect(addLongnames).toEqual(['src/cluster/tool-call.ts']);
 });
 

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
-import { nodeBroker } from '../../src/ssh/broker-service.js';
+import { nodeBroker } from '../../src/machines/broker/broker-service.js';
+import { aptPackages } from '../../src/machines/packages/apt.js';
+import type { Package, PackageManager } from '../../src/machines/packages/package-manager.js';
+import { detectPackageManager } from '../../src/machines/packages/package-systems.js';
 import type { Host } from '../../src/ssh/host.js';
 import type { JobState, Launcher } from '../../src/ssh/launcher.js';
 import { systemdLauncher } from '../../src/ssh/launcher.js';
-import { aptPackages } from '../../src/ssh/packages/apt.js';
-import type { Package, PackageManager } from '../../src/ssh/packages/package-manager.js';
-import { detectPackageManager } from '../../src/ssh/packages/package-systems.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { packagesOf, patchedPackages, presentPackages } from '../lab/packages.js';

@@ -2,7 +2,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { listNodes } from '../../api/nodes.js';
 import type { Node } from '../../cluster/cluster.js';
 import { CheckFailed } from '../../errors.js';
-import { readContainerLog } from '../../ssh/container-log.js';
+import { readContainerLog } from '../../machines/containers/container-log.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 import { parseRefusal, type Refusal } from './refusal.js';

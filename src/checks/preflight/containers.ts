@@ -2,8 +2,8 @@ import { commandOnEngine, commandToType, optionsToType } from '../../advice.js';
 import { flagsOf } from '../../cluster/runs/command-line.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { rabbitVersion } from '../../machines/packages/package-manager.js';
 import type { Container } from '../../ssh/container.js';
-import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 import type { ManagedBroker } from './reach.js';
 import type { RunFinding } from './verdict.js';
 

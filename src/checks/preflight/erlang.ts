@@ -1,6 +1,6 @@
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { erlangIn, incomingErlang } from '../../ssh/packages/erlang-packages.js';
+import { erlangIn, incomingErlang } from '../../machines/packages/erlang-packages.js';
 import { compareVersions } from '../../versions/capabilities.js';
 import { lastKnownPatchBefore } from '../../versions/upgrade-path.js';
 import { erlangRange, isErlangSupported, unmetErlangMinimum } from '../../versions/version-requirements.js';

@@ -3,7 +3,7 @@ import type { FeatureFlag } from '../../api/feature-flags.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { isErlangOnly } from '../../cluster/runs/run-options.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.js';
-import { comparePackageVersions } from '../../ssh/packages/package-manager.js';
+import { comparePackageVersions } from '../../machines/packages/package-manager.js';
 import { lastWithMirrors } from '../../versions/capabilities.js';
 import { permitKey, permitOf, settingsOf } from '../../versions/config-settings.js';
 import { entersSpan } from '../../versions/upgrade-path.js';

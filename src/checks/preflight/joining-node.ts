@@ -1,6 +1,6 @@
 import { commandToType } from '../../advice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { isDown } from '../../ssh/broker-service.js';
+import { isDown } from '../../machines/broker/broker-service.js';
 import { hasFeature, seriesOf } from '../../versions/capabilities.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import { errorWithHint, joinNames, queueName } from '../finding.js';

@@ -2,8 +2,8 @@
 # Errors in the configuration go only to stdout, which Debian's unit appends to a file. Its text counts from the last
 # successful boot on, without the banner.
 node=$1
-. ssh/scripts/locate-broker.sh
-. ssh/scripts/boot-state.sh
+. machines/broker/scripts/locate-broker.sh
+. machines/broker/scripts/boot-state.sh
 locate_broker
 
 # One crash can fill hundreds of lines, and its reason comes first. So if the last 60 lines have an error, or a new

@@ -1,7 +1,7 @@
 # $1 is the node. Prints the facts for `doctor`, one per line.
 node=$1
-. ssh/scripts/locate-broker.sh
-. ssh/scripts/cookie-in-use.sh
+. machines/broker/scripts/locate-broker.sh
+. machines/broker/scripts/cookie-in-use.sh
 locate_broker
 printf '%s\n' "User=$broker_user" "CookieFile=$cookie_file" "EnvironmentFile=$env_file" "LogDirectory=$log_dir"
 [ ! -f "$cookie_file" ] || echo "CookieOwner=$(stat -L -c '%U %a' "$cookie_file")"

@@ -6,13 +6,13 @@ import {
   incomingErlang,
   isPrerelease,
   matchesErlang,
-} from '../../ssh/packages/erlang-packages.js';
+} from '../../machines/packages/erlang-packages.js';
 import {
   comparePackageVersions,
   type Package,
   type PackageChange,
   rabbitVersion,
-} from '../../ssh/packages/package-manager.js';
+} from '../../machines/packages/package-manager.js';
 import { erlangRange, isErlangSupported, unmetErlangMinimum } from '../../versions/version-requirements.js';
 
 /** A machine that is about to get a package of RabbitMQ. */

@@ -1,6 +1,6 @@
 import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown, CliError } from '../../errors.js';
-import type { BrokerProbe } from '../../ssh/broker-service.js';
+import type { BrokerProbe } from '../../machines/broker/broker-service.js';
 import { isApplicationRunning } from '../views.js';
 import { readStoppedMachine, type StoppedMachine, type StopRecord } from './stopped-machine.js';
 

@@ -7,7 +7,7 @@ import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { CliError } from '../../errors.js';
-import { type BrokerProbe, isSameInstance } from '../../ssh/broker-service.js';
+import { type BrokerProbe, isSameInstance } from '../../machines/broker/broker-service.js';
 import {
   hasTarget,
   type InstalledPackages,
@@ -15,7 +15,7 @@ import {
   type PackageChange,
   type PackageTarget,
   rabbitVersion,
-} from '../../ssh/packages/package-manager.js';
+} from '../../machines/packages/package-manager.js';
 import { partitionHandlingOf, type Setting, settingsOf } from '../../versions/config-settings.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import type { ObjectFilter } from '../features.js';

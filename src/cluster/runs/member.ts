@@ -1,6 +1,6 @@
-import type { BrokerService } from '../../ssh/broker-service.js';
+import type { BrokerService } from '../../machines/broker/broker-service.js';
+import type { PackageManager } from '../../machines/packages/package-manager.js';
 import type { Launcher } from '../../ssh/launcher.js';
-import type { PackageManager } from '../../ssh/packages/package-manager.js';
 import type { Node } from '../cluster.js';
 
 /** A cluster member, with the engine's interfaces to its machine. */

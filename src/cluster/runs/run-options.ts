@@ -1,5 +1,5 @@
-import type { CommandTemplates } from '../../ssh/packages/command.js';
-import type { PackageSystemName } from '../../ssh/packages/package-systems.js';
+import type { CommandTemplates } from '../../machines/packages/command.js';
+import type { PackageSystemName } from '../../machines/packages/package-systems.js';
 import { isUpgrade, type RunKind } from './run-kind.js';
 import type { StateName } from './state-name.js';
 

@@ -1,7 +1,7 @@
 # $1 is the node. Prints what its machine and its data say about who the node is, one fact per line.
 node=$1
-. ssh/scripts/locate-broker.sh
-. ssh/scripts/cookie-in-use.sh
+. machines/broker/scripts/locate-broker.sh
+. machines/broker/scripts/cookie-in-use.sh
 locate_own_broker
 data=$data_dir
 printf 'directory %s\n' "$data"

@@ -1,12 +1,12 @@
 import { posix } from 'node:path';
 import { CheckFailed, DataError } from '../../errors.js';
+import { runAsKeeper, withBrokerPaths, wrapAsKeeper } from '../../machines/broker/broker-scripts.js';
 import { megabytes } from '../../quantities.js';
 import { readDataPlaces } from '../../runs/backup-files/data-places.js';
 import { dataHome } from '../../runs/backup-files/node-data-scripts.js';
 import { runCopy } from '../../runs/backup-files/run-copy.js';
 import type { NodeContext, Step } from '../../runs/engine/node-turn.js';
 import { assertStillDown, backup, downloadArchive, tarCommand } from '../../runs/rolling/backup-step.js';
-import { runAsKeeper, withBrokerPaths, wrapAsKeeper } from '../../ssh/broker-scripts.js';
 import { quoteWord } from '../../ssh/quote.js';
 import { script } from '../../ssh/script.js';
 

@@ -5,7 +5,7 @@ import type { QueryableMember } from '../../cluster/runs/member.js';
 import { collectFacts } from '../../diagnosis/collect-facts.js';
 import { hasBroker, type NodeFacts, ownMembers, runs } from '../../diagnosis/facts.js';
 import { compareData } from '../../diagnosis/sides.js';
-import { brokerUnit } from '../../ssh/broker-service.js';
+import { brokerUnit } from '../../machines/broker/broker-service.js';
 import { runStage } from './stand-alone.js';
 
 /** Looks for the lost nodes from this machine and, if its runtime answers, from the survivor. Changes nothing. */

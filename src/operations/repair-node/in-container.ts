@@ -3,7 +3,7 @@ import type { Check } from '../../checks/preflight/verdict.js';
 import { toVerdicts } from '../../checks/preflight/verdict.js';
 import type { JoiningNode } from '../../checks/survey/joining-and-leaving.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { nodeBroker } from '../../ssh/broker-service.js';
+import { nodeBroker } from '../../machines/broker/broker-service.js';
 import type { RepairOptions } from './options.js';
 
 /** Returns the repair as it can be done on this node, or why it cannot. Throws if the node's container does not answer. */

@@ -1,10 +1,10 @@
 import { readGivenUp, writeGivenUp } from '../../cluster/runs/given-up.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
+import { runAsKeeper } from '../../machines/broker/broker-scripts.js';
+import { isDown } from '../../machines/broker/broker-service.js';
 import { runJob } from '../../runs/engine/job.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';
-import { runAsKeeper } from '../../ssh/broker-scripts.js';
-import { isDown } from '../../ssh/broker-service.js';
 import type { Output } from '../../ssh/host.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';

@@ -6,6 +6,7 @@ import type { NodeState } from '../../cluster/runs/state-name.js';
 import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
 import { explanation } from '../../diagnosis/incident.js';
 import { CheckFailed } from '../../errors.js';
+import { checkBrokerDown, isDown } from '../../machines/broker/broker-service.js';
 import { type Engine, Paused } from '../../runs/engine/engine.js';
 import { jobName, runJob } from '../../runs/engine/job.js';
 import { type NodeContext, nodeContext, type Step } from '../../runs/engine/node-turn.js';
@@ -17,7 +18,6 @@ import { leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.js
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
 import { runStepTool } from '../../runs/steps/node-tool.js';
 import { noteConsumers } from '../../runs/steps/watch-consumers.js';
-import { checkBrokerDown, isDown } from '../../ssh/broker-service.js';
 import {
   hasOwnHistory,
   markShutOut,

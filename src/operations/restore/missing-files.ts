@@ -1,9 +1,9 @@
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
+import { runAsKeeper } from '../../machines/broker/broker-scripts.js';
 import type { BackedUpNode } from '../../runs/backup-files/backup-directory.js';
 import { findOmittedFiles, isSettingsFile } from '../../runs/backup-files/omitted-files.js';
-import { runAsKeeper } from '../../ssh/broker-scripts.js';
 
 export const missingFilesCheck = 'omitted-files';
 

@@ -6,13 +6,13 @@ import { readStoppedMachine, type StoppedMachine } from '../../checks/survey/sto
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CliError, DataError, Defect, UsageError } from '../../errors.js';
+import { type BrokerProbe, brokerUnit } from '../../machines/broker/broker-service.js';
 import { type BackedUpNode, type Manifest, namesNodeOf } from '../../runs/backup-files/backup-directory.js';
 import { type DataPlaces, readDataPlaces } from '../../runs/backup-files/data-places.js';
 import { findCustomBase, findCustomDataLocation, isDataRestored } from '../../runs/backup-files/node-data.js';
 import { verifyBackupParts } from '../../runs/backup-files/verify.js';
 import { openOutsiders } from '../../runs/nodes/open-members.js';
 import { applyOverrides } from '../../runs/preflight/preflight.js';
-import { type BrokerProbe, brokerUnit } from '../../ssh/broker-service.js';
 import { compareVersions, seriesOf } from '../../versions/capabilities.js';
 import { type CookieHolder, type CookiePlan, cookieVerdicts, planCookies } from './cookies.js';
 import { missingFileVerdicts } from './missing-files.js';

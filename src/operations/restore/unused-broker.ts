@@ -2,7 +2,7 @@ import { evalViaTool } from '../../cluster/discovery.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isFullName } from '../../config/addresses.js';
 import { CheckFailed } from '../../errors.js';
-import { type BrokerProbe, brokerUnit, nodeBroker } from '../../ssh/broker-service.js';
+import { type BrokerProbe, brokerUnit, nodeBroker } from '../../machines/broker/broker-service.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 
 // A package starts a broker when it is installed. A restore onto new machines stops it, if it is unused.

@@ -1,6 +1,8 @@
 import { commandOnMachine } from '../../advice.js';
 import { joinNames } from '../../checks/finding.js';
 import { CheckFailed, Locked, TimedOut, Unavailable } from '../../errors.js';
+import { erlangIn } from '../../machines/packages/erlang-packages.js';
+import { rabbitVersion } from '../../machines/packages/package-manager.js';
 import { Paused } from '../../runs/engine/engine.js';
 import { jobName, runJob } from '../../runs/engine/job.js';
 import { hasReachedPhase } from '../../runs/engine/node-facts.js';
@@ -9,8 +11,6 @@ import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
 import { changesText, packageChanges } from '../../runs/progress/words.js';
 import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
-import { erlangIn } from '../../ssh/packages/erlang-packages.js';
-import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { script } from '../../ssh/script.js';
 import { isErlangSupported, unmetErlangMinimum } from '../../versions/version-requirements.js';
 import type { RestartPlan } from './options.js';

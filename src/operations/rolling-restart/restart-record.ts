@@ -3,11 +3,11 @@
 import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
+import { retryFunction } from '../../machines/packages/apt-scripts.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { jobName } from '../../runs/engine/job.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import type { ExecOptions } from '../../ssh/host.js';
-import { retryFunction } from '../../ssh/packages/apt-scripts.js';
 import { script } from '../../ssh/script.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import type { RestartOptions, RestartPlan } from './options.js';

@@ -1,9 +1,9 @@
 import type { Member } from '../../cluster/runs/member.js';
 import { CliError, Interrupted } from '../../errors.js';
+import { inspectContainer } from '../../machines/broker/container-broker.js';
+import { ComposeProject } from '../../machines/packages/compose-project.js';
+import { versionVariable } from '../../machines/packages/image-tag.js';
 import type { Engine } from '../../runs/engine/engine.js';
-import { inspectContainer } from '../../ssh/container-broker.js';
-import { ComposeProject } from '../../ssh/packages/compose-project.js';
-import { versionVariable } from '../../ssh/packages/image-tag.js';
 import { compareVersions } from '../../versions/capabilities.js';
 
 export const composeCourse = `Compose recreates each container with the new image, and ${versionVariable} in the project's .env gets the new version. There is no trial boot and no copy of the data.`;

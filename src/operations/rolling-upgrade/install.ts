@@ -1,11 +1,11 @@
 import { CheckFailed } from '../../errors.js';
+import { withErlangText } from '../../machines/packages/erlang-packages.js';
+import { hasTarget } from '../../machines/packages/package-manager.js';
 import { runJob } from '../../runs/engine/job.js';
 import { inspectNode } from '../../runs/engine/node-facts.js';
 import type { Step } from '../../runs/engine/node-turn.js';
 import { packagesText } from '../../runs/progress/words.js';
 import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
-import { withErlangText } from '../../ssh/packages/erlang-packages.js';
-import { hasTarget } from '../../ssh/packages/package-manager.js';
 
 /** Installs exactly the staged packages while the broker is down. Journals the previous packages for a rollback. */
 export const install: Step = {

@@ -1,10 +1,10 @@
 import { isErlangOnly, type RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
+import { erlangIn } from '../../machines/packages/erlang-packages.js';
+import { rabbitVersion } from '../../machines/packages/package-manager.js';
 import { leadersText, nodesToDo, type RunTexts, runningVersionText } from '../../runs/progress/run-texts.js';
 import type { NodePlan, Plan } from '../../runs/records/plan.js';
 import { endText, rollingTexts, turnText } from '../../runs/rolling/texts.js';
-import { erlangIn } from '../../ssh/packages/erlang-packages.js';
-import { rabbitVersion } from '../../ssh/packages/package-manager.js';
 import { avoidComposeUp, composeCourse } from './compose-version.js';
 
 export const upgradeTexts: RunTexts = {

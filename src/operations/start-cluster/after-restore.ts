@@ -5,12 +5,12 @@ import { type RestoredStart, type StartOrder, type StoppedNode, startOrder } fro
 import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
 import { type Member, memberNamed } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
+import { runAsKeeper } from '../../machines/broker/broker-scripts.js';
+import { isDown } from '../../machines/broker/broker-service.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';
 import { isRetryableAfterStart, waitUntil } from '../../runs/engine/wait-until.js';
 import type { Plan } from '../../runs/records/plan.js';
-import { runAsKeeper } from '../../ssh/broker-scripts.js';
-import { isDown } from '../../ssh/broker-service.js';
 
 export interface StartPlan extends Plan {
   /** The nodes wait for each other, so they start in parallel. */

@@ -15,6 +15,14 @@ import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
 import { concernsCluster, explanation, type Incident } from '../../diagnosis/incident.js';
 import { CheckFailed, Interrupted, NotPermitted, TimedOut, Unavailable } from '../../errors.js';
 import type { Result } from '../../format/result.js';
+import { slowBootWarning } from '../../machines/broker/boot-time.js';
+import {
+  type BrokerProbe,
+  isDown,
+  isKnownDown,
+  uncleanStop,
+  unverifiedMessage,
+} from '../../machines/broker/broker-service.js';
 import { readLockIfUp } from '../../runs/lock/read-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
 import { chooseEngine } from '../../runs/nodes/by-engine.js';
@@ -23,8 +31,6 @@ import { fullName } from '../../runs/nodes/open-run-nodes.js';
 import { reachThroughAnyMember } from '../../runs/nodes/reach-cluster.js';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 import { openRunsOf, stateDirectory } from '../../runs/records/journal.js';
-import { slowBootWarning } from '../../ssh/boot-time.js';
-import { type BrokerProbe, isDown, isKnownDown, uncleanStop, unverifiedMessage } from '../../ssh/broker-service.js';
 import { announceConsumers } from './cancelled-consumers.js';
 
 /** The input of the `start-node` and `stop-node` commands. */

@@ -7,6 +7,13 @@ import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
 import { viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { thisOwner } from '../../cluster/runs/lock-record.js';
 import { asUnknown } from '../../errors.js';
+import {
+  checkBrokerDown,
+  isDown,
+  isKnownDown,
+  uncleanStop,
+  unverifiedMessage,
+} from '../../machines/broker/broker-service.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
 import { runJob } from '../../runs/engine/job.js';
 import { type NodeContext, nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
@@ -16,7 +23,6 @@ import { makePlan } from '../../runs/preflight/preflight.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
-import { checkBrokerDown, isDown, isKnownDown, uncleanStop, unverifiedMessage } from '../../ssh/broker-service.js';
 import { stopEnd, stopRollback, stopStatus } from './rollback.js';
 import { writeStopRecord } from './stop-record.js';
 

@@ -2,13 +2,13 @@ import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
 import { isApplicationRunning } from '../../checks/views.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { CliError } from '../../errors.js';
+import { isDown } from '../../machines/broker/broker-service.js';
 import { type Engine, Paused } from '../../runs/engine/engine.js';
 import { jobName, runJob } from '../../runs/engine/job.js';
 import { nodeContext } from '../../runs/engine/node-turn.js';
 import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../../runs/engine/procedure.js';
 import type { NodeStatus } from '../../runs/progress/status-text.js';
 import type { NodePlan } from '../../runs/records/plan.js';
-import { isDown } from '../../ssh/broker-service.js';
 import { deleteStopRecord } from './stop-record.js';
 
 /** Restarts a node that this run stopped or found half stopped. A node that was down before the run stays down. */

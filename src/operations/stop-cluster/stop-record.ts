@@ -1,7 +1,7 @@
 import { type StopRecord, stopRecordPlace } from '../../checks/survey/stopped-machine.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
-import { wrapAsKeeper } from '../../ssh/broker-scripts.js';
+import { wrapAsKeeper } from '../../machines/broker/broker-scripts.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 
 /** Writes the record atomically. Throws CheckFailed and the errors of `runAsOwner`. */

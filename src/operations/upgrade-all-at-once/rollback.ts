@@ -1,5 +1,6 @@
 import { commandToType } from '../../advice.js';
 import { CheckFailed, CliError, Locked } from '../../errors.js';
+import { withErlangText } from '../../machines/packages/erlang-packages.js';
 import { type Engine, maySkipNode, Paused } from '../../runs/engine/engine.js';
 import { runJob } from '../../runs/engine/job.js';
 import { inspectNode } from '../../runs/engine/node-facts.js';
@@ -16,7 +17,6 @@ import {
 } from '../../runs/rolling/rollback.js';
 import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
 import { changesSeries, hasDataCopy, restoreData, wantsDataCopy } from '../../runs/steps/data-copy.js';
-import { withErlangText } from '../../ssh/packages/erlang-packages.js';
 import { deleteStopRecord } from '../stop-cluster/stop-record.js';
 import { admitPublishers } from './drain-queues.js';
 import {

@@ -7,8 +7,8 @@ import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
-import { erlangIn, isErlangPackage } from '../../ssh/packages/erlang-packages.js';
-import { type InstalledPackages, type Package, rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { erlangIn, isErlangPackage } from '../../machines/packages/erlang-packages.js';
+import { type InstalledPackages, type Package, rabbitVersion } from '../../machines/packages/package-manager.js';
 import { isErlangSupported } from '../../versions/version-requirements.js';
 
 export interface HopForecast {

@@ -1,8 +1,8 @@
 import { askEach, type NamedNode, runningVersion } from '../../checks/node-queries.js';
 import { distinctVersions } from '../../checks/versions.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { isRelease, rabbitVersion } from '../../ssh/packages/package-manager.js';
-import { availableVersions } from '../../ssh/packages/package-systems.js';
+import { isRelease, rabbitVersion } from '../../machines/packages/package-manager.js';
+import { availableVersions } from '../../machines/packages/package-systems.js';
 import { compareVersions, seriesOf } from '../../versions/capabilities.js';
 import { checkUpgradePath, legalChain, newestKnownPatch } from '../../versions/upgrade-path.js';
 

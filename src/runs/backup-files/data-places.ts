@@ -1,10 +1,10 @@
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
-import { withBrokerPaths } from '../../ssh/broker-scripts.js';
+import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 
-/** What `locate_data` (ssh/scripts/locate-data.sh) finds on a node's machine. */
+/** What `locate_data` (machines/broker/scripts/locate-data.sh) finds on a node's machine. */
 export interface DataPlaces {
   readonly moved: readonly MovedPart[];
   /** Why a copy would not be the node's data. */

@@ -1,4 +1,4 @@
-import { locateBroker, locateData, wrapAsKeeper } from '../../ssh/broker-scripts.js';
+import { locateBroker, locateData, wrapAsKeeper } from '../../machines/broker/broker-scripts.js';
 import { script } from '../../ssh/script.js';
 
 /** The shell function `holds_cookie FILE`. */

@@ -3,8 +3,8 @@ import type { Clock } from '../../clock.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
+import { runAsKeeper, withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import { megabytes } from '../../quantities.js';
-import { runAsKeeper, withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 import {
   appendScript,

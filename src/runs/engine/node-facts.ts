@@ -1,8 +1,8 @@
 import { isReplaced } from '../../checks/survey/survey.js';
 import { isDrained } from '../../checks/views.js';
-import { type BrokerProbe, isSameInstance } from '../../ssh/broker-service.js';
+import { type BrokerProbe, isSameInstance } from '../../machines/broker/broker-service.js';
+import { hasTarget, type InstalledPackages, type PackageTarget } from '../../machines/packages/package-manager.js';
 import type { JobState } from '../../ssh/launcher.js';
-import { hasTarget, type InstalledPackages, type PackageTarget } from '../../ssh/packages/package-manager.js';
 import { jobName } from './job.js';
 import type { NodeContext } from './node-turn.js';
 

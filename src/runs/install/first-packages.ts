@@ -1,11 +1,11 @@
 import { chooseErlang, distinctPackages } from '../../checks/survey/erlang-choice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { DataError } from '../../errors.js';
+import { previewInstall } from '../../machines/packages/apt.js';
+import { permittedPackages } from '../../machines/packages/apt-policy.js';
+import { erlangRuntime, incomingErlang, isErlangPackage } from '../../machines/packages/erlang-packages.js';
+import { findVersion, type Package } from '../../machines/packages/package-manager.js';
 import type { Host } from '../../ssh/host.js';
-import { previewInstall } from '../../ssh/packages/apt.js';
-import { permittedPackages } from '../../ssh/packages/apt-policy.js';
-import { erlangRuntime, incomingErlang, isErlangPackage } from '../../ssh/packages/erlang-packages.js';
-import { findVersion, type Package } from '../../ssh/packages/package-manager.js';
 
 /**
  * Chooses the packages of a new cluster on its first machine: rabbitmq-server in the wanted or the preferred version,

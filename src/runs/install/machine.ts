@@ -3,9 +3,9 @@ import type { RunFinding } from '../../checks/preflight/verdict.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { hostOf, isLoopback } from '../../config/addresses.js';
 import { CheckFailed } from '../../errors.js';
-import { brokerUnit } from '../../ssh/broker-service.js';
+import { brokerUnit } from '../../machines/broker/broker-service.js';
+import { firstInstallScript } from '../../machines/packages/apt.js';
 import type { ExecOptions } from '../../ssh/host.js';
-import { firstInstallScript } from '../../ssh/packages/apt.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 
 /** The progress of an installation. `started` is recorded before the first start, which creates the data. */

@@ -8,15 +8,15 @@ import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { hostOf } from '../../config/addresses.js';
 import { CheckFailed, CliError } from '../../errors.js';
-import { aptPackages, previewInstall } from '../../ssh/packages/apt.js';
-import { pinnedDowngrades } from '../../ssh/packages/apt-policy.js';
-import { erlangIn, erlangRuntime, matchesErlang } from '../../ssh/packages/erlang-packages.js';
+import { aptPackages, previewInstall } from '../../machines/packages/apt.js';
+import { pinnedDowngrades } from '../../machines/packages/apt-policy.js';
+import { erlangIn, erlangRuntime, matchesErlang } from '../../machines/packages/erlang-packages.js';
 import {
   comparePackageVersions,
   findVersion,
   type Package,
   rabbitVersion,
-} from '../../ssh/packages/package-manager.js';
+} from '../../machines/packages/package-manager.js';
 import type { PlanResult } from '../engine/procedure.js';
 import { packagesText } from '../progress/words.js';
 import type { NodePlan, Plan } from '../records/plan.js';

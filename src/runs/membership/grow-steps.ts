@@ -16,7 +16,7 @@ import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { replacedNode } from '../../cluster/runs/run-options.js';
 import { toolWords } from '../../cluster/tool-words.js';
 import { counted } from '../../format/prose.js';
-import { parseToolJson } from '../../ssh/rabbitmqctl.js';
+import { parseToolJson } from '../../machines/broker/rabbitmqctl.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
 import type { Poll, PollAnswer } from '../engine/wait-until.js';

@@ -10,7 +10,7 @@ import { readGivenUp, writeGivenUp } from '../../cluster/runs/given-up.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { type DeclaredOverrides, nodeOverrides } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
-import { becomeKeeper, runAsKeeper, withBrokerPaths } from '../../ssh/broker-scripts.js';
+import { becomeKeeper, runAsKeeper, withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 import { hasKhepri } from '../../versions/khepri.js';
@@ -250,7 +250,7 @@ export async function writeCookie(to: Member, cookie: string): Promise<void> {
   }
 }
 
-const readCookieScript = `${script('ssh/scripts/read-cookie.sh')}print_cookie || exit`;
+const readCookieScript = `${script('machines/broker/scripts/read-cookie.sh')}print_cookie || exit`;
 
 // Writes atomically; the file is never readable by other users.
 const writeCookieScript = `

@@ -6,8 +6,8 @@ import type { Member } from '../../cluster/runs/member.js';
 import { worksByEngine } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { asUnknown, ConfigError } from '../../errors.js';
-import { containerBroker, inspectContainer, isBrokerContainer } from '../../ssh/container-broker.js';
-import { composePackages } from '../../ssh/packages/compose.js';
+import { containerBroker, inspectContainer, isBrokerContainer } from '../../machines/broker/container-broker.js';
+import { composePackages } from '../../machines/packages/compose.js';
 
 /** Sets `byEngine` if the user has chosen no other way, and every broker is the main program of a container. */
 export async function chooseEngine(cluster: Cluster, options: RunOptions, only?: readonly Node[]): Promise<RunOptions> {

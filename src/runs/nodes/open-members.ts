@@ -6,10 +6,8 @@ import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { hostOf, isThisMachine, thisMachine } from '../../config/addresses.js';
 import { asUnknown, Defect, Unavailable } from '../../errors.js';
-import { type BrokerProbe, type BrokerService, nodeBroker } from '../../ssh/broker-service.js';
-import { directLauncher, machineLauncher } from '../../ssh/launcher.js';
-import { localHost } from '../../ssh/local.js';
-import { archivePackages } from '../../ssh/packages/archive.js';
+import { type BrokerProbe, type BrokerService, nodeBroker } from '../../machines/broker/broker-service.js';
+import { archivePackages } from '../../machines/packages/archive.js';
 import {
   type CommandTemplates,
   commandBroker,
@@ -17,9 +15,11 @@ import {
   fillTemplate,
   type RunningBroker,
   type TemplateTarget,
-} from '../../ssh/packages/command.js';
-import type { PackageManager } from '../../ssh/packages/package-manager.js';
-import { detectPackageManager, packageSystems } from '../../ssh/packages/package-systems.js';
+} from '../../machines/packages/command.js';
+import type { PackageManager } from '../../machines/packages/package-manager.js';
+import { detectPackageManager, packageSystems } from '../../machines/packages/package-systems.js';
+import { directLauncher, machineLauncher } from '../../ssh/launcher.js';
+import { localHost } from '../../ssh/local.js';
 import { engineMember } from './by-engine.js';
 
 /**

@@ -8,9 +8,9 @@ import {
 } from '../../cluster/runs/run-options.js';
 import { defaultTimeouts, type StateName } from '../../cluster/runs/state-name.js';
 import { UsageError } from '../../errors.js';
+import type { CommandTemplates } from '../../machines/packages/command.js';
+import { anyPackageSystem } from '../../machines/packages/package-systems.js';
 import { nearest } from '../../nearest.js';
-import type { CommandTemplates } from '../../ssh/packages/command.js';
-import { anyPackageSystem } from '../../ssh/packages/package-systems.js';
 
 /** The subcommands of every operation. */
 export const actions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;

@@ -1,5 +1,5 @@
 import { clusterStates, type StateName } from '../../cluster/runs/state-name.js';
-import type { Package } from '../../ssh/packages/package-manager.js';
+import type { Package } from '../../machines/packages/package-manager.js';
 import type { RunEvent } from '../records/event.js';
 
 /** The current activity of a node or the whole cluster. */

@@ -4,7 +4,7 @@ import type { StateName } from '../../cluster/runs/state-name.js';
 import type { Paint } from '../../format/colours.js';
 import { counted, folded, paragraph, textWidth, wrapped } from '../../format/prose.js';
 import { clockTime, duration } from '../../format/time-text.js';
-import type { Package } from '../../ssh/packages/package-manager.js';
+import type { Package } from '../../machines/packages/package-manager.js';
 import type { RunEvent } from '../records/event.js';
 import type { Board } from './board.js';
 import { afterwardsText } from './membership-text.js';

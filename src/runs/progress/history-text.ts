@@ -3,7 +3,7 @@ import type { PartOf } from '../../cluster/runs/run-options.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
 import { visibleLines } from '../../format/visible.js';
-import type { Package } from '../../ssh/packages/package-manager.js';
+import type { Package } from '../../machines/packages/package-manager.js';
 import type { RunEvent } from '../records/event.js';
 import type { RecordedRun } from '../records/journal.js';
 import { stepTitle, type Way } from '../records/way.js';

@@ -4,7 +4,7 @@ import type { RunKind } from '../../cluster/runs/run-kind.js';
 import { runTitle } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
-import type { BrokerProbe } from '../../ssh/broker-service.js';
+import type { BrokerProbe } from '../../machines/broker/broker-service.js';
 import { quoteWords } from '../../ssh/quote.js';
 import { type Json, plainJson } from './plain-json.js';
 import type { RunCommands } from './renderer.js';

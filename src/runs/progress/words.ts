@@ -1,7 +1,7 @@
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { counted } from '../../format/prose.js';
-import { isErlangPackage } from '../../ssh/packages/erlang-packages.js';
-import type { Package, PackageChange } from '../../ssh/packages/package-manager.js';
+import { isErlangPackage } from '../../machines/packages/erlang-packages.js';
+import type { Package, PackageChange } from '../../machines/packages/package-manager.js';
 
 /** Describes each state for users who have not read the documentation. */
 export const stateDescriptions: Readonly<Record<StateName, string>> = {

@@ -5,7 +5,7 @@ import type { RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import type { CliError } from '../../errors.js';
-import type { Package, PackageChange } from '../../ssh/packages/package-manager.js';
+import type { Package, PackageChange } from '../../machines/packages/package-manager.js';
 
 export type RunOutcome = 'done' | 'nothing-to-do' | 'blocked' | 'paused' | 'aborted';
 

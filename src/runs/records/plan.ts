@@ -9,7 +9,7 @@ import {
   type InstalledPackages,
   type Package,
   type PackageChange,
-} from '../../ssh/packages/package-manager.js';
+} from '../../machines/packages/package-manager.js';
 import type { Way } from './way.js';
 
 /** The plan for one node. */

@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, DataError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
+import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import { makePrivateDirectory } from '../../make-folder.js';
-import { withBrokerPaths } from '../../ssh/broker-scripts.js';
 import { script } from '../../ssh/script.js';
 import { dataFile } from '../backup-files/backup-directory.js';
 import { belongsToNode, holdsCookie } from '../backup-files/node-data-scripts.js';
@@ -117,7 +117,7 @@ function tarArguments({ kind, withSecrets = false }: RunOptions, create: TarMode
 }
 
 // Adds options after $1 for copies of the cookie, and for the target of a linked one. The broker's data is never excluded.
-const excludeCookies = `${holdsCookie}${script('ssh/scripts/read-tree.sh')}
+const excludeCookies = `${holdsCookie}${script('machines/broker/scripts/read-tree.sh')}
 node=$1; shift
 small=$(search /var/lib/rabbitmq -type d \\( -name '*@*' -o -name 'rabbitctl-*' -o -name mnesia \\) -prune -o -type f -size -64k -print) || exit
 while IFS= read -r file; do

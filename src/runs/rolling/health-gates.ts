@@ -7,9 +7,9 @@ import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/view
 import { memberNamed } from '../../cluster/runs/member.js';
 import { asUnknown, CheckFailed, TimedOut } from '../../errors.js';
 import { joinFirst } from '../../first-few.js';
-import { isSameInstance } from '../../ssh/broker-service.js';
-import { erlangRuntime } from '../../ssh/packages/erlang-packages.js';
-import { comparePackageVersions, rabbitVersion } from '../../ssh/packages/package-manager.js';
+import { isSameInstance } from '../../machines/broker/broker-service.js';
+import { erlangRuntime } from '../../machines/packages/erlang-packages.js';
+import { comparePackageVersions, rabbitVersion } from '../../machines/packages/package-manager.js';
 import { compareVersions } from '../../versions/capabilities.js';
 import type { Engine } from '../engine/engine.js';
 import { hasReachedPhase } from '../engine/node-facts.js';

@@ -6,8 +6,8 @@ import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/view
 import { hasBooted } from '../../cluster/booted.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown, CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';
-import { slowBootWarning } from '../../ssh/boot-time.js';
-import { type BrokerProbe, brokerUnit, uncleanStop } from '../../ssh/broker-service.js';
+import { slowBootWarning } from '../../machines/broker/boot-time.js';
+import { type BrokerProbe, brokerUnit, uncleanStop } from '../../machines/broker/broker-service.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { Paused } from '../engine/engine.js';
 import { jobName, runJob, stopFailedBroker } from '../engine/job.js';

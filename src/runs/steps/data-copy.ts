@@ -3,7 +3,7 @@ import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
-import { withBrokerPaths } from '../../ssh/broker-scripts.js';
+import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import type { Output } from '../../ssh/host.js';
 import { runAsRoot, wrapAsRabbitmq } from '../../ssh/sudo.js';
 import { seriesOf } from '../../versions/capabilities.js';

@@ -3,7 +3,7 @@
 # Further arguments are the log and configuration files that the node reports.
 node=$1 mark=$2 age=$3 log_bytes=$4 file_bytes=$5
 shift 5
-. ssh/scripts/locate-broker.sh
+. machines/broker/scripts/locate-broker.sh
 locate_own_broker
 part() { printf '\n%s %s\n' "$mark" "$*"; }
 # The broker's user can put links in these directories, and root must not follow them for it.

@@ -5,7 +5,7 @@ import type { Survey } from '../../../src/checks/survey/survey.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { Unavailable } from '../../../src/errors.js';
-import type { BrokerProbe } from '../../../src/ssh/broker-service.js';
+import type { BrokerProbe } from '../../../src/machines/broker/broker-service.js';
 import { restart } from './surveys.js';
 
 const member = (name: string) => ({ name, node: { host: { name: name.split('@')[1] } } }) as Member;

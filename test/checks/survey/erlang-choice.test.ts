@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { chooseErlang, type ErlangRequest } from '../../../src/checks/survey/erlang-choice.js';
 import { CheckFailed, Unavailable } from '../../../src/errors.js';
-import { erlangIn } from '../../../src/ssh/packages/erlang-packages.js';
+import { erlangIn } from '../../../src/machines/packages/erlang-packages.js';
 
 const parts = (erlang: string) => ['erlang-base', 'erlang-ssl'].map((name) => ({ name, version: `1:${erlang}-1` }));
 const added = (erlang: string) => parts(erlang).map(({ name, version }) => ({ name, from: undefined, to: version }));

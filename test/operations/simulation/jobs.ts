@@ -1,4 +1,4 @@
-import { stopScript } from '../../../src/ssh/broker-service.js';
+import { stopScript } from '../../../src/machines/broker/broker-service.js';
 import { toolInstalls, toolStops } from './invariants.js';
 import { later, startBroker, stopBroker } from './machine.js';
 import { isHook, runHook } from './restart-work.js';

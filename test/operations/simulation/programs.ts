@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { refusalsScript } from '../../../src/checks/applications/read-refusals.js';
+import { asKeeperScript, probeScript } from '../../../src/machines/broker/broker-scripts.js';
+import { stopScript } from '../../../src/machines/broker/broker-service.js';
+import { pluginChangeScript, toolScript } from '../../../src/machines/broker/tool-script.js';
+import { rabbitVersion } from '../../../src/machines/packages/package-manager.js';
 import { outageLockScript } from '../../../src/runs/lock/outage-lock.js';
-import { asKeeperScript, probeScript } from '../../../src/ssh/broker-scripts.js';
-import { stopScript } from '../../../src/ssh/broker-service.js';
 import type { Output } from '../../../src/ssh/host.js';
-import { rabbitVersion } from '../../../src/ssh/packages/package-manager.js';
 import { asOwnerScript, asRabbitmqScript, asRootScript } from '../../../src/ssh/sudo.js';
-import { pluginChangeScript, toolScript } from '../../../src/ssh/tool-script.js';
 import { toolStops } from './invariants.js';
 import { beginJob, installer } from './jobs.js';
 import { stopBroker } from './machine.js';

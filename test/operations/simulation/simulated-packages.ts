@@ -1,6 +1,10 @@
 import { CheckFailed, DataError } from '../../../src/errors.js';
+import {
+  findVersion,
+  type InstalledPackages,
+  type PackageManager,
+} from '../../../src/machines/packages/package-manager.js';
 import type { Host } from '../../../src/ssh/host.js';
-import { findVersion, type InstalledPackages, type PackageManager } from '../../../src/ssh/packages/package-manager.js';
 import { runAsRoot } from '../../../src/ssh/sudo.js';
 import { installer } from './jobs.js';
 import type { SimulatedNode, WorldShape } from './world.js';

@@ -1,5 +1,5 @@
+import { rabbitVersion } from '../../../src/machines/packages/package-manager.js';
 import type { RunEvent } from '../../../src/runs/records/event.js';
-import { rabbitVersion } from '../../../src/ssh/packages/package-manager.js';
 import { electLeader } from './leaders.js';
 import { newNode } from './new-node.js';
 import type { Random } from './random.js';

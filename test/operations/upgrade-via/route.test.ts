@@ -4,10 +4,10 @@ import type { Cluster } from '../../../src/cluster/cluster.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { CheckFailed } from '../../../src/errors.js';
+import type { InstalledPackages, Package } from '../../../src/machines/packages/package-manager.js';
 import { type UpgradeFlags, upgradeOptionsOf } from '../../../src/operations/rolling-upgrade/options.js';
 import { forecastHops } from '../../../src/operations/upgrade-via/forecast.js';
 import { versionsBetween } from '../../../src/operations/upgrade-via/route.js';
-import type { InstalledPackages, Package } from '../../../src/ssh/packages/package-manager.js';
 
 const installed = {
   version: '3.12.13',

@@ -20,7 +20,7 @@ vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
   ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
 }));
-vi.mock('../../../src/ssh/packages/package-systems.js', async (original) => ({
+vi.mock('../../../src/machines/packages/package-systems.js', async (original) => ({
   ...(await original<object>()),
   availableVersions: (await import('./way-scene.js')).offeredVersions,
 }));

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { locateBroker, locateData, withBrokerPaths } from '../../../src/machines/broker/broker-scripts.js';
 import { replaceDataScript } from '../../../src/runs/backup-files/node-data-scripts.js';
 import { readData } from '../../../src/runs/backup-files/verify.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import { tarCommand } from '../../../src/runs/rolling/backup-step.js';
-import { locateBroker, locateData, withBrokerPaths } from '../../../src/ssh/broker-scripts.js';
 import { script } from '../../../src/ssh/script.js';
 import { seeded } from '../../properties.js';
 

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { isReplaced } from '../../../src/checks/survey/survey.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
+import type { BrokerProbe } from '../../../src/machines/broker/broker-service.js';
+import type { InstalledPackages } from '../../../src/machines/packages/package-manager.js';
 import type { Engine } from '../../../src/runs/engine/engine.js';
 import { inspectNode } from '../../../src/runs/engine/node-facts.js';
 import { nodeContext } from '../../../src/runs/engine/node-turn.js';
 import type { NodePlan } from '../../../src/runs/records/plan.js';
-import type { BrokerProbe } from '../../../src/ssh/broker-service.js';
 import type { JobState } from '../../../src/ssh/launcher.js';
-import type { InstalledPackages } from '../../../src/ssh/packages/package-manager.js';
 import { withTool } from '../../cluster/with-tool.js';
 
 const noon = 1_795_600_000;

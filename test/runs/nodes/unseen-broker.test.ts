@@ -3,9 +3,9 @@ import type { Cluster } from '../../../src/cluster/cluster.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { Interrupted, Unavailable } from '../../../src/errors.js';
+import { isKnownDown } from '../../../src/machines/broker/broker-service.js';
 import { leaveSteps } from '../../../src/runs/membership/leave-steps.js';
 import { openOutsiders } from '../../../src/runs/nodes/open-members.js';
-import { isKnownDown } from '../../../src/ssh/broker-service.js';
 
 // A broker with custom commands that its machine does not show, such as one in a container.
 

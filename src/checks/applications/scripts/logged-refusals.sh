@@ -3,7 +3,7 @@
 node=$1
 shift
 date '+%s.%N %z'
-. ssh/scripts/locate-broker.sh
+. machines/broker/scripts/locate-broker.sh
 locate_broker
 . checks/applications/scripts/select-refusals.sh
 export LC_ALL=C

@@ -1,8 +1,8 @@
 # $1 is the node; pairs of host and port follow. Tests ports with bash, because other tools may be
 # missing.
 node=$1; shift
-. ssh/scripts/locate-broker.sh
-. ssh/scripts/cookie-in-use.sh
+. machines/broker/scripts/locate-broker.sh
+. machines/broker/scripts/cookie-in-use.sh
 locate_own_broker
 find_cookie
 printf '%s\n' "cookie $cookie_hash" "cookie-setting $cookie_setting"

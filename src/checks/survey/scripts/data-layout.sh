@@ -3,7 +3,7 @@
 # beside the data; otherwise nothing. The arguments are the config files.
 # shellcheck disable=SC2154 # locate_broker sets the variables
 . ssh/scripts/become-rabbitmq.sh
-. ssh/scripts/locate-data.sh
+. machines/broker/scripts/locate-data.sh
 on_one_disk() { disk=$(stat -c %d -- "$1") && [ "$disk" = "$(stat -c %d -- "$2")" ]; }
 has_all_parts() {
   for part in $moved_parts; do case ${part#*:}/ in "$1"/*) ;; *) return 1 ;; esac; done

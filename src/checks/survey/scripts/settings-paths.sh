@@ -1,6 +1,6 @@
 # $1 is the node. Sets main, more and advanced as rabbit_env does, besides the results of locate_broker.
 node=$1; shift
-. ssh/scripts/locate-broker.sh
+. machines/broker/scripts/locate-broker.sh
 locate_own_broker
 # shellcheck disable=SC2034 # the callers read the results
 main=$(path_in_settings CONFIG_FILE "$prefix/etc/rabbitmq/rabbitmq")

@@ -1,7 +1,7 @@
 # $1 is the node. Prints what its data and the record of stop-cluster say about the cluster.
 node=$1
-. ssh/scripts/locate-broker.sh
-. ssh/scripts/read-tree.sh
+. machines/broker/scripts/locate-broker.sh
+. machines/broker/scripts/read-tree.sh
 locate_broker
 . checks/survey/scripts/stop-record-place.sh
 data=$data_dir

@@ -1,5 +1,5 @@
 # The shell function `write_copy FILE COMMAND…` writes the command's output to FILE.unfinished, as the broker's user.
-. ssh/scripts/become-keeper.sh
+. machines/broker/scripts/become-keeper.sh
 write_copy() {
   copy=$1.unfinished; shift
   # tar fails if a directory changes while it reads, so the file exists first.

@@ -1,7 +1,7 @@
 # $1 is the node. Prints the queues in its data directory, and why the directory cannot be set aside.
 node=$1
-. ssh/scripts/locate-broker.sh
-. ssh/scripts/locate-data.sh
+. machines/broker/scripts/locate-broker.sh
+. machines/broker/scripts/locate-data.sh
 . ssh/scripts/become-rabbitmq.sh
 locate_own_broker
 locate_data

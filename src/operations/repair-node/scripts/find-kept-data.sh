@@ -1,8 +1,8 @@
 # $1 is the node, and $2 a folder: its path, or its name beside the data directory. Prints the data directory, and `kept` if that
 # folder has the data, or that of the quorum queues. Then prints `shut-out` if shut-out.sh has finished, and the moved parts of the data.
 node=$1
-. ssh/scripts/locate-broker.sh
-. ssh/scripts/locate-data.sh
+. machines/broker/scripts/locate-broker.sh
+. machines/broker/scripts/locate-data.sh
 locate_own_broker
 data=$data_dir
 printf '%s\n' "$data"

@@ -1,6 +1,6 @@
 # $1 is the node, and $2 the answer of tool-cookie.sh. Prints the broker's cookie file, unless a new file there reaches the tool too.
 node=$1
-. ssh/scripts/locate-broker.sh
+. machines/broker/scripts/locate-broker.sh
 locate_own_broker
 [ "$2" != "$cookie_file" ] || exit 0
 # The new file replaces a link, and not its target.

@@ -2,7 +2,7 @@
 # The data appears there under its own name in the last step, so an interrupted attempt can be repeated.
 # A copy includes the `$moved_parts` of `$node`.
 # shellcheck disable=SC2154 # the caller sets them
-. ssh/scripts/part-entries.sh
+. machines/broker/scripts/part-entries.sh
 how=$1 data=$2 aside=$3
 kept=$aside/${data##*/}
 mkdir -p -m 700 -- "$aside" || exit

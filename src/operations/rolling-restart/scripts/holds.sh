@@ -1,5 +1,5 @@
 # Shell functions that hold RabbitMQ and Erlang, and release only the holds that they added. They need `retry_locked`.
-. ssh/packages/scripts/dnf-locks.sh
+. machines/packages/scripts/dnf-locks.sh
 export LC_ALL=C.UTF-8
 debian_packages() {
   dpkg-query -W -f '${db:Status-Status} ${db:Status-Want} ${Package}\n' rabbitmq-server 'erlang*' esl-erlang 2>/dev/null |

@@ -1,6 +1,6 @@
 # $3 is the broker's unit, the rest the hook. The unit stays masked until the run starts it or the machine reboots.
 . operations/rolling-restart/scripts/restart-record.sh
-. ssh/packages/scripts/prevent-start.sh
+. machines/packages/scripts/prevent-start.sh
 [ ! -e "$notes/hook-stopped" ] || exit 0
 nothing_starts "$1" || exit
 shift

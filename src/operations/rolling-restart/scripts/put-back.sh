@@ -1,6 +1,6 @@
 # Restores the previous file of settings, or removes the new one if there was none.
 . operations/rolling-restart/scripts/restart-record.sh
-. ssh/scripts/enter-directory.sh
+. machines/broker/scripts/enter-directory.sh
 [ -e "$notes/old" ] || [ -e "$notes/no-old" ] || exit 0
 target=$(cat "$notes/target") && enter "${target%/*}" || fail "the directory of $target cannot be entered"
 rm -f "$notes/put-settings" && sync "$notes" || exit

@@ -1,6 +1,6 @@
 # $3 is the broker's unit. Saves the previous file once, outside the directories that the broker reads.
 . operations/rolling-restart/scripts/restart-record.sh
-. ssh/scripts/enter-directory.sh
+. machines/broker/scripts/enter-directory.sh
 target=$(cat "$notes/target") && enter "${target%/*}" || fail "the directory of $target cannot be entered"
 file=./${target##*/}
 if [ -e "$notes/old" ] || [ -e "$notes/no-old" ]; then :

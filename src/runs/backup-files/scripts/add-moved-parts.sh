@@ -1,6 +1,6 @@
 # Adds the moved parts of the data to tar's arguments. The archive has them in their usual place, instead of any files there.
 # shellcheck disable=SC2154 # locate_broker sets the variables
-. ssh/scripts/locate-data.sh
+. machines/broker/scripts/locate-data.sh
 locate_data
 [ -z "$data_obstacles" ] || { printf 'the copy would not be whole: %s\n' "$data_obstacles" >&2; exit 1; }
 own=var/lib/rabbitmq/mnesia/$node renames=''

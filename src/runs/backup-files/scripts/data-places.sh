@@ -1,8 +1,8 @@
 # Prints what locate_data finds. The arguments, if any, are the directories that the running broker uses for quorum queues, the
 # write-ahead log and streams.
 # shellcheck disable=SC2154 # locate_broker sets the variables
-. ssh/scripts/locate-data.sh
-. ssh/scripts/become-keeper.sh
+. machines/broker/scripts/locate-data.sh
+. machines/broker/scripts/become-keeper.sh
 locate_data
 # A backup would hold only the link.
 [ $# = 0 ] || [ ! -L "$data_dir" ] || add_obstacle "$data_dir is a symbolic link"

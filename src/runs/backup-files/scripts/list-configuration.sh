@@ -1,8 +1,8 @@
 # $1 is the node, $2 `all` or `these`, the rest are paths. Keys are recognised by content or name. Certificates count as keys: an
 # old certificate with a new key breaks TLS at the next start.
 node=$1 mode=$2; shift 2
-. ssh/scripts/locate-broker.sh
-. ssh/scripts/read-tree.sh
+. machines/broker/scripts/locate-broker.sh
+. machines/broker/scripts/read-tree.sh
 . runs/backup-files/scripts/holds-cookie.sh
 locate_own_broker
 # A service's start script may set variables that its unit does not show.

@@ -2,7 +2,7 @@
 # `$moved_parts` is from locate_data. $6 is `whole` if the archive has these parts in their usual place. An older archive has
 # a part only if it was below /var/lib/rabbitmq, and then under its own path.
 # shellcheck disable=SC2154 # the caller exports moved_parts
-. ssh/scripts/part-entries.sh
+. machines/broker/scripts/part-entries.sh
 . runs/backup-files/scripts/belongs-to-node.sh
 . runs/backup-files/scripts/marks-node.sh
 node=$4 new=$1/rabbitctl-$2.new others=$5$moved_parts

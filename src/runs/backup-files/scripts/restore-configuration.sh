@@ -1,5 +1,5 @@
 # Refuses to replace a symlink with a file, because later updates of its target would have no effect.
-. ssh/scripts/enter-directory.sh
+. machines/broker/scripts/enter-directory.sh
 # The broker must be able to enter the directories that a new machine lacks.
 umask 022
 new=$(mktemp -d) || exit

@@ -1,6 +1,6 @@
 # Unpacks the archive next to the existing data. A marker file holds the node's name and the time of its last write. It
 # replaces any marker in the archive, which an earlier restore left there.
-. ssh/scripts/read-tree.sh
+. machines/broker/scripts/read-tree.sh
 home=$1 sum=$3 file=$1/rabbitctl-$2.tar.gz new=$1/rabbitctl-$2.new
 cd "$home" || exit
 echo "$sum  $file" | sha256sum -c - >/dev/null 2>&1 || { rm -f -- "$file"; echo 'checksum mismatch after the upload: the next attempt uploads the archive again' >&2; exit 1; }

@@ -1,5 +1,5 @@
 node=$1
-. ssh/scripts/find-broker.sh
+. machines/broker/scripts/find-broker.sh
 find_broker
 section() { echo "$1 $(base64 -w0)"; }
 echo "$runner" | section runner

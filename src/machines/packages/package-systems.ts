@@ -1,0 +1,31 @@
+import { CheckFailed } from '../../errors.js';
+import type { Host } from '../../ssh/host.js';
+import { apt } from './apt.js';
+import { dnf } from './dnf.js';
+
+/** The package managers by their name in `--packages`, in the order of detection. */
+export const packageSystems = { apt, dnf } as const;
+
+export type PackageSystemName = keyof typeof packageSystems;
+
+export const packageSystemNames = Object.keys(packageSystems) as readonly PackageSystemName[];
+
+/** `apt or dnf`, for messages. */
+export const anyPackageSystem = packageSystemNames.join(' or ');
+
+/** Detects the package manager that installed RabbitMQ. Throws CheckFailed if none did, and the errors of Host.run. */
+export async function detectPackageManager(host: Host): Promise<PackageSystemName> {
+  const tests = packageSystemNames.map((name) => `if ${packageSystems[name].detect}; then echo ${name}; exit; fi\n`);
+  const found = (await host.run(['sh', '-c', tests.join('')], { deadline: 60_000 })).stdout.trim();
+  const name = packageSystemNames.find((known) => known === found.split('\n').at(-1));
+  if (name !== undefined) return name;
+  const problem = `rabbitmq-server is not installed with ${anyPackageSystem} on ${host.name}`;
+  throw new CheckFailed(`${problem}${found && ` (it is ${found})`}`, {
+    hint: 'For a tarball, a container or another installation, use --packages command with your own commands.',
+  });
+}
+
+/** Lists the package versions of RabbitMQ that a machine has or can install. Throws like a `PackageManager`. */
+export async function availableVersions(host: Host): Promise<readonly string[]> {
+  return packageSystems[await detectPackageManager(host)].versions(host);
+}
