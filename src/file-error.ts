@@ -50,9 +50,24 @@ function exitCodeOf(code: string, use: FileUse): number {
 const ioErrorCodes: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO', 'ENXIO', 'EMFILE', 'ENFILE']);
 
 const useBySyscall: Readonly<Record<string, FileUse>> = {
-  ...{ open: 'read', read: 'read', stat: 'read', lstat: 'read', scandir: 'read', realpath: 'read', readlink: 'read' },
-  ...{ mkdir: 'write', mkdtemp: 'write', write: 'write', rename: 'write', copyfile: 'write', chmod: 'write' },
-  ...{ rm: 'write', rmdir: 'write', unlink: 'write', symlink: 'write', fsync: 'write' },
+  open: 'read',
+  read: 'read',
+  stat: 'read',
+  lstat: 'read',
+  scandir: 'read',
+  realpath: 'read',
+  readlink: 'read',
+  mkdir: 'write',
+  mkdtemp: 'write',
+  write: 'write',
+  rename: 'write',
+  copyfile: 'write',
+  chmod: 'write',
+  rm: 'write',
+  rmdir: 'write',
+  unlink: 'write',
+  symlink: 'write',
+  fsync: 'write',
 };
 
 const otherPathHints = { read: 'Use another path.', write: 'Use another path.' };

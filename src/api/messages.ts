@@ -45,9 +45,11 @@ export type AckMode = (typeof ackModes)[number];
 export async function publish(api: ManagementApi, vhost: string, message: OutgoingMessage): Promise<boolean> {
   const { exchange: name, routing_key, payload, properties } = message;
   const body = {
-    ...{ routing_key, properties },
+    routing_key,
+    properties,
     // Base64 preserves every byte; a text payload would have to be valid UTF-8.
-    ...{ payload: Buffer.from(payload).toString('base64'), payload_encoding: 'base64' },
+    payload: Buffer.from(payload).toString('base64'),
+    payload_encoding: 'base64',
   };
   const target = path`exchanges/${vhost}/${name === '' ? 'amq.default' : name}/publish`;
   const request = api.request('POST', target, { body });

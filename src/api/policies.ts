@@ -106,7 +106,9 @@ interface PolicyCommandLine {
  */
 export function parsePolicy({ args: { pattern, definition }, flags }: PolicyCommandLine): PolicyDefinition {
   return {
-    ...{ pattern, definition: parseObjectArgument(definition, 'definition') },
-    ...{ priority: flags.priority, 'apply-to': flags['apply-to'] ?? 'all' },
+    pattern,
+    definition: parseObjectArgument(definition, 'definition'),
+    priority: flags.priority,
+    'apply-to': flags['apply-to'] ?? 'all',
   };
 }

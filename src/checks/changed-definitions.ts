@@ -22,18 +22,22 @@ interface Change {
 /** Source: release notes 4.0.1 and 4.3.0. */
 const changes: readonly Change[] = [
   {
-    ...{ comesWith: 'links_verify_tls_peers', kinds: ['parameters'], affects: leavesVerificationOpen },
+    comesWith: 'links_verify_tls_peers',
+    kinds: ['parameters'],
+    affects: leavesVerificationOpen,
     problem:
       'with Erlang 26, shovels and federation verify TLS peers: amqps URIs need cacertfile or verify=verify_none',
   },
   {
-    ...{ comesWith: 'ignores_published_x_death', kinds: queuesAndPolicies },
+    comesWith: 'ignores_published_x_death',
+    kinds: queuesAndPolicies,
     affects: (object) =>
       'x-dead-letter-exchange' in asRecord(object.arguments) || 'dead-letter-exchange' in asRecord(object.definition),
     problem: 'republishing a message resets its x-death count, so a retry loop may never end',
   },
   {
-    ...{ comesWith: 'consumer_timeout_only_of_quorum', kinds: ['policies'] },
+    comesWith: 'consumer_timeout_only_of_quorum',
+    kinds: ['policies'],
     affects: (policy) => 'consumer-timeout' in asRecord(policy.definition) && policy['apply-to'] !== 'quorum_queues',
     problem: 'consumer-timeout no longer applies to classic queues and streams',
   },

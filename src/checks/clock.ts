@@ -34,7 +34,10 @@ export async function checkClocks({ nodes, limits, apiOnly }: Snapshot): Promise
     const direction = offset > median ? 'ahead of' : 'behind';
     return [
       {
-        ...{ check: 'clock', level, node, value: Math.round(skew * 10) / 10 },
+        check: 'clock',
+        level,
+        node,
+        value: Math.round(skew * 10) / 10,
         message: `its clock is ${formatNumber(skew)} s ${direction} the other nodes (${thresholdText('clock', level, limits)})`,
         advice: `Synchronise ${containerOfNode(node) ? 'the machine of its container with NTP' : 'it with NTP (timedatectl, chronyc tracking)'}: certificates, tokens and logs depend on it.`,
       },

@@ -27,7 +27,9 @@ export const warning = (name: string, message: string, advice: string): Diagnosi
   advice,
 });
 export const failure = (name: string, message: string, advice = ''): Diagnosis => ({
-  ...{ name, level: 'failed', message },
+  name,
+  level: 'failed',
+  message,
   ...(advice !== '' && { advice }),
 });
 export const skipped = (name: string, message: string): Diagnosis => ({ name, level: 'skipped', message });

@@ -46,7 +46,10 @@ export async function reportedFeatures({ node }: NamedNode): Promise<readonly He
 }
 
 const inUse = (name: string, advice: string): HealthFinding => ({
-  ...{ check: 'deprecated-features', level: 'warning', names: [name], advice },
+  check: 'deprecated-features',
+  level: 'warning',
+  names: [name],
+  advice,
   message: `${name} is in use but deprecated: a later version will remove it`,
 });
 

@@ -27,7 +27,10 @@ async function openPorts({ name, node, overview }: AnsweringNode): Promise<reado
 }
 
 const findingOf = (node: string, { protocol, port }: ConfiguredPort): HealthFinding => ({
-  ...{ check: 'listeners', level: 'critical', node, value: port },
+  check: 'listeners',
+  level: 'critical',
+  node,
+  value: port,
   message: `does not listen on port ${port} (${protocol}), although it is configured to`,
   advice: `Restart the node to reopen the port. To find the cause: ${commandToType('log_tail', [], { node })}`,
 });

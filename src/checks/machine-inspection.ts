@@ -140,11 +140,13 @@ function parseFacts(text: string): InspectedFacts {
     ...(user && { layout: { user, cookieFile, environmentFile, logDirectory } }),
     ...(facts.Archive && { archive: facts.Archive }),
     ...(facts.EpmdMissing && { lacksEpmd: true }),
-    ...{ cookieOwner: facts.CookieOwner || undefined, cookieHash: facts.CookieHash || undefined },
+    cookieOwner: facts.CookieOwner || undefined,
+    cookieHash: facts.CookieHash || undefined,
     ...(facts.CookieSetting && { cookieSetting: facts.CookieSetting }),
     ...parsePackage(facts),
     epmd: new Map(names.map(([name = '', port]) => [name, Number(port)])),
-    ...{ diskFree: free === undefined ? undefined : free * 1024, diskPercent: number(facts.DiskPercent) },
+    diskFree: free === undefined ? undefined : free * 1024,
+    diskPercent: number(facts.DiskPercent),
   };
 }
 

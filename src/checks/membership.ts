@@ -37,7 +37,9 @@ export async function checkMembership(snapshot: Snapshot): Promise<Outcome> {
 const observersOf = ({ nodes }: Snapshot) => nodes.map((node) => ({ ...node, view: ownView(node) }));
 
 const bootingFinding = (node: string): HealthFinding => ({
-  ...{ check: 'running', level: 'critical', node },
+  check: 'running',
+  level: 'critical',
+  node,
   message: 'has not finished booting: it accepts no AMQP clients yet',
   advice: `Wait for it: ${commandToType('await_startup', [], { node })}`,
 });
@@ -57,7 +59,10 @@ export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<st
   switch (found.kind) {
     case 'members':
       return {
-        ...{ check: 'members', level: 'critical', node, names: found.counts },
+        check: 'members',
+        level: 'critical',
+        node,
+        names: found.counts,
         message: `counts ${found.counts.join(', ')} as members, unlike the others`,
         advice: memberListAdvice(found),
       };
@@ -67,13 +72,18 @@ export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<st
         return { check: 'running', level: 'critical', node, message, advice: hangingAdvice(node) };
       }
       return {
-        ...{ check: 'running', level: 'critical', node },
+        check: 'running',
+        level: 'critical',
+        node,
         message: 'is down',
         advice: `${startAdvice(node, 'Start it')}\nIf it never comes back: ${commandToType('remove-node', [node])}`,
       };
     case 'apart':
       return {
-        ...{ check: 'partitions', level: 'critical', node, names: [found.from] },
+        check: 'partitions',
+        level: 'critical',
+        node,
+        names: [found.from],
         message: `does not see ${found.from}: the cluster is partitioned`,
         advice: `Fix the network (port 25672, both directions) or the Erlang cookie. With Mnesia, one side must then restart.\nTo find the cause, and that side: ${commandToType('doctor')}`,
       };
@@ -130,7 +140,9 @@ export const checkMaintenance = async (
   [...(await drainedNodes(via, viewsOf(view)))]
     .filter((node) => !booting.includes(node) && !view.some(({ name, running }) => name === node && running === false))
     .map((drained) => ({
-      ...{ check: 'maintenance', level: 'warning', node: drained },
+      check: 'maintenance',
+      level: 'warning',
+      node: drained,
       message: 'is under maintenance: it accepts no clients and leads no queues',
       advice: `Continue the run that drained it, or end the maintenance: ${commandToType('revive', [], { node: drained })}`,
     }));

@@ -37,7 +37,10 @@ export async function checkMemoryLimit(
   const owner = host.container ? 'its container' : 'its service or control group';
   return [
     {
-      ...{ check: 'memory-limit', level: 'warning', node: name, value: limit },
+      check: 'memory-limit',
+      level: 'warning',
+      node: name,
+      value: limit,
       message: `has its memory alarm at ${mebibytes(alarm)} MiB, but ${owner} may use only ${mebibytes(limit)} MiB: the kernel would kill it before the alarm`,
       advice: [
         `Raise that limit, or set vm_memory_high_watermark.absolute = ${advised} in its configuration.`,

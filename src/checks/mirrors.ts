@@ -13,7 +13,9 @@ export type MirroredQueue = Pick<CriticalQueue, 'name' | 'vhost'>;
 export function staleMirrorsFinding(queues: readonly MirroredQueue[]): HealthFinding {
   const names = queues.map(({ vhost, name }) => queueName(vhost, name));
   return {
-    ...{ check: 'mirrors', level: 'warning', names },
+    check: 'mirrors',
+    level: 'warning',
+    names,
     message: `mirrored queues have mirrors that are not synchronised: ${joinNames(names)}`,
     advice: [
       'Wait until consumers have emptied them, or synchronise each queue, which blocks it meanwhile:',

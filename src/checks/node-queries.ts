@@ -136,7 +136,9 @@ export async function firstNode(
 
 /** The node answered a moment ago, so a request that hangs now indicates a problem. */
 const unanswered = (check: CheckName, node: string, { message }: CliError): HealthFinding => ({
-  ...{ check, node, level: 'warning' },
+  check,
+  node,
+  level: 'warning',
   message: `did not answer this check: ${message}`,
   advice: `Try again, with a longer --timeout if the node is busy. Check its log: ${commandToType('log_tail', [], { node })}`,
 });

@@ -104,14 +104,16 @@ function tieNote(kind: PolicyKind, tied: readonly Policy[], names: readonly stri
   const operator = kind === 'operator-policies';
   const raise = commandToType('update_policy', [first], { vhost, operator, priority: String(priority + 1) });
   return {
-    ...{ check: 'policies', names },
+    check: 'policies',
+    names,
     message: `the ${operator ? 'operator ' : ''}policies ${joinNames(policies)} have priority ${priority} and match ${joinNames(names)}`,
     advice: `Only one of them applies, and RabbitMQ does not define which. Merge them, or prefer one: ${raise}`,
   };
 }
 
 const unknownNote = (names: readonly string[]): HealthNote => ({
-  ...{ check: 'policies', names },
+  check: 'policies',
+  names,
   message: `policies of equal priority may match ${joinNames(names)}; only the broker can match their keys or patterns`,
   advice: `Ask it about a queue: ${commandToType('list_policies_that_match', ['QUEUE'], { vhost: 'VHOST' })}`,
 });

@@ -168,7 +168,9 @@ function mergeLeaderless({ found, notChecked }: Outcome): Outcome {
 
 /** Describes queues that are down or have no leader. */
 export const leaderlessFinding = (names: readonly string[]): HealthFinding => ({
-  ...{ check: 'leaders', level: 'critical', names },
+  check: 'leaders',
+  level: 'critical',
+  names,
   message: `queues without a leader, or down: ${joinNames(names)}`,
   advice: `Start the nodes that have their replicas. List those nodes: ${commandToType('list_queues', ['name', 'type', 'state', 'members'], { 'all-vhosts': true })}`,
 });
@@ -237,7 +239,9 @@ function missingQueues(queues: readonly Queue[], { vhost, names: wanted }: Named
   if (names.length === 0) return [];
   return [
     {
-      ...{ check: 'queues', level: 'critical', names },
+      check: 'queues',
+      level: 'critical',
+      names,
       message: `${joinNames(names)} ${names.length === 1 ? 'does' : 'do'} not exist`,
       advice: `Check the names and -p, or start the application that declares the queues. List all queues: ${commandToType('list_queues', [], { 'all-vhosts': true })}`,
     },
@@ -253,12 +257,16 @@ function missingConsumers(queues: readonly Queue[], { vhost, minConsumers }: Nam
   const list = `List the consumers: ${commandToType('list_consumers', [], { vhost })}`;
   const findings: readonly HealthFinding[] = [
     {
-      ...{ check: 'consumers', level: 'critical', names: few.map(label) },
+      check: 'consumers',
+      level: 'critical',
+      names: few.map(label),
       message: joinNames(few.map((queue) => `${label(queue)} has ${count(queue)}`)),
       advice: `Start the applications that consume from these queues. ${list}`,
     },
     {
-      ...{ check: 'consumers', level: 'warning', names: unknown },
+      check: 'consumers',
+      level: 'warning',
+      names: unknown,
       message: `the server reports no count for ${joinNames(unknown)}`,
       advice: `The queue is new or down, or the server keeps no statistics. ${list}`,
     },
@@ -272,7 +280,9 @@ function unlisted(error: CliError, { vhost, names }: NamedQueues): readonly Heal
   if (error instanceof NotFound)
     return [
       {
-        ...{ check: 'queues', level: 'critical', names: names.map((name) => queueName(vhost, name)) },
+        check: 'queues',
+        level: 'critical',
+        names: names.map((name) => queueName(vhost, name)),
         message: `the virtual host ${vhost} does not exist, or the user has no access to it`,
         advice: `Check -p against this list: ${commandToType('list_vhosts')}\n${grant}`,
       },

@@ -169,7 +169,9 @@ export async function checkMetadataStore({ node, name }: NamedNode): Promise<rea
 /** Describes a problem of the metadata store that the node `name` sees. */
 export function metadataStoreFinding(name: string, problem: string): HealthFinding {
   return {
-    ...{ check: 'metadata-store', level: 'critical', node: name },
+    check: 'metadata-store',
+    level: 'critical',
+    node: name,
     message: `the metadata store is unhealthy: ${problem}`,
     advice: `A majority of its members must be running. List them: ${commandToType('metadata_store_status', [], { node: name })}`,
   };

@@ -22,7 +22,8 @@ export function checkReach({ nodes }: Snapshot, members: readonly string[], isOu
   return outcome(
     found.map((member) => findingOf(member, nodes, waiting)),
     waiting.map(({ name: node }) => ({
-      ...{ check: 'reach', node },
+      check: 'reach',
+      node,
       reason: `it answers local requests, but cluster-wide requests wait for ${joinNames(hanging)}`,
     })),
   );
@@ -89,7 +90,8 @@ function runningButUnreachable(
   const isOff = plugins === undefined ? protocols.length > 0 && !listens : !plugins.includes('rabbitmq_management');
   if (isOff) {
     return {
-      ...{ ...finding, level: 'warning' },
+      ...finding,
+      level: 'warning',
       message: 'cannot be queried directly: the management plugin is not enabled there',
       advice: commandToType('plugins enable', ['rabbitmq_management'], { node: name }),
     };

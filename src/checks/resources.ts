@@ -53,12 +53,10 @@ export async function clusterAlarms(via: NamedNode): Promise<readonly Alarm[]> {
 
 /** Describes an alarm and how to clear it. */
 export const alarmFinding = ({ node, resource }: Alarm): HealthFinding => ({
-  ...{
-    check: 'alarms',
-    level: 'critical',
-    node,
-    names: [resource === 'file_descriptors' ? 'file-descriptors' : resource],
-  },
+  check: 'alarms',
+  level: 'critical',
+  node,
+  names: [resource === 'file_descriptors' ? 'file-descriptors' : resource],
   ...alarmTexts[resource](node),
 });
 

@@ -192,7 +192,11 @@ async function askThroughBalancer(
 
 /** Returns the node with all its requests sent to `api`, whichever node answers there. */
 export const withApi = (node: Node, api: ManagementApi): Node => ({
-  ...{ name: node.name, api, address: api, host: node.host, sudo: node.sudo },
+  name: node.name,
+  api,
+  address: api,
+  host: node.host,
+  sudo: node.sudo,
   tool: (...call) => node.tool(...call),
   version: () => node.version(),
 });

@@ -36,7 +36,9 @@ function skew(all: readonly Versions[], product: 'rabbitmq' | 'erlang'): readonl
   const newest = different.at(-1);
   return [
     {
-      ...{ check: 'versions', level: 'warning', names: different },
+      check: 'versions',
+      level: 'warning',
+      names: different,
       message: `nodes run different versions of ${product === 'rabbitmq' ? 'RabbitMQ' : 'Erlang'}: ${text.join('; ')}`,
       advice:
         product === 'rabbitmq'

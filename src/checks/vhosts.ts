@@ -41,7 +41,10 @@ function findingsOf(name: string, down: readonly string[]): readonly HealthFindi
   if (down.length === 0) return [];
   return [
     {
-      ...{ check: 'vhosts', level: 'critical', node: name, names: down },
+      check: 'vhosts',
+      level: 'critical',
+      node: name,
+      names: down,
       message: `virtual hosts are down: ${joinNames(down)}`,
       advice: [
         `To find the cause: ${commandToType('log_tail', [], { node: name })}`,

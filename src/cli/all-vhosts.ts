@@ -139,7 +139,8 @@ async function askTool(instance: CommandInstance, format: ListFormat, options: T
   } catch (cause) {
     if (format === 'table') return askTool(instance, 'erlang', options);
     throw new CheckFailed(`the node tool on ${node} printed a list that rabbitctl cannot read`, {
-      ...{ node, cause },
+      node,
+      cause,
       hint: 'Replace --all-vhosts with -p VHOST to see its output.',
     });
   }

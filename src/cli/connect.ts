@@ -77,8 +77,12 @@ export async function connectOtherCluster(
   selection: { readonly cluster: string | undefined; readonly node: string | undefined },
 ): Promise<Cluster> {
   const login = {
-    ...{ username: undefined, 'password-file': undefined, 'password-stdin': false },
-    ...{ 'token-file': undefined, cert: undefined, key: undefined },
+    username: undefined,
+    'password-file': undefined,
+    'password-stdin': false,
+    'token-file': undefined,
+    cert: undefined,
+    key: undefined,
   };
   const flags = { ...input.flags, url: undefined, ssh: undefined, ...login, ...selection };
   return (await connect(command, name, { ...input, flags }, proc, terminal)).cluster;
@@ -127,8 +131,11 @@ export function adviceRoute(flags: GlobalFlags, settings: Settings): AdviceRoute
       ...(flags.longnames === true ? ['-l'] : []),
     ],
     login: toArgv({
-      ...{ '--username': username, '--password-file': flags['password-file'], '--token-file': flags['token-file'] },
-      ...{ '--cert': flags.cert, '--key': flags.key },
+      '--username': username,
+      '--password-file': flags['password-file'],
+      '--token-file': flags['token-file'],
+      '--cert': flags.cert,
+      '--key': flags.key,
     }),
     node: toArgv({
       '-n': flags.node,

@@ -75,7 +75,9 @@ export function forwardToNodeTool(
   // `plugins list` is rabbitmq-plugins' list.
   const words = ['--node', node.name, toolCommand.split(' ').at(-1) ?? toolCommand, ...options, ...forward];
   const tool = passThroughTool(node, command.tool ?? 'rabbitmqctl', words, {
-    ...{ signal, terminal, isEndless: command.endless },
+    signal,
+    terminal,
+    isEndless: command.endless,
     ...(stdin === undefined ? {} : { input: stdin }),
     // A backstop for a tool that ignores its timeout, or a dead connection.
     ...(seconds === undefined ? {} : { deadline: (seconds + 15) * 1000 }),

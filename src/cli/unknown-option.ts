@@ -87,8 +87,13 @@ const foreignOptionHints: ReadonlyMap<string, string> = new Map(
   Object.entries({
     password:
       'Command lines are visible to all local users. Use --password-file, --password-stdin or RABBITCTL_PASSWORD.',
-    ...{ host: apiHint, H: apiHint, port: apiHint, P: apiHint, 'base-uri': apiHint },
-    ...{ user: userHint, u: userHint },
+    host: apiHint,
+    H: apiHint,
+    port: apiHint,
+    P: apiHint,
+    'base-uri': apiHint,
+    user: userHint,
+    u: userHint,
     V: '-p or --vhost names the virtual host.',
     N: '-n or --node names the node.',
     f: '--formatter sets the output format: table, json, csv …',

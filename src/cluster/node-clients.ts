@@ -47,7 +47,9 @@ export function createNodeHost(settings: NodeSettings, options: ProcessContext):
       async () => new (await import('../machines/containers/port-forward.js')).PodPorts(container),
     );
   return {
-    ...{ ...inside, needsExactOutput, container },
+    ...inside,
+    needsExactOutput,
+    container,
     ...(ports && { connect: async (_: string, port: number) => (await ports.get()).connect(port) }),
     async close() {
       await ports?.close();

@@ -46,7 +46,8 @@ export default class AwaitOnlineNodes extends BaseCommand<typeof AwaitOnlineNode
       if (Date.now() >= deadline || members.length === 0) {
         const memberStates = members.map(({ name, state }) => (state === 'running' ? name : `${name} (${state})`));
         throw new TimedOut(`timed out while waiting. Not enough nodes joined ${node.name}'s cluster.`, {
-          ...{ node: node.name, exitCode: 70 },
+          node: node.name,
+          exitCode: 70,
           hint:
             memberStates.length === 0
               ? 'The node did not answer in time.'

@@ -32,8 +32,10 @@ export default class DeclareExchange extends BaseCommand<typeof DeclareExchange>
   async run(): Promise<Result> {
     const { cluster, args, flags } = this;
     await declareExchange(cluster.api, flags.vhost, args.name, {
-      ...{ type: flags.type ?? 'direct', internal: flags.internal },
-      ...{ durable: flags.durable, auto_delete: flags['auto-delete'] },
+      type: flags.type ?? 'direct',
+      internal: flags.internal,
+      durable: flags.durable,
+      auto_delete: flags['auto-delete'],
       arguments: flags.arguments === undefined ? {} : parseObjectArgument(flags.arguments, 'arguments'),
     });
     return nothing;

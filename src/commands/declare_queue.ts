@@ -52,7 +52,8 @@ export default class DeclareQueue extends BaseCommand<typeof DeclareQueue> {
     }
     if ((type ?? argumentType ?? 'classic') !== 'classic') await this.#checkHasQueueTypes();
     await declareQueue(cluster.api, flags.vhost, args.name, {
-      ...{ durable: flags.durable, auto_delete: flags['auto-delete'] },
+      durable: flags.durable,
+      auto_delete: flags['auto-delete'],
       arguments: type === undefined ? queueArguments : { ...queueArguments, 'x-queue-type': type },
     });
     for (const warning of ignoredArgumentWarnings(Object.keys(queueArguments))) note(warning);

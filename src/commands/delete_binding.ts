@@ -110,7 +110,9 @@ const rowOf = ({ source = '', destination = '', destination_type = '', routing_k
 ];
 
 const endsOf = (vhost: string, { source = '', destination = '', destination_type }: Binding): BindingEnds => ({
-  ...{ vhost, source, destination },
+  vhost,
+  source,
+  destination,
   destination_type: destination_type === 'exchange' ? 'exchange' : 'queue',
 });
 

@@ -58,7 +58,8 @@ export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
     const found = names.filter((name) => !/^(?:$|amq\.)/.test(name) && flags.pattern?.test(name));
     const matches = found.map(
       (name): Match => ({
-        ...{ shown: JSON.stringify(name), row: [name] },
+        shown: JSON.stringify(name),
+        row: [name],
         change: () => deleteExchange(api, flags.vhost, name),
       }),
     );

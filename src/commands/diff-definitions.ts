@@ -24,8 +24,16 @@ import { readingFile } from '../file-error.js';
 import type { Result } from '../format/result.js';
 
 const kinds: Readonly<Record<ObjectKind, true>> = {
-  ...{ users: true, vhosts: true, permissions: true, topic_permissions: true, parameters: true },
-  ...{ global_parameters: true, policies: true, exchanges: true, queues: true, bindings: true },
+  users: true,
+  vhosts: true,
+  permissions: true,
+  topic_permissions: true,
+  parameters: true,
+  global_parameters: true,
+  policies: true,
+  exchanges: true,
+  queues: true,
+  bindings: true,
 };
 
 export default class DiffDefinitions extends BaseCommand<typeof DiffDefinitions> {

@@ -42,7 +42,9 @@ export default class NodeHealthCheck extends BaseCommand<typeof NodeHealthCheck>
     const { status, reason } = expectObject<{ readonly status?: string; readonly reason?: unknown }>(node.api, answer);
     if (status !== 'ok') {
       throw new CheckFailed(`healthcheck failed. Message: ${String(reason)}`, {
-        ...{ node: node.name, exitCode: 70, sameInJson: true },
+        node: node.name,
+        exitCode: 70,
+        sameInJson: true,
       });
     }
     const message = 'Health check passed';

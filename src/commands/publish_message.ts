@@ -127,7 +127,9 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
     const headers = flags.headers === undefined ? undefined : parseObjectArgument(flags.headers, 'headers');
     checkProperties(properties);
     const sent = publish(cluster.api, vhost, {
-      ...{ exchange, routing_key, payload: await readPayload(flags, stdin, cluster.api) },
+      exchange,
+      routing_key,
+      payload: await readPayload(flags, stdin, cluster.api),
       properties:
         headers === undefined
           ? properties

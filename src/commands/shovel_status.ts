@@ -63,8 +63,14 @@ function emptyEndpointFields({ state }: Shovel, rabbitmq: string): Properties {
 
 /** Maps HTTP field names to rabbitmqctl's; null marks HTTP-only fields. */
 const shovelFieldNames: Readonly<Record<string, string | null>> = {
-  ...{ name: 'name', vhost: 'vhost', type: 'type', state: 'state', timestamp: 'last_changed' },
-  ...{ reason: 'termination_reason', node: null, blocked_status: null },
+  name: 'name',
+  vhost: 'vhost',
+  type: 'type',
+  state: 'state',
+  timestamp: 'last_changed',
+  reason: 'termination_reason',
+  node: null,
+  blocked_status: null,
   ...Object.fromEntries(
     ['uri', 'protocol', 'address', 'queue', 'exchange', 'exchange_key'].flatMap((suffix) => [
       [`src_${suffix}`, suffix === 'uri' ? 'source' : `source_${suffix}`],
@@ -72,5 +78,8 @@ const shovelFieldNames: Readonly<Record<string, string | null>> = {
     ]),
   ),
   // Message counts, since 4.1.
-  ...{ remaining: 'remaining', remaining_unacked: 'remaining_unacked', pending: 'pending', forwarded: 'forwarded' },
+  remaining: 'remaining',
+  remaining_unacked: 'remaining_unacked',
+  pending: 'pending',
+  forwarded: 'forwarded',
 };

@@ -60,7 +60,11 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
     const { cluster, args, flags, outputFormat, interactive, note, confirm } = this.context;
     const { planPolicyUpdates } = await import('../definitions/policy-updates.js');
     const { updates, changesReach, losses } = await planPolicyUpdates(cluster, note, {
-      ...{ name: args.name, pattern: flags.pattern, set: flags.set, unset: flags.unset, priority: flags.priority },
+      name: args.name,
+      pattern: flags.pattern,
+      set: flags.set,
+      unset: flags.unset,
+      priority: flags.priority,
       kind: flags.operator ? 'operator-policies' : 'policies',
       vhost: flags['all-vhosts'] ? undefined : (flags.vhost ?? '/'),
     });
@@ -71,7 +75,9 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
     const cell = (values: object) => (outputFormat === 'text' ? printJson(values) : (values as Match['row'][number]));
     const matches = updates.map(
       ({ vhost, name, shown, before, after, apply }): Match => ({
-        ...{ shown, detail: `${printJson(before)} → ${printJson(after)}`, change: apply },
+        shown,
+        detail: `${printJson(before)} → ${printJson(after)}`,
+        change: apply,
         row: [vhost, name, cell(before), cell(after)],
       }),
     );

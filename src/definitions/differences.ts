@@ -150,7 +150,10 @@ function shortText(value: unknown, field: string): string {
 export function differenceJson({ object, change, fields }: Difference): object {
   const { kind, vhost, name } = object;
   return {
-    ...{ kind, ...(vhost !== undefined && { vhost }), name, change },
+    kind,
+    ...(vhost !== undefined && { vhost }),
+    name,
+    change,
     ...(fields.length > 0 && { fields: Object.fromEntries(fields.map(fieldJson)) }),
   };
 }

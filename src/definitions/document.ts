@@ -73,7 +73,8 @@ export const kindSpecs: Readonly<Record<ObjectKind, ObjectKindSpec>> = {
       ...(password === undefined
         ? { password_hash, hashing_algorithm: algorithmOrDefault(hashing_algorithm) }
         : { password }),
-      ...{ tags: normaliseTags(tags), limits },
+      tags: normaliseTags(tags),
+      limits,
     }),
   },
   vhosts: {
@@ -99,8 +100,10 @@ export const kindSpecs: Readonly<Record<ObjectKind, ObjectKindSpec>> = {
     noun: 'policy',
     key: ['vhost', 'name'],
     fields: (policy) => ({
-      ...{ pattern: policy.pattern, definition: policy.definition ?? {} },
-      ...{ priority: policy.priority ?? 0, 'apply-to': policy['apply-to'] ?? 'all' },
+      pattern: policy.pattern,
+      definition: policy.definition ?? {},
+      priority: policy.priority ?? 0,
+      'apply-to': policy['apply-to'] ?? 'all',
     }),
   },
   exchanges: {
@@ -108,7 +111,11 @@ export const kindSpecs: Readonly<Record<ObjectKind, ObjectKindSpec>> = {
     key: ['vhost', 'name'],
     kept: true,
     fields: ({ type, durable = true, auto_delete = false, internal = false, arguments: args = {} }) => ({
-      ...{ type, durable, auto_delete, internal, arguments: args },
+      type,
+      durable,
+      auto_delete,
+      internal,
+      arguments: args,
     }),
   },
   queues: {

@@ -83,17 +83,20 @@ export function dryRunJson(report: ImportPreview & Obstacles): object {
   const { added, changed, kept, same, left, refused, skipped, uncertain } = report;
   return {
     added: added.map((object) => differenceJson({ object, change: 'added', fields: [] })),
-    ...{ changed: changed.map(differenceJson), kept: kept.map(differenceJson), same, left },
-    ...{
-      refused: refused.map(obstacleJson),
-      skipped: skipped.map(obstacleJson),
-      uncertain: uncertain.map(obstacleJson),
-    },
+    changed: changed.map(differenceJson),
+    kept: kept.map(differenceJson),
+    same,
+    left,
+    refused: refused.map(obstacleJson),
+    skipped: skipped.map(obstacleJson),
+    uncertain: uncertain.map(obstacleJson),
   };
 }
 
 const obstacleJson = ({ object: { kind, vhost, name }, refusals }: Obstacle): object => ({
-  ...{ kind, ...(vhost !== undefined && { vhost }), name },
+  kind,
+  ...(vhost !== undefined && { vhost }),
+  name,
   reasons: refusals.map(({ rule, problem, remedy }) => ({ rule, problem, remedy })),
 });
 

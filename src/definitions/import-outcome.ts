@@ -93,8 +93,10 @@ export async function explainFailedImport(error: unknown, run: FinishedImport): 
       listRest,
     ],
     {
-      ...{ present: names(present).first(1000), present_count: present.length },
-      ...{ missing: names(missing).first(1000), missing_count: missing.length },
+      present: names(present).first(1000),
+      present_count: present.length,
+      missing: names(missing).first(1000),
+      missing_count: missing.length,
     },
   );
 }

@@ -91,7 +91,10 @@ function analyse(policies: readonly FullPolicy[], queues: readonly Queue[], vers
     );
     return {
       hidden: hidesFromExchanges ? lower.map(({ name }) => name) : [],
-      ...{ policy, convertible: named('convertible'), staying: named('staying'), gaining: named('gaining') },
+      policy,
+      convertible: named('convertible'),
+      staying: named('staying'),
+      gaining: named('gaining'),
       lacking: users.flatMap(({ name, lack }) => (lack === undefined ? [] : { name, reason: lack })),
       replacements: withoutMirroring(policy, policies, hidesOthers),
     };

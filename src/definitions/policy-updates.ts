@@ -98,8 +98,12 @@ async function readPolicies(api: ManagementApi, { vhost, kind }: PolicyEdit, not
 }
 
 const stored = ({ vhost = '', name = '', pattern = '', definition = {}, ...rest }: Policy): StoredPolicy => ({
-  ...{ vhost, name, pattern, definition },
-  ...{ priority: rest.priority ?? 0, 'apply-to': rest['apply-to'] ?? 'all' },
+  vhost,
+  name,
+  pattern,
+  definition,
+  priority: rest.priority ?? 0,
+  'apply-to': rest['apply-to'] ?? 'all',
 });
 
 function edited(policy: StoredPolicy, { set, unset, priority = policy.priority }: PolicyEdit): StoredPolicy {

@@ -30,5 +30,8 @@ export function asVhostExport(document: Fields): Fields {
 }
 
 const versionsOf = ({ rabbit_version, rabbitmq_version, product_name, product_version }: Fields): Fields => ({
-  ...{ rabbit_version, rabbitmq_version, product_name, product_version },
+  rabbit_version,
+  rabbitmq_version,
+  product_name,
+  product_version,
 });

@@ -98,7 +98,8 @@ async function factsOf(node: Node, { apiOnly = false, answers }: Sources, balanc
   const answered = answer.view && viewIn(name, answer.view);
   const view = answered?.running.includes(name) ? answered : undefined;
   const overHttp = {
-    ...{ name, ...(view && { view }) },
+    name,
+    ...(view && { view }),
     ...(answer.problem instanceof NotPermitted && { refusesLogin: true as const }),
   };
   if (machine === undefined) return { ...overHttp, unseen: `--api-only forbids ${container ? 'exec' : 'SSH'}` };
@@ -165,11 +166,12 @@ async function readMachine(node: Node): Promise<MachineFacts> {
   const bootFailure = hasBootFailed ? explainFailedBoot(log).reason : exitReason;
   const damaged = hasBootFailed ? damagedDataIn(log) : undefined;
   return {
-    ...{ service: probe.service, hasProcess: probe.processes > 0, others: probe.others ?? [], directory },
-    ...{
-      hostNames: [...new Set(all('hostname'))],
-      hasFixedName: all('named').some((value) => value.includes('@')),
-    },
+    service: probe.service,
+    hasProcess: probe.processes > 0,
+    others: probe.others ?? [],
+    directory,
+    hostNames: [...new Set(all('hostname'))],
+    hasFixedName: all('named').some((value) => value.includes('@')),
     ...(probe.unit !== undefined && { unit: probe.unit }),
     ...(cookie !== undefined && { cookie }),
     ...(cookieSetting !== undefined && { cookieSetting }),

@@ -23,14 +23,18 @@ const networkAdvice = (node: string): string =>
   `Repair the network: nodes need the ports 4369 and 25672 both ways, and the same Erlang cookie. To test them: ${commandToType('doctor', [node])}`;
 
 export const paused = ({ name }: NodeFacts, unreached: Names): Incident => ({
-  ...{ node: name, cause: 'paused', forbidsStart: true },
+  node: name,
+  cause: 'paused',
+  forbidsStart: true,
   message: `has paused itself, because it is in a minority${unreached.length === 0 ? '' : `: it cannot reach ${and(unreached)}`}`,
   evidence: ['Its Erlang runtime runs, and has stopped RabbitMQ as cluster_partition_handling demands.'],
   advice: `Do not start it: it would run alone and split the cluster. It resumes by itself when it reaches the others.\n${networkAdvice(name)}`,
 });
 
 export const pausedWithoutPeers = ({ name }: NodeFacts, stopped: Names): Incident => ({
-  ...{ node: name, cause: 'paused', forbidsStart: true },
+  node: name,
+  cause: 'paused',
+  forbidsStart: true,
   message: `has paused itself, because it is in a minority: ${subject(stopped, 'is', 'are')} stopped`,
   evidence: ['Its Erlang runtime runs, and has stopped RabbitMQ as cluster_partition_handling demands.'],
   advice: [
@@ -40,7 +44,8 @@ export const pausedWithoutPeers = ({ name }: NodeFacts, stopped: Names): Inciden
 });
 
 export const cutOff = (node: NodeFacts, peers: Names): Incident => ({
-  ...{ node: node.name, cause: 'cut-off' },
+  node: node.name,
+  cause: 'cut-off',
   message: `runs, but is cut off from ${and(peers)}: the cluster is partitioned`,
   evidence: ['Both sides run, and each reports the other as down.'],
   advice: [
@@ -52,7 +57,8 @@ export const cutOff = (node: NodeFacts, peers: Names): Incident => ({
 });
 
 export const partialPartition = ({ name }: NodeFacts, apart: Names): Incident => ({
-  ...{ node: name, cause: 'unclear' },
+  node: name,
+  cause: 'unclear',
   message: `does not see ${and(apart)}, although another node sees both: the cluster is partly partitioned`,
   evidence: [],
   advice: `The nodes do not form two sides, so rabbitctl cannot tell which to restart.\n${networkAdvice(name)}`,
@@ -91,14 +97,17 @@ export function partitioned({ name }: NodeFacts, own: Names, peers: Names): Inci
 }
 
 export const stoppedApart = ({ name }: NodeFacts, peers: Names): Incident => ({
-  ...{ node: name, cause: 'partitioned', remedy: 'restart' },
+  node: name,
+  cause: 'partitioned',
+  remedy: 'restart',
   message: `is stopped, and ran apart from ${and(peers)} until it stopped`,
   evidence: [`Its data says that no other node ran when it stopped, but ${subject(peers, 'runs', 'run')}.`],
   advice: `A start loses ${sideLoses}.\nTo list the losses, and to copy its data before the start: ${commandToType('repair-node', [name])}`,
 });
 
 export const evenPartition = ({ name }: NodeFacts, own: Names, peers: Names): Incident => ({
-  ...{ node: name, cause: 'partitioned' },
+  node: name,
+  cause: 'partitioned',
   message: `is partitioned from ${and(peers)}, and neither side has a majority`,
   evidence: [divergence(own, peers)],
   advice: [
@@ -110,7 +119,8 @@ export const evenPartition = ({ name }: NodeFacts, own: Names, peers: Names): In
 });
 
 export const manySides = ({ name }: NodeFacts, apart: Names): Incident => ({
-  ...{ node: name, cause: 'partitioned' },
+  node: name,
+  cause: 'partitioned',
   message: `is partitioned from ${and(apart)}, and no side has a majority`,
   evidence: ['Mnesia keeps a database on each of more than two sides.'],
   advice: [
@@ -142,7 +152,8 @@ export function waiting({ name }: NodeFacts, khepri: boolean, { all, running, st
     return { ...incident, evidence: [why], advice };
   }
   return {
-    ...{ ...incident, remedy: 'start-cluster' },
+    ...incident,
+    remedy: 'start-cluster',
     evidence: [why, `${subject(stopped, 'is', 'are')} stopped.`],
     advice: `Start them in the right order: ${commandToType('start-cluster')}${noForce}`,
   };
@@ -152,7 +163,10 @@ const rejoinAdvice = (name: string): string =>
   `If it is meant to be gone, keep it stopped and remove it from the config file.\nTo move its data aside and join it again: ${commandToType('repair-node', [name])}`;
 
 export const forgotten = ({ name }: NodeFacts, peers: Names): Incident => ({
-  ...{ node: name, cause: 'forgotten', remedy: 'rejoin', forbidsStart: true },
+  node: name,
+  cause: 'forgotten',
+  remedy: 'rejoin',
+  forbidsStart: true,
   message: 'was removed from the cluster while it was away, and cannot boot with its old data',
   evidence: [`Its data has the id of this cluster, but ${subject(peers, 'does', 'do')} not list it as a member.`],
   advice: `Starting it or waiting does not help.\n${rejoinAdvice(name)}`,
@@ -169,7 +183,8 @@ export const formerMember = (node: NodeFacts, peers: Names): Incident => {
 };
 
 export const disowned = ({ name }: NodeFacts, peers: Names, data: 'same' | 'different' | 'unknown'): Incident => ({
-  ...{ node: name, cause: 'unclear' },
+  node: name,
+  cause: 'unclear',
   message: `counts ${and(peers)} as members, but is not a member there`,
   evidence: [
     {
@@ -183,7 +198,9 @@ export const disowned = ({ name }: NodeFacts, peers: Names, data: 'same' | 'diff
 });
 
 export const empty = (node: NodeFacts, peers: Names): Incident => ({
-  ...{ node: node.name, cause: 'empty', remedy: 'rejoin' },
+  node: node.name,
+  cause: 'empty',
+  remedy: 'rejoin',
   message: `has lost its data or was reset, and ${runs(node) ? 'runs' : 'would start'} as a standalone node`,
   evidence: [
     `${subject(peers, 'lists', 'list')} it as a member, but it lists only itself.`,
@@ -193,12 +210,17 @@ export const empty = (node: NodeFacts, peers: Names): Incident => ({
 });
 
 export const stray = ({ name }: NodeFacts): Incident => ({
-  ...{ node: name, cause: 'empty', remedy: 'rejoin', message: strayMessage, advice: strayAdvice(name) },
+  node: name,
+  cause: 'empty',
+  remedy: 'rejoin',
+  message: strayMessage,
+  advice: strayAdvice(name),
   evidence: ['Its metadata store has another cluster id than that of the majority.'],
 });
 
 export const alone = ({ name, unseen }: NodeFacts, peers: Names, isSameData: boolean): Incident => ({
-  ...{ node: name, cause: 'unclear' },
+  node: name,
+  cause: 'unclear',
   message: `runs alone, although ${subject(peers, 'lists', 'list')} it as a member`,
   evidence: [
     isSameData
@@ -211,7 +233,9 @@ export const alone = ({ name, unseen }: NodeFacts, peers: Names, isSameData: boo
 export function renamed({ name }: NodeFacts, { hostNames, others, directory }: MachineFacts): Incident {
   const twin = others.find((other) => hostNames.some((host) => other === `${headOf(name)}@${host}`));
   return {
-    ...{ node: name, cause: 'renamed', forbidsStart: true },
+    node: name,
+    cause: 'renamed',
+    forbidsStart: true,
     message: `is down, because the host name of its machine has changed to ${hostNames[0]}`,
     evidence: [
       `Its data is still in ${directory}.`,
@@ -231,7 +255,9 @@ export function renamed({ name }: NodeFacts, { hostNames, others, directory }: M
 }
 
 export const cookie = ({ name, machine }: NodeFacts, peers: Names): Incident => ({
-  ...{ node: name, cause: 'cookie', evidence: [] },
+  node: name,
+  cause: 'cookie',
+  evidence: [],
   message: `is down for the other nodes: its Erlang cookie differs from that of ${and(peers)}`,
   advice: machine?.cookieSetting
     ? `Set ${machine.cookieSetting} to their cookie, and restart its broker.`
@@ -312,7 +338,8 @@ export function lostMajority(node: NodeFacts, { names, members }: Side): Inciden
 }
 
 export const unreached = ({ name, unseen: reason }: NodeFacts, survivor: string, members: Names): Incident => ({
-  ...{ node: name, cause: 'unreached' },
+  node: name,
+  cause: 'unreached',
   message: `is down, and its machine cannot be checked. Without it, ${survivor} has no majority`,
   evidence: reason === undefined ? [] : [`${containerOfNode(name) ? 'Its engine' : 'SSH'} reports: ${reason}`],
   advice: `Bring its machine back if you can, because that loses nothing.\n${goneForGoodAdvice([survivor], members)}`,
@@ -326,7 +353,9 @@ export function givenUp(node: NodeFacts, survivor: string): Incident {
     : commandOnMachine(name, ['systemctl', 'stop', machine?.unit ?? brokerUnit]);
   const rejoin = commandToType('repair-node', [name], { node: survivor, 'sync-cookie': true });
   return {
-    ...{ node: name, cause: 'given-up', forbidsStart: true },
+    node: name,
+    cause: 'given-up',
+    forbidsStart: true,
     ...(machine !== undefined && !runs(node) && { remedy: 'rejoin' }),
     message: isUp ? `runs, although ${survivor} has given it up` : `was given up by ${survivor}, and must stay down`,
     evidence: [
@@ -341,19 +370,26 @@ export function givenUp(node: NodeFacts, survivor: string): Incident {
 }
 
 export const stoppedSurvivor = ({ name }: NodeFacts): Incident => ({
-  ...{ node: name, cause: 'stopped', message: 'is stopped', evidence: ['It has given up the other nodes.'] },
+  node: name,
+  cause: 'stopped',
+  message: 'is stopped',
+  evidence: ['It has given up the other nodes.'],
   advice: `Start only this node: ${commandToType('start-node', [name])}`,
 });
 
 export const applicationStopped = ({ name }: NodeFacts): Incident => ({
-  ...{ node: name, cause: 'application-stopped' },
+  node: name,
+  cause: 'application-stopped',
   message: 'is down: its Erlang runtime runs, but the RabbitMQ application is stopped',
   evidence: ['It has not paused itself.'],
   advice: `Find out who stopped it, then start it: ${commandToType('start_app', [], { node: name })}`,
 });
 
 export const starting = ({ name }: NodeFacts): Incident => ({
-  ...{ node: name, cause: 'starting', message: 'is down, and its broker is starting', evidence: [] },
+  node: name,
+  cause: 'starting',
+  message: 'is down, and its broker is starting',
+  evidence: [],
   advice: `Wait until it has started: ${containerOfNode(name) ? commandToType('await_startup', [], { node: name }) : commandToType('start-node', [name])}`,
 });
 
@@ -390,21 +426,26 @@ export function unseen({ name, refusesLogin, unseen: reason }: NodeFacts, peers:
   const without = `Without its machine (${reason}), rabbitctl cannot tell`;
   if (refusesLogin && peers.length > 0) {
     return {
-      ...{ node: name, cause: 'unclear' },
+      node: name,
+      cause: 'unclear',
       message: `answers, but refuses the login that ${subject(peers, 'accepts', 'accept')}, and is down for them`,
       evidence: [`It has other users, so it may have lost its data. ${without} for certain.`],
       advice: `Do not reset it before you know. Examine it from a machine with ${containerOfNode(name) ? 'access to its container' : 'SSH access'}: ${commandToType('doctor', [name])}`,
     };
   }
   return {
-    ...{ node: name, cause: 'unknown', message: 'is down' },
+    node: name,
+    cause: 'unknown',
+    message: 'is down',
     evidence: [`${without} whether it is stopped, waits for other nodes, or has paused itself.`],
     advice: blindAdvice(name, minority),
   };
 }
 
 export const unexplained = ({ name, machine }: NodeFacts, minority?: Side): Incident => ({
-  ...{ node: name, cause: 'unknown', message: 'is down' },
+  node: name,
+  cause: 'unknown',
+  message: 'is down',
   evidence: [
     machine?.hasProcess === false
       ? 'Its machine has no process or service of this node.'

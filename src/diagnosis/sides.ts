@@ -19,7 +19,8 @@ export function sideOf(node: NodeFacts, all: readonly NodeFacts[]): Side | undef
     (name) => sees(view, name) && !all.some((one) => one.name === name && viewOf(one)),
   );
   return {
-    ...{ nodes, members: view.members },
+    nodes,
+    members: view.members,
     names: [...nodes.map(({ name }) => name), ...unasked].toSorted(),
     agrees: nodes.every((other) => ownMembers(other).join() === view.members.join()),
   };

@@ -140,9 +140,17 @@ function marginsOf({ width, numeric, margins }: TerminalColumn, textWidth: numbe
 
 const borderless: Table.TableConstructorOptions = {
   chars: {
-    ...{ top: '', 'top-left': '', 'top-mid': '', 'top-right': '' },
-    ...{ left: '', middle: '', right: '' },
-    ...{ bottom: '', 'bottom-left': '', 'bottom-mid': '', 'bottom-right': '' },
+    top: '',
+    'top-left': '',
+    'top-mid': '',
+    'top-right': '',
+    left: '',
+    middle: '',
+    right: '',
+    bottom: '',
+    'bottom-left': '',
+    'bottom-mid': '',
+    'bottom-right': '',
   },
   style: { head: [], border: [], 'padding-left': 0, 'padding-right': gap.length },
 };

@@ -72,21 +72,32 @@ const value = '{{ $value | printf "%.0f" }}';
 
 const stateRules = ({ up, node }: Series): readonly Rule[] => [
   {
-    ...{ alert: 'RabbitMQNodeDown', check: 'running', severity: 'critical', expr: `${up} == 0` },
+    alert: 'RabbitMQNodeDown',
+    check: 'running',
+    severity: 'critical',
+    expr: `${up} == 0`,
     summary: `${nodeName} does not answer Prometheus`,
   },
   {
-    ...{ alert: 'RabbitMQPeersUnreachable', check: 'partitions', severity: 'critical' },
+    alert: 'RabbitMQPeersUnreachable',
+    check: 'partitions',
+    severity: 'critical',
     expr: `${node('unreachable_cluster_peers_count')} > 0`,
     summary: `${nodeName} cannot reach ${value} of its peers`,
   },
   {
-    ...{ alert: 'RabbitMQMemoryAlarm', check: 'alarms', severity: 'critical', for: '0s' },
+    alert: 'RabbitMQMemoryAlarm',
+    check: 'alarms',
+    severity: 'critical',
+    for: '0s',
     expr: `${node('alarms_memory_used_watermark')} == 1`,
     summary: `${nodeName} has a memory alarm, which blocks publishers`,
   },
   {
-    ...{ alert: 'RabbitMQDiskAlarm', check: 'alarms', severity: 'critical', for: '0s' },
+    alert: 'RabbitMQDiskAlarm',
+    check: 'alarms',
+    severity: 'critical',
+    for: '0s',
     expr: `${node('alarms_free_disk_space_watermark')} == 1`,
     summary: `${nodeName} has a disk alarm, which blocks publishers`,
   },
@@ -152,12 +163,14 @@ function thresholdRules(check: ThresholdName, series: Series, health: Settings['
 function missingDataRules({ up, node, queue }: Series, hasQueueRules: boolean): readonly Rule[] {
   const common = { check: 'metrics', severity: 'warning', for: '5m' } as const;
   const ofNodes = {
-    ...{ ...common, alert: 'RabbitMQMetricsMissing' },
+    ...common,
+    alert: 'RabbitMQMetricsMissing',
     expr: `absent(${up}) or (${up} == 1 unless ${node('resident_memory_limit_bytes')})`,
     summary: 'job {{ $labels.job }} has no node metrics of {{ $labels.cluster }}: check its targets, labels and path',
   };
   const ofQueues = {
-    ...{ ...common, alert: 'RabbitMQQueueMetricsMissing' },
+    ...common,
+    alert: 'RabbitMQQueueMetricsMissing',
     expr: `max by (cluster) (${node('queues')}) > 0 unless on (cluster) ${queue('queue_messages')}`,
     summary: '{{ $labels.cluster }} has no metrics per queue: generate the scrape configuration with --queue-metrics',
   };

@@ -127,7 +127,10 @@ function composeFile(options: ComposeOptions): string {
     healthcheck: {
       // The listener opens after the import of the definitions.
       test: ['CMD', 'rabbitmq-diagnostics', '-q', 'check_port_listener', '5672'],
-      ...{ interval: '15s', timeout: '30s', retries: 4, start_period: '5m' },
+      interval: '15s',
+      timeout: '30s',
+      retries: 4,
+      start_period: '5m',
     },
   });
   const services = Object.fromEntries(hosts.map((host, index) => [host, service(host, index)]));

@@ -107,12 +107,10 @@ function findingOf(
     (name) => !isApart || name !== incident.node,
   );
   return {
-    ...{
-      check: isApart && !skipped.includes('partitions') ? 'partitions' : first.check,
-      node: incident.node,
-      cause,
-      message,
-    },
+    check: isApart && !skipped.includes('partitions') ? 'partitions' : first.check,
+    node: incident.node,
+    cause,
+    message,
     level: worstOf(own) === 'critical' ? 'critical' : 'warning',
     advice: explanation(incident),
     ...(names.length > 0 && { names }),

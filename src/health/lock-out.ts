@@ -31,7 +31,9 @@ export function checkConnectionLimits(snapshot: Snapshot, found: Promise<Runs>):
     );
     // The command replaces all limits.
     return closed.map(({ vhost = '', value }) => ({
-      ...{ check: 'lock-out', level: 'warning', names: [vhost] },
+      check: 'lock-out',
+      level: 'warning',
+      names: [vhost],
       message: `the virtual host ${vhost} refuses every new connection, because its max-connections is 0`,
       advice: [
         `If a migration has emptied it, keep it closed, or delete it with all that remains in it: ${commandToType('delete_vhost', [vhost])}`,
@@ -57,7 +59,9 @@ function closedVhostFindings(
   if (run !== undefined) return [{ ...stoppedRunFinding(run, effect, aborting), names: [name] }];
   return [
     {
-      ...{ check: 'lock-out', level: 'critical', names: [name] },
+      check: 'lock-out',
+      level: 'critical',
+      names: [name],
       message: `migrate-queues has lost its lock and ${effect}`,
       advice: endings(
         aborting ? undefined : commandToType('migrate-queues run', [], { vhost: source }),
@@ -70,7 +74,8 @@ function closedVhostFindings(
 function stoppedRunFinding(run: RunUnderWay, effect: string, aborting = false): HealthFinding {
   const { command, standing } = run;
   return {
-    ...{ check: 'lock-out', level: 'critical' },
+    check: 'lock-out',
+    level: 'critical',
     message: `${command} ${standing === 'paused' ? 'is paused' : 'sends no heartbeat'} and ${effect}`,
     advice: endings(
       aborting ? undefined : commandToType(command, ['resume'], { 'take-over': !isOwnRun(run) }),

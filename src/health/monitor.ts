@@ -90,13 +90,11 @@ async function* states(cluster: Cluster, options: MonitorOptions): AsyncGenerato
 function failedCheck({ name }: Cluster, { message, hint }: CliError, skipped: readonly string[]): HealthReport {
   const advice = hint ?? `Find the cause: ${commandToType('doctor')}`;
   return healthReport({
-    ...{
-      cluster: name,
-      nodes: [],
-      first: undefined,
-      skipped: skipped.filter((check) => check !== 'reach'),
-      run: undefined,
-    },
+    cluster: name,
+    nodes: [],
+    first: undefined,
+    skipped: skipped.filter((check) => check !== 'reach'),
+    run: undefined,
     outcome: outcome([{ check: 'reach', level: 'critical', message: `cannot check the cluster: ${message}`, advice }]),
   });
 }
@@ -180,7 +178,9 @@ export class ChangeCommand {
     let output = Buffer.alloc(0);
     try {
       const { code } = await localHost().run(['sh', '-c', this.command], {
-        ...{ signal, deadline, input: recordLine(record) },
+        signal,
+        deadline,
+        input: recordLine(record),
         env: {
           RABBITCTL_HEALTH_CLUSTER: record.cluster,
           RABBITCTL_HEALTH_LEVEL: record.health.level,

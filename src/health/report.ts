@@ -79,7 +79,12 @@ export function healthReport({
   const rest = checkNames.filter((check) => !known.has(check) && !skipped.includes(check));
   const lacksQueues = found.some(({ check, names }) => check === 'leaders' && names !== undefined);
   return {
-    ...{ cluster, level: worstOf(findings), nodes, totals: totalsOf(first, lacksQueues), findings, run },
+    cluster,
+    level: worstOf(findings),
+    nodes,
+    totals: totalsOf(first, lacksQueues),
+    findings,
+    run,
     passed: first === undefined ? [] : rest,
     notChecked: first === undefined ? [...rest.map((check) => ({ check, reason: noView })), ...left] : left,
   };
@@ -90,8 +95,11 @@ function totalsOf(first: AnsweringNode | undefined, lacksQueues: boolean): Total
   const queued = lacksQueues ? undefined : first?.overview.queue_totals;
   const objects = first?.overview.object_totals;
   return {
-    ...{ messages: queued?.messages, unacknowledged: queued?.messages_unacknowledged },
-    ...{ queues: objects?.queues, connections: objects?.connections, channels: objects?.channels },
+    messages: queued?.messages,
+    unacknowledged: queued?.messages_unacknowledged,
+    queues: objects?.queues,
+    connections: objects?.connections,
+    channels: objects?.channels,
   };
 }
 
@@ -103,7 +111,9 @@ export const notCheckedNames = (notChecked: readonly { readonly check: string }[
 export function reportJson(report: HealthReport): object {
   const { cluster, level, nodes, totals, run, findings, passed, notChecked } = report;
   return {
-    ...{ version: 1, cluster, level },
+    version: 1,
+    cluster,
+    level,
     run: run === undefined ? null : { ...run, node: run.node ?? null, state: run.state ?? null },
     nodes: nodes.map(nodeJson),
     totals: Object.fromEntries(Object.entries(totals).map(([name, value]) => [name, value ?? null])),
@@ -116,7 +126,11 @@ export function reportJson(report: HealthReport): object {
 }
 
 export const findingJson = ({ check, level, node, message, advice, cause, value, names }: HealthFinding) => ({
-  ...{ check, level, node: node ?? null, message, advice },
+  check,
+  level,
+  node: node ?? null,
+  message,
+  advice,
   ...(cause !== undefined && { cause }),
   ...(value !== undefined && { value }),
   ...(names !== undefined && { names }),
@@ -135,7 +149,13 @@ export function undetectableFeatures({ nodes, passed, findings }: HealthReport):
 function nodeJson({ name, running, answers, version, erlang, memory, disk, fileDescriptors }: NodeHealth): object {
   const known = (use: object) => Object.fromEntries(Object.entries(use).map(([key, value]) => [key, value ?? null]));
   return {
-    ...{ name, running, answers, version: version ?? null, erlang: erlang ?? null },
-    ...{ memory: known(memory), disk: known(disk), file_descriptors: known(fileDescriptors) },
+    name,
+    running,
+    answers,
+    version: version ?? null,
+    erlang: erlang ?? null,
+    memory: known(memory),
+    disk: known(disk),
+    file_descriptors: known(fileDescriptors),
   };
 }

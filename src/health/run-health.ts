@@ -86,8 +86,15 @@ function repeatedly(context: HealthContext, checks: HealthOptions, every: number
     start: async (sink) => {
       const { monitorHealth } = await import('./monitor.js');
       const worst = await monitorHealth(cluster, {
-        ...{ checks, every, duration: flags.for, record: flags.record, onChange: flags['on-change'] },
-        ...{ colour: colour.stdout, clock: systemClock, signal, note },
+        checks,
+        every,
+        duration: flags.for,
+        record: flags.record,
+        onChange: flags['on-change'],
+        colour: colour.stdout,
+        clock: systemClock,
+        signal,
+        note,
         output: outputFormat === 'json' ? 'records' : flags.quiet || flags.silent ? 'changes' : 'lines',
         write: (text) => sink('stdout', Buffer.from(text)),
       });

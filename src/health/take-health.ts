@@ -170,12 +170,11 @@ function healthOfNodes(nodes: readonly NodeAnswers[]): readonly NodeHealth[] {
     const own = nodes.find((node) => node.name === name);
     const row = rowOf(name, nodes);
     return {
-      ...{
-        name,
-        running: !own?.isBooting && (row !== undefined || own?.answersWhoami === true),
-        answers: own?.view !== undefined && own.indirect === undefined,
-      },
-      ...{ version: own?.overview?.rabbitmq_version, erlang: own?.overview?.erlang_version },
+      name,
+      running: !own?.isBooting && (row !== undefined || own?.answersWhoami === true),
+      answers: own?.view !== undefined && own.indirect === undefined,
+      version: own?.overview?.rabbitmq_version,
+      erlang: own?.overview?.erlang_version,
       memory: { used: row?.mem_used, limit: row?.mem_limit },
       disk: { free: row?.disk_free, limit: row?.disk_free_limit },
       fileDescriptors: { used: row?.fd_used, limit: row?.fd_total },

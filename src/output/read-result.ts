@@ -165,16 +165,18 @@ function summariseRun(events: readonly Properties[]): Term {
   const finished = new Set(all('node-done').map((event) => fieldsOf(event).node));
   const nodes = (isList(planned) ? planned : []).map((name) => [name, finished.has(name) ? 'done' : null]);
   return {
-    ...{
-      version: 1,
-      run: events[0]?.run ?? null,
-      started: events[0]?.time ?? null,
-      ended: events.at(-1)?.time ?? null,
-    },
+    version: 1,
+    run: events[0]?.run ?? null,
+    started: events[0]?.time ?? null,
+    ended: events.at(-1)?.time ?? null,
     ...started,
     ...fieldsOf(named('ended', own).at(-1) ?? { outcome: 'failed', nodes: Object.fromEntries(nodes) }),
-    ...{ verdicts: all('verdict'), steps: all('state-done'), packages: all('packages') },
-    ...{ warnings: all('warning'), notes: all('note'), overrides: all('override') },
+    verdicts: all('verdict'),
+    steps: all('state-done'),
+    packages: all('packages'),
+    warnings: all('warning'),
+    notes: all('note'),
+    overrides: all('override'),
     ...(parts.length > 0 && { parts: parts.map((run) => summariseRun(ofRun(run))) }),
   };
 }

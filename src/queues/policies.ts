@@ -73,7 +73,10 @@ const policyCells = ({
   definition = {},
   ...policy
 }: Policy): Properties => ({
-  ...{ vhost, name, pattern, 'apply-to': policy['apply-to'] ?? 'all' },
+  vhost,
+  name,
+  pattern,
+  'apply-to': policy['apply-to'] ?? 'all',
   definition: Object.entries(definition).map(([key, value]) => new Tuple(key, scalarTerm(value))),
   priority,
 });

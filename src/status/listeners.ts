@@ -68,7 +68,10 @@ export const listenerLine =
 export const listenerJson =
   (version: string) =>
   ({ node = '', port = 0, protocol = '', ip_address: address = '' }: Listener) => ({
-    ...{ node, port, protocol, interface: listenerInterface(address) },
+    node,
+    port,
+    protocol,
+    interface: listenerInterface(address),
     purpose: listenerPurpose(protocol, version),
   });
 

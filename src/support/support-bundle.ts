@@ -86,8 +86,12 @@ async function buildBundle({ cluster, settings, flags }: BundleContext, client: 
     names.filter((name) => name !== undefined),
   );
   const manifest = {
-    ...{ version: 1, rabbitctl: client, cluster: cluster.name, created: created.toISOString() },
-    ...{ logs_since: new Date(created.getTime() - flags.since).toISOString(), limits: sizeLimits },
+    version: 1,
+    rabbitctl: client,
+    cluster: cluster.name,
+    created: created.toISOString(),
+    logs_since: new Date(created.getTime() - flags.since).toISOString(),
+    limits: sizeLimits,
     files: found.map(({ path }) => path),
     shortened: found.filter(({ isShortened }) => isShortened).map(({ path }) => path),
     missing: parts.flatMap(({ missing = [] }) => missing).map((one) => ({ ...one, reason: masks.inText(one.reason) })),

@@ -14,7 +14,11 @@ const under = (prefixes: readonly string[], ...names: readonly string[]): readon
   prefixes.flatMap((prefix) => names.map((name) => `${prefix}.${name}`));
 
 const blocker = (span: VersionSpan, keys: readonly string[], problem: string): ConfigRule => ({
-  ...{ ...span, key: keyPattern(keys), level: 'blocker', problem, source: `schemas of v${span.since}` },
+  ...span,
+  key: keyPattern(keys),
+  level: 'blocker',
+  problem,
+  source: `schemas of v${span.since}`,
 });
 
 const removed = (since: string, keys: readonly string[], advice = 'remove it'): ConfigRule =>
@@ -55,7 +59,8 @@ const readAsTagged = (since: string, keys: readonly string[]): ConfigRule => ({
     keys,
     `has a colon, so the broker splits it into a tag and a value, and it may stop working: ${colonAdvice}`,
   ),
-  ...{ level: 'warning', when: looksTagged },
+  level: 'warning',
+  when: looksTagged,
 });
 
 const tlsOptions = [
@@ -135,7 +140,8 @@ export interface FileRule extends VersionSpan {
 /** The strictest rule comes first. */
 export const fileRules: readonly FileRule[] = [
   {
-    ...{ since: '4.3.0', requires: 'pem' },
+    since: '4.3.0',
+    requires: 'pem',
     key: keyPattern([
       ...under([...tlsOptions, 'cluster_formation.k8s.tls'], 'cacertfile', 'certfile', 'keyfile'),
       ...under(['management', 'prometheus', 'web_mqtt', 'web_stomp'], 'ssl.cacertfile', 'ssl.certfile', 'ssl.keyfile'),
@@ -144,7 +150,8 @@ export const fileRules: readonly FileRule[] = [
     ]),
   },
   {
-    ...{ since: '3.13.2', requires: 'readable' },
+    since: '3.13.2',
+    requires: 'readable',
     key: keyPattern(under(['cluster_formation.k8s'], 'cert_path', 'namespace_path', 'token_path')),
   },
 ];

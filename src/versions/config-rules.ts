@@ -57,43 +57,59 @@ function mqttSizeFindings(settings: readonly Setting[]): readonly ConfigFinding[
 /** Changes that the schemas do not show. A removed setting in advanced.config is ignored, and does not stop the boot. */
 const configRules: readonly ConfigRule[] = [
   {
-    ...{ since: '3.13.0', key: /^rabbitmq_mqtt\.subscription_ttl$/, level: 'warning' },
+    since: '3.13.0',
+    key: /^rabbitmq_mqtt\.subscription_ttl$/,
+    level: 'warning',
     problem: 'has no effect any more: use max_session_expiry_interval_seconds, in seconds',
     source: 'release notes 3.13.0',
   },
   {
-    ...{ since: '3.13.0', level: 'warning', when: (value) => value === 'true' },
+    since: '3.13.0',
+    level: 'warning',
+    when: (value) => value === 'true',
     key: /^(auth_ldap|rabbitmq_auth_backend_ldap)\.use_(ssl|starttls)$/,
     problem: 'is on: with Erlang 26 the certificate of the LDAP server is verified unless verification is disabled',
     source: 'release notes 3.13.0',
   },
   {
-    ...{ since: '4.0.0', level: 'warning' },
+    since: '4.0.0',
+    level: 'warning',
     key: /^(rabbitmq_mqtt\.default_(user|pass)|rabbitmq_amqp1_0\.[^.]+|rabbit\.cluster_formation\.randomized_startup_delay_range)$/,
-    ...{ problem: 'has no effect any more', source: 'release notes 4.0.1; schemas of v3.13.7 and v4.0.1' },
+    problem: 'has no effect any more',
+    source: 'release notes 4.0.1; schemas of v3.13.7 and v4.0.1',
   },
   {
-    ...{ since: '4.1.0', key: /^(rabbit\.)?frame_max$/, level: 'blocker', when: (value) => isBelow(value, 8192) },
+    since: '4.1.0',
+    key: /^(rabbit\.)?frame_max$/,
+    level: 'blocker',
+    when: (value) => isBelow(value, 8192),
     problem: 'is below 8192: every AMQP 0-9-1 client would be refused',
     source: 'release notes 4.1.0; rabbit_reader.erl of v4.1.0',
   },
   {
-    ...{ since: '4.2.0', level: 'warning', when: (value) => !/^(rabbit_auth_backend_)?internal$/.test(value) },
+    since: '4.2.0',
+    level: 'warning',
+    when: (value) => !/^(rabbit_auth_backend_)?internal$/.test(value),
     key: /^auth_backends\.\d+(\.auth[nz])?$/,
     problem:
       'may name a plugin backend: it is dropped unless that plugin is enabled, and the broker does not boot if no backend is left',
     source: 'release notes 4.2.0; rabbit_access_control.erl of v4.2.0',
   },
   {
-    ...{ since: '4.2.0', key: /^rabbit\.auth_backends$/, level: 'warning' },
+    since: '4.2.0',
+    key: /^rabbit\.auth_backends$/,
+    level: 'warning',
     when: (value) => value !== '[rabbit_auth_backend_internal]',
     problem:
       'may name plugins: those that are not enabled are dropped, and the broker does not boot if no backend is left',
     source: 'release notes 4.2.0; rabbit_access_control.erl of v4.2.0',
   },
   {
-    ...{ since: '4.3.0', key: /^(rabbit\.)?cluster_partition_handling(\.|$)/, level: 'warning' },
-    ...{ problem: 'has no effect any more: Raft handles partitions', source: 'release notes 4.3.0' },
+    since: '4.3.0',
+    key: /^(rabbit\.)?cluster_partition_handling(\.|$)/,
+    level: 'warning',
+    problem: 'has no effect any more: Raft handles partitions',
+    source: 'release notes 4.3.0',
   },
 ];
 
@@ -108,11 +124,16 @@ export interface ConfigDefault extends VersionSpan {
 
 const configDefaults: readonly ConfigDefault[] = [
   {
-    ...{ since: '4.0.0', key: /^(rabbit\.)?max_message_size$/, source: 'release notes 4.0.1' },
+    since: '4.0.0',
+    key: /^(rabbit\.)?max_message_size$/,
+    source: 'release notes 4.0.1',
     problem: 'max_message_size is not set: its default falls from 128 MiB to 16 MiB, and larger messages are refused',
   },
   {
-    ...{ since: '4.2.9', until: '4.3.0', againSince: '4.3.3', plugin: 'rabbitmq_auth_backend_oauth2' },
+    since: '4.2.9',
+    until: '4.3.0',
+    againSince: '4.3.3',
+    plugin: 'rabbitmq_auth_backend_oauth2',
     key: /^(auth_oauth2|rabbitmq_auth_backend_oauth2)\.require_exp$/,
     problem:
       'OAuth 2 tokens without the claim exp will be refused. To accept them, add {rabbitmq_auth_backend_oauth2, [{require_exp, false}]} to advanced.config. Set auth_oauth2.require_exp = false only after the upgrade: the running version does not boot with it',
@@ -159,7 +180,9 @@ const pluginFinding = (
   problem: string,
   source: string,
 ): ConfigFinding => ({
-  ...{ level, message: `plugin ${plugin} ${problem} (${source})`, source },
+  level,
+  message: `plugin ${plugin} ${problem} (${source})`,
+  source,
 });
 
 interface PluginChange {
@@ -174,33 +197,50 @@ interface PluginChange {
 
 const changes: readonly PluginChange[] = [
   {
-    ...{ plugin: 'rabbitmq_amqp1_0', since: '4.0.0', level: 'warning', source: 'release notes 4.0.1, 4.3.0' },
+    plugin: 'rabbitmq_amqp1_0',
+    since: '4.0.0',
+    level: 'warning',
+    source: 'release notes 4.0.1, 4.3.0',
     ends: true,
     problem:
       'has no effect any more: AMQP 1.0 is part of the broker. Once rabbitmq_4.0.0 is enabled, restart every node before 4.3',
   },
   {
-    ...{ plugin: 'rabbitmq_amqp1_0', since: '4.3.0', level: 'warning', source: 'release notes 4.3.0' },
+    plugin: 'rabbitmq_amqp1_0',
+    since: '4.3.0',
+    level: 'warning',
+    source: 'release notes 4.3.0',
     ends: true,
     problem:
       'is enabled: if it was already used on 3.13, every node must have been restarted since rabbitmq_4.0.0 was enabled',
   },
   {
-    ...{ plugin: 'rabbitmq_delayed_message_exchange', since: '4.3.0', level: 'blocker' },
+    plugin: 'rabbitmq_delayed_message_exchange',
+    since: '4.3.0',
+    level: 'blocker',
     ends: true,
     problem: 'keeps its messages in Mnesia, which was removed. Let them reach their queues, then disable the plugin',
     source: 'release notes 4.3.0, server#11304',
   },
   {
-    ...{ plugin: 'rabbitmq_auth_backend_oauth2', since: '4.1.0', level: 'warning', source: 'release notes 4.1.0' },
+    plugin: 'rabbitmq_auth_backend_oauth2',
+    since: '4.1.0',
+    level: 'warning',
+    source: 'release notes 4.1.0',
     problem: 'lacks the defaults that logins with Entra and Auth0 relied on: configure them',
   },
   {
-    ...{ plugin: 'rabbitmq_prometheus', since: '4.2.0', level: 'warning', source: 'release notes 4.2.0' },
+    plugin: 'rabbitmq_prometheus',
+    since: '4.2.0',
+    level: 'warning',
+    source: 'release notes 4.2.0',
     problem: 'renames or drops Raft metrics: update dashboards and alerts',
   },
   {
-    ...{ plugin: 'rabbitmq_mqtt', since: '4.3.6', level: 'warning', source: 'server#17189' },
+    plugin: 'rabbitmq_mqtt',
+    since: '4.3.6',
+    level: 'warning',
+    source: 'server#17189',
     problem: 'retains at most 100,000 messages or 1 GiB in a virtual host by default',
   },
 ];

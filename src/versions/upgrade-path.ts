@@ -44,8 +44,16 @@ export const isBeyondTables = (version: string): boolean => compareVersions(seri
  * 4.2, Debian's package for 4.3.
  */
 const newestPatch: Readonly<Record<string, string>> = {
-  ...{ '3.8': '3.8.35', '3.9': '3.9.29', '3.10': '3.10.25', '3.11': '3.11.28', '3.12': '3.12.14', '3.13': '3.13.7' },
-  ...{ '4.0': '4.0.9', '4.1': '4.1.8', '4.2': '4.2.10', '4.3': '4.3.6' },
+  '3.8': '3.8.35',
+  '3.9': '3.9.29',
+  '3.10': '3.10.25',
+  '3.11': '3.11.28',
+  '3.12': '3.12.14',
+  '3.13': '3.13.7',
+  '4.0': '4.0.9',
+  '4.1': '4.1.8',
+  '4.2': '4.2.10',
+  '4.3': '4.3.6',
 };
 
 /**
@@ -122,30 +130,42 @@ interface UpgradeCaveat {
 /** Supported upgrades with a known caveat. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.0, 4.3.5; server#11380, #15271, #17331. */
 const caveats: readonly UpgradeCaveat[] = [
   {
-    ...{ from: '3.12', to: '3.13', applies: (from, to) => isAtLeast(from, '3.12.14') && !isAtLeast(to, '3.13.4') },
+    from: '3.12',
+    to: '3.13',
+    applies: (from, to) => isAtLeast(from, '3.12.14') && !isAtLeast(to, '3.13.4'),
     message: 'from 3.12.14, upgrade to 3.13.4 or later (server#11380)',
   },
   {
-    ...{ from: '4.1', to: '4.2', applies: (from, to) => !isAtLeast(from, '4.1.8') && !isAtLeast(to, '4.2.3') },
+    from: '4.1',
+    to: '4.2',
+    applies: (from, to) => !isAtLeast(from, '4.1.8') && !isAtLeast(to, '4.2.3'),
     whileMixed: true,
     message: 'federation between 4.1 and 4.2 needs 4.1.8 or 4.2.3 (server#15271)',
   },
   {
-    ...{ from: '4.2', to: '4.3', applies: (_, to) => !isAtLeast(to, '4.3.5') },
+    from: '4.2',
+    to: '4.3',
+    applies: (_, to) => !isAtLeast(to, '4.3.5'),
     whileMixed: true,
     message: 'use 4.3.5 or later: it fixes queries of quorum queues between 4.2 and 4.3',
   },
   {
-    ...{ from: '3.13', to: '4', applies: () => true },
+    from: '3.13',
+    to: '4',
+    applies: () => true,
     message:
       'quorum queues get a delivery limit of 20, beyond which messages are dead-lettered or dropped: make sure that they have a dead-letter exchange, or a policy with another delivery-limit (release notes 4.0.1)',
   },
   {
-    ...{ from: '4.2', to: '4.3', applies: () => true },
+    from: '4.2',
+    to: '4.3',
+    applies: () => true,
     message: 'classic queues and streams no longer time out a stuck consumer',
   },
   {
-    ...{ from: '4', to: '4.3', applies: (from, to) => entersSpan({ since: '4.3.6' }, from, to) },
+    from: '4',
+    to: '4.3',
+    applies: (from, to) => entersSpan({ since: '4.3.6' }, from, to),
     message: 'a transaction may publish at most 10,000 messages (channel_tx_message_max)',
   },
 ];

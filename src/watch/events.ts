@@ -12,7 +12,10 @@ export type WatchSample = Omit<WatchRecord, 'events'>;
 /** Returns the changes between two records. For the first record, returns the existing problems. */
 export function eventsBetween(before: WatchSample | undefined, after: WatchSample): readonly EventRecord[] {
   const event = (kind: EventKind, node: string | null, message: string): EventRecord => ({
-    ...{ time: after.time, kind, node, message },
+    time: after.time,
+    kind,
+    node,
+    message,
   });
   return [
     ...answerEvents(before, after, event),

@@ -167,16 +167,15 @@ export class LiveView {
   #state(): ScreenState {
     const { replay, clock } = this.options;
     return {
-      ...{
-        record: sortQueues(this.#record, this.#sort),
-        history: this.#history,
-        events: this.#events,
-        now: clock.now(),
-        sort: this.#sort,
-        listed: this.#list?.answer,
-        detailed: this.#details?.answer,
-      },
-      ...{ view: this.#view, replay: replay && { ...replay, ended: this.#ended } },
+      record: sortQueues(this.#record, this.#sort),
+      history: this.#history,
+      events: this.#events,
+      now: clock.now(),
+      sort: this.#sort,
+      listed: this.#list?.answer,
+      detailed: this.#details?.answer,
+      view: this.#view,
+      replay: replay && { ...replay, ended: this.#ended },
     };
   }
 }

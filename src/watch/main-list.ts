@@ -15,7 +15,10 @@ function queueColumns(
 ): readonly ScreenColumn<QueueRecord>[] {
   const trend = width >= 160 ? 40 : width >= 120 ? 24 : 12;
   const countColumn = (title: string, name: QueueSort, rank: number): ScreenColumn<QueueRecord> => ({
-    ...{ title: `${title}${name === sorted ? '▾' : ''}`, width: 9, align: 'right', rank: name === sorted ? 95 : rank },
+    title: `${title}${name === sorted ? '▾' : ''}`,
+    width: 9,
+    align: 'right',
+    rank: name === sorted ? 95 : rank,
     show: (queue) => (queue[name] === null ? 'unknown' : formatAmount(queue[name])),
   });
   return [

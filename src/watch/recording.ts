@@ -192,19 +192,32 @@ const numbers = (value: unknown): string | undefined =>
 const used = objectWith({ used: number, limit: number });
 
 const node = objectWith({
-  ...{ name: text, running: boolean, version: orNull(text), drained: boolean, uptime: number },
+  name: text,
+  running: boolean,
+  version: orNull(text),
+  drained: boolean,
+  uptime: number,
   http: orNull(objectWith({ answers: boolean, milliseconds: number, problem: orNull(text) })),
-  ...{
-    memory: used,
-    disk: objectWith({ free: number, limit: number }),
-    file_descriptors: used,
-    erlang_processes: used,
-  },
-  ...{ run_queue: number, connections_opened: number, channels_opened: number, partitions: list(text) },
+  memory: used,
+  disk: objectWith({ free: number, limit: number }),
+  file_descriptors: used,
+  erlang_processes: used,
+  run_queue: number,
+  connections_opened: number,
+  channels_opened: number,
+  partitions: list(text),
 });
 const queue = objectWith({
-  ...{ vhost: text, name: text, type: orNull(text), state: orNull(text), consumers: number },
-  ...{ messages: number, ready: number, unacknowledged: number, publish: number, deliver: number },
+  vhost: text,
+  name: text,
+  type: orNull(text),
+  state: orNull(text),
+  consumers: number,
+  messages: number,
+  ready: number,
+  unacknowledged: number,
+  publish: number,
+  deliver: number,
 });
 const level = when((value) => levels.some((known) => known === value));
 const health = objectWith({
@@ -214,8 +227,15 @@ const health = objectWith({
   not_checked: list(objectWith({ check: text, node: orNull(text), reason: text })),
 });
 const record = objectWith({
-  ...{ time, interval: positive, cluster: text, nodes: list(node), totals: numbers, rates: numbers },
-  ...{ answered_by: orNull(text), statistics_time: orNull(time), problem: orNull(text) },
+  time,
+  interval: positive,
+  cluster: text,
+  nodes: list(node),
+  totals: numbers,
+  rates: numbers,
+  answered_by: orNull(text),
+  statistics_time: orNull(time),
+  problem: orNull(text),
   queues: orNull(objectWith({ time, count: number, sorted_by: text, longest: list(queue) })),
   alarms: list(objectWith({ node: text, resource: text })),
   events: list(objectWith({ time, kind: text, node: orNull(text), message: text })),

@@ -46,8 +46,11 @@ export async function fetchStatistics(api: ManagementApi): Promise<Statistics> {
   ]);
   const { queue_totals: queued, object_totals: objects, ...stats } = asRecord(overview);
   return {
-    ...{ totals: totalsOf(asRecord(queued), asRecord(objects)), rates: ratesOf(stats), rows },
-    ...{ areOff: stats.disable_stats === true, alarms: await fetchAlarms(api, rows) },
+    totals: totalsOf(asRecord(queued), asRecord(objects)),
+    rates: ratesOf(stats),
+    rows,
+    areOff: stats.disable_stats === true,
+    alarms: await fetchAlarms(api, rows),
   };
 }
 
@@ -60,12 +63,10 @@ async function fetchAlarms(api: ManagementApi, rows: readonly ClusterNode[]): Pr
 /** Converts a node row to a record. The caller adds `http`. */
 export function nodeRecord(row: ClusterNode & { readonly name: string }): Omit<NodeRecord, 'http' | 'version'> {
   return {
-    ...{
-      name: row.name,
-      running: row.running ?? null,
-      drained: row.being_drained ?? null,
-      uptime: numberOf(row.uptime),
-    },
+    name: row.name,
+    running: row.running ?? null,
+    drained: row.being_drained ?? null,
+    uptime: numberOf(row.uptime),
     memory: usage(row.mem_used, row.mem_limit),
     disk: { free: numberOf(row.disk_free), limit: numberOf(row.disk_free_limit) },
     file_descriptors: usage(row.fd_used, row.fd_total),
@@ -93,8 +94,10 @@ function totalsOf(queued: Fields, objects: Fields): TotalsRecord {
     messages: numberOf(queued.messages),
     ready: numberOf(queued.messages_ready),
     unacknowledged: numberOf(queued.messages_unacknowledged),
-    ...{ queues: numberOf(objects.queues), connections: numberOf(objects.connections) },
-    ...{ channels: numberOf(objects.channels), consumers: numberOf(objects.consumers) },
+    queues: numberOf(objects.queues),
+    connections: numberOf(objects.connections),
+    channels: numberOf(objects.channels),
+    consumers: numberOf(objects.consumers),
   };
 }
 
@@ -104,18 +107,16 @@ function ratesOf({ message_stats, churn_rates, rates_mode }: Fields): RatesRecor
   const missingRate = message_stats === undefined || rates_mode === 'none' ? null : 0;
   const rateOf = (stats: Fields, name: string) => rateIn(stats, name) ?? missingRate;
   return {
-    ...{
-      publish: rateOf(messages, 'publish'),
-      confirm: rateOf(messages, 'confirm'),
-      deliver: rateOf(messages, 'deliver_get'),
-    },
-    ...{ acknowledge: rateOf(messages, 'ack'), redeliver: rateOf(messages, 'redeliver') },
+    publish: rateOf(messages, 'publish'),
+    confirm: rateOf(messages, 'confirm'),
+    deliver: rateOf(messages, 'deliver_get'),
+    acknowledge: rateOf(messages, 'ack'),
+    redeliver: rateOf(messages, 'redeliver'),
     unroutable: sum(rateOf(messages, 'return_unroutable'), rateOf(messages, 'drop_unroutable')),
-    ...{
-      connections_opened: rateOf(churn, 'connection_created'),
-      connections_closed: rateOf(churn, 'connection_closed'),
-    },
-    ...{ channels_opened: rateOf(churn, 'channel_created'), queues_declared: rateOf(churn, 'queue_declared') },
+    connections_opened: rateOf(churn, 'connection_created'),
+    connections_closed: rateOf(churn, 'connection_closed'),
+    channels_opened: rateOf(churn, 'channel_created'),
+    queues_declared: rateOf(churn, 'queue_declared'),
   };
 }
 
@@ -186,11 +187,16 @@ const queueColumns = [
 export function queueRecord(queue: Readonly<Record<string, unknown>>): QueueRecord {
   const stats = asRecord(queue.message_stats);
   return {
-    ...{ vhost: textOf(queue.vhost) ?? '', name: textOf(queue.name) ?? '' },
-    ...{ type: textOf(queue.type), state: textOf(queue.state), messages: numberOf(queue.messages) },
-    ...{ ready: numberOf(queue.messages_ready), unacknowledged: numberOf(queue.messages_unacknowledged) },
+    vhost: textOf(queue.vhost) ?? '',
+    name: textOf(queue.name) ?? '',
+    type: textOf(queue.type),
+    state: textOf(queue.state),
+    messages: numberOf(queue.messages),
+    ready: numberOf(queue.messages_ready),
+    unacknowledged: numberOf(queue.messages_unacknowledged),
     consumers: typeof queue.consumers === 'number' ? queue.consumers : null,
-    ...{ publish: rateIn(stats, 'publish'), deliver: rateIn(stats, 'deliver_get') },
+    publish: rateIn(stats, 'publish'),
+    deliver: rateIn(stats, 'deliver_get'),
   };
 }
 

@@ -205,15 +205,18 @@ export class Sampler {
     ];
     const isRunning = ({ node }: AlarmRecord) => rows.some(({ name, running }) => name === node && running);
     const sample: WatchSample = {
-      ...{ version: 1 as const, time, cluster: this.#cluster.name, interval: this.#options.interval / 1000 },
-      ...{ answered_by: members === undefined ? null : (this.#lead?.node.name ?? null), problem },
-      ...{ statistics_time: statistics?.time ?? null },
+      version: 1 as const,
+      time,
+      cluster: this.#cluster.name,
+      interval: this.#options.interval / 1000,
+      answered_by: members === undefined ? null : (this.#lead?.node.name ?? null),
+      problem,
+      statistics_time: statistics?.time ?? null,
       nodes: this.#probes.map((probe) => nodeOf(probe, rows)).toSorted((a, b) => (a.name < b.name ? -1 : 1)),
-      ...{ totals: statistics?.value.totals ?? noTotals, rates: statistics?.value.rates ?? noRates },
-      ...{
-        queues: this.#queues.last?.value ?? null,
-        alarms: statistics?.value.alarms?.filter(isRunning) ?? alarmsOf(rows),
-      },
+      totals: statistics?.value.totals ?? noTotals,
+      rates: statistics?.value.rates ?? noRates,
+      queues: this.#queues.last?.value ?? null,
+      alarms: statistics?.value.alarms?.filter(isRunning) ?? alarmsOf(rows),
       ...(gaps.length > 0 && { gaps }),
     };
     const events = eventsBetween(this.#known, sample);
@@ -232,13 +235,19 @@ function nodeOf({ node: { name }, http, version }: NodeProbe, rows: readonly Clu
   const row = rows.find((one) => one.name === name);
   return {
     ...(row === undefined ? unknownNode(name) : nodeRecord({ ...row, name })),
-    ...{ http: http ?? null, version: version ?? null },
+    http: http ?? null,
+    version: version ?? null,
   };
 }
 
 const noTotals: WatchRecord['totals'] = {
-  ...{ messages: null, ready: null, unacknowledged: null, queues: null },
-  ...{ connections: null, channels: null, consumers: null },
+  messages: null,
+  ready: null,
+  unacknowledged: null,
+  queues: null,
+  connections: null,
+  channels: null,
+  consumers: null,
 };
 const noRates = Object.fromEntries(rateNames.map((name) => [name, null])) as WatchRecord['rates'];
 

@@ -197,8 +197,12 @@ const arrow = (key: string): string | undefined => /^\x1b[[O]([ABCDHF])$/.exec(k
 
 function scrollDistance(key: string, page: number): number | undefined {
   const byKey: Readonly<Record<string, number>> = {
-    ...{ '\x1b[5~': -page, '\x1b[6~': page, '\x1b[1~': Number.NEGATIVE_INFINITY, '\x1b[4~': Number.POSITIVE_INFINITY },
-    ...{ k: -1, j: 1 },
+    '\x1b[5~': -page,
+    '\x1b[6~': page,
+    '\x1b[1~': Number.NEGATIVE_INFINITY,
+    '\x1b[4~': Number.POSITIVE_INFINITY,
+    k: -1,
+    j: 1,
   };
   const byArrow: Readonly<Record<string, number>> = {
     A: -1,

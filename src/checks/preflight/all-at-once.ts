@@ -92,7 +92,8 @@ export const canDrainQueues: Check = async ({ members, queues }, options) => {
     .filter(({ disk }) => typeof disk?.freeLimit !== 'number')
     .map(
       ({ name }): RunFinding => ({
-        ...{ level: 'blocker', node: name },
+        level: 'blocker',
+        node: name,
         message:
           'its disk_free_limit is unknown, and --drain-queues needs it to block publishers. Stop the publishers yourself, and omit that option',
       }),

@@ -89,7 +89,8 @@ const clientChanges: readonly ClientChange[] = [
       'clients with a frame_max below 8192, the default of amqplib before 0.10.7, cannot connect any more: upgrade them or raise their frame_max (release notes 4.1.0)',
   },
   {
-    ...{ comesWith: 'amqp10_transient_by_default', affects: speaksAmqp10 },
+    comesWith: 'amqp10_transient_by_default',
+    affects: speaksAmqp10,
     problem:
       'AMQP 1.0 messages without a header section are not durable any more: make sure that publishers set durable (release notes 4.2.0)',
   },

@@ -53,6 +53,7 @@ export function optionNeedingMachine(options: RunOptions): string | undefined {
 
 /** A drain stops the node's replicas, and `await_online_quorum_plus_one` in the hook then waits for them. */
 export const stopHookWarning = (node: string, advice: string): RunFinding => ({
-  ...{ level: 'warning', node },
+  level: 'warning',
+  node,
   message: `a drained pod cannot pass the Cluster Operator's stop hook, and stays in Terminating for up to a week. ${advice}`,
 });

@@ -88,7 +88,8 @@ function tooOld(member: MemberSurvey, to: string, options: RunOptions): RunFindi
   const minimum = version === undefined ? undefined : unmetErlangMinimum(to, version);
   if (minimum === undefined) return undefined;
   const blocker = (advice: string): RunFinding => ({
-    ...{ level: 'blocker', node: member.name },
+    level: 'blocker',
+    node: member.name,
     message: `${tooOldText(to, version, minimum)}. ${advice}`,
   });
   const override = 'unsupported-erlang';
@@ -129,7 +130,9 @@ function erlangFinding(member: MemberSurvey, to: string, options: RunOptions): r
   }
   return [
     {
-      ...{ level: 'blocker', node: member.name, override: 'unsupported-erlang' },
+      level: 'blocker',
+      node: member.name,
+      override: 'unsupported-erlang',
       message: `${message}, which ${packagedErlang(member) === undefined ? 'is installed and takes effect at the next start. Reinstall the running version' : `the upgrade would install. ${remedy(options)}`}`,
     },
   ];

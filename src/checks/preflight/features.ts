@@ -149,7 +149,8 @@ async function denied(name: string, to: string, survey: Survey, detail: string):
   if (debianPermitsSince !== undefined && (await allGetDebianPackage(survey, debianPermitsSince)))
     return warning(`${name} is in use: Debian's package of ${to} permits it, other builds deny it`);
   return {
-    ...{ level: 'blocker', override: 'deprecated-features' },
+    level: 'blocker',
+    override: 'deprecated-features',
     message: `${name} is in use, and ${to} denies it (${source}). ${detail}`,
     ...(gone === undefined && { settings: [`${permitKey(name)} = true`] }),
   };

@@ -61,7 +61,8 @@ export const ramSupport: Check = (survey) => {
 const allSeen = (nodes: readonly JoiningNode[]): boolean => nodes.every(({ machine }) => machine !== undefined);
 
 const findingFor = ({ member }: JoiningNode, level: RunFinding['level'], message: string): RunFinding => ({
-  ...{ level, message },
+  level,
+  message,
   node: member.name,
 });
 

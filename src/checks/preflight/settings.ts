@@ -75,16 +75,14 @@ export const ramNodes: Check = (survey, options) => {
   const level = gone ? 'blocker' : 'warning';
   const found = names.map(
     (node): RunFinding => ({
-      ...{
-        level,
-        node,
-        message: [
-          'is a RAM node. To make it a disc node (one node at a time; this disconnects its clients):',
-          commandToType('stop_app', [], { node }),
-          commandToType('change_cluster_node_type', ['disc'], { node }),
-          commandToType('start_app', [], { node }),
-        ].join('\n  '),
-      },
+      level,
+      node,
+      message: [
+        'is a RAM node. To make it a disc node (one node at a time; this disconnects its clients):',
+        commandToType('stop_app', [], { node }),
+        commandToType('change_cluster_node_type', ['disc'], { node }),
+        commandToType('start_app', [], { node }),
+      ].join('\n  '),
       ...(gone && { override: 'ram-nodes' as const }),
     }),
   );

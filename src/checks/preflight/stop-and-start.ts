@@ -72,7 +72,8 @@ const together: Check = ({ members }) => {
   });
   const down = members.filter(downBefore).map(
     ({ name }): RunFinding => ({
-      ...{ level: 'warning', node: name },
+      level: 'warning',
+      node: name,
       message: 'is down already, and is started last',
     }),
   );
@@ -190,7 +191,8 @@ function orderText({ khepri, together, last, source, restored }: StartOrder): st
 
 /** Warns that the cluster may have more nodes than the run knows. They keep their state, and the others may wait for them. */
 export const unknownMembersWarning = (action: 'started' | 'stopped'): Verdict => ({
-  ...{ check: 'members', level: 'warning' },
+  check: 'members',
+  level: 'warning',
   message: `the member list is unknown, so only the named nodes are ${action}. If there are more, list them all in the config file`,
 });
 

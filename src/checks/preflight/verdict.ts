@@ -50,7 +50,9 @@ const noData = 'some of the data could not be read';
 
 /** A check lacks its data, and the run is safe without it. */
 export const notChecked = (reason: string, node?: string): RunFinding => ({
-  ...{ level: 'warning', unchecked: true, message: `not checked: ${reason}` },
+  level: 'warning',
+  unchecked: true,
+  message: `not checked: ${reason}`,
   ...(node !== undefined && { node }),
 });
 

@@ -94,8 +94,12 @@ export async function listConsumers(api: ManagementApi): Promise<readonly Subscr
   const found = await collectItems(consumerItems(api, undefined, ['queue', 'channel_details']));
   return found
     .map(({ queue, channel_details: channel }) => ({
-      ...{ vhost: queue?.vhost ?? '', queue: queue?.name ?? '', connection: channel?.connection_name },
-      ...{ node: channel?.node, user: channel?.user, host: channel?.peer_host },
+      vhost: queue?.vhost ?? '',
+      queue: queue?.name ?? '',
+      connection: channel?.connection_name,
+      node: channel?.node,
+      user: channel?.user,
+      host: channel?.peer_host,
     }))
     .filter(({ connection }) => !connection?.startsWith('<'));
 }

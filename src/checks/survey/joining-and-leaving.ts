@@ -60,8 +60,13 @@ async function surveyJoiningNode(
   others: readonly Member[],
 ): Promise<JoiningNode> {
   const emptySurvey = {
-    ...{ runs: undefined, probe: undefined, view: undefined, data: undefined, machine: undefined },
-    ...{ memberMachines: [], otherJoiningMachines: [] },
+    runs: undefined,
+    probe: undefined,
+    view: undefined,
+    data: undefined,
+    machine: undefined,
+    memberMachines: [],
+    otherJoiningMachines: [],
   };
   try {
     // Inspect this machine first, to learn its node's port.

@@ -60,12 +60,12 @@ export function startOrder(nodes: readonly StoppedNode[]): StartOrder {
   const isPaused = (name: string) => nodes.some((node) => node.name === name && node.paused === true);
   const paused = names.filter(isPaused);
   return {
-    ...{
-      order: [...running, ...names.filter((name) => !isPaused(name)), ...paused],
-      khepri,
-      together: down.length > 1 && (khepri || waitForEachOther),
-    },
-    ...{ last: khepri ? [] : last, source: hasShutdownData ? 'data' : record ? 'record' : 'unknown', record },
+    order: [...running, ...names.filter((name) => !isPaused(name)), ...paused],
+    khepri,
+    together: down.length > 1 && (khepri || waitForEachOther),
+    last: khepri ? [] : last,
+    source: hasShutdownData ? 'data' : record ? 'record' : 'unknown',
+    record,
   };
 }
 

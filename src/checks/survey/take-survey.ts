@@ -70,8 +70,19 @@ async function surveyOf(member: Member, options: RunOptions): Promise<MemberSurv
       ? undefined
       : await attempts.attempt('packages', planPackages(member, installed, candidate, options));
   return {
-    ...{ member, name, overview, view, probe, installed, candidate, changes: undefined, ...planned },
-    ...{ files: undefined, disk: undefined, ...machine, problems: distinctProblems(attempts.problems) },
+    member,
+    name,
+    overview,
+    view,
+    probe,
+    installed,
+    candidate,
+    changes: undefined,
+    ...planned,
+    files: undefined,
+    disk: undefined,
+    ...machine,
+    problems: distinctProblems(attempts.problems),
   };
 }
 
@@ -161,7 +172,8 @@ export async function machineFacts(member: Member, nodeInfo: ClusterNode = {}, p
     files: { ...joinFiles(planned), enabled_plugins: nodeInfo.enabled_plugins?.join('\n') ?? plugins },
     disk: {
       data: data.trim() === '' ? undefined : bytes(data),
-      ...{ free: bytes(free), freeForPackages: bytes(freeForPackages) },
+      free: bytes(free),
+      freeForPackages: bytes(freeForPackages),
       ...(nodeInfo.disk_free_limit !== undefined && { freeLimit: nodeInfo.disk_free_limit }),
       isHere: nodeInfo.db_dir === undefined || place === undefined ? undefined : place.trim() === 'here',
       canBeKept: kind === 'usual',

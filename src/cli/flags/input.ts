@@ -118,7 +118,10 @@ export const parsedOption = <T>(description: string, parse: Parse<T>, choices?: 
 export const repeatedOption = <T>(description: string, parse: Parse<T>) =>
   ({
     ...parsedOption(`${description}; may be repeated`, parse),
-    ...{ multiple: true, multipleNonGreedy: true, default: [], rabbitctlOnly: true },
+    multiple: true,
+    multipleNonGreedy: true,
+    default: [],
+    rabbitctlOnly: true,
   }) as unknown as OptionFlag<readonly T[]>;
 
 /** The same option with another default. */

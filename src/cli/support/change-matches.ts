@@ -52,7 +52,9 @@ export async function changeMatches(
   matches: readonly Match[],
 ): Promise<Result> {
   const rows = (changed: readonly Match[]): Result => ({
-    ...{ kind: 'rows', columns, streamed: false },
+    kind: 'rows',
+    columns,
+    streamed: false,
     rows: changed.map(({ row }) => row),
   });
   const advice = flags.pattern && wildcardAdvice(flags.pattern.source);

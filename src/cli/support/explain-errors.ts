@@ -89,7 +89,9 @@ export function withPartialProgress(
   const Failure = cause instanceof Interrupted ? Interrupted : CheckFailed;
   const answered = [DataError, NoSuchUser, CheckFailed].some((Kind) => cause instanceof Kind) && !cause.sameInJson;
   return new Failure(facts.message ?? cause.message, {
-    ...{ hint: cause.hint === undefined ? progress : `${cause.hint}\n${progress}`, exitCode: cause.exitCode, cause },
+    hint: cause.hint === undefined ? progress : `${cause.hint}\n${progress}`,
+    exitCode: cause.exitCode,
+    cause,
     ...(answered ? {} : { sameInJson: true as const }),
     ...facts,
   });

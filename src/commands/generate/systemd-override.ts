@@ -101,8 +101,13 @@ async function runOverride({ cluster, flags, note }: SystemdOverrideContext): Pr
       note(`${why}: MemoryMax was not checked against its memory limit`);
   }
   const text = systemdOverride(cluster.name, nodes, {
-    ...{ fileDescriptors: descriptors, memoryMax: flags['memory-max'], tasks: flags.tasks, restart: flags.restart },
-    ...{ startSeconds: flags['start-seconds'], stopSeconds: flags['stop-seconds'], coreDumps: flags['core-dumps'] },
+    fileDescriptors: descriptors,
+    memoryMax: flags['memory-max'],
+    tasks: flags.tasks,
+    restart: flags.restart,
+    startSeconds: flags['start-seconds'],
+    stopSeconds: flags['stop-seconds'],
+    coreDumps: flags['core-dumps'],
   });
   return fileResult(text);
 }

@@ -66,7 +66,10 @@ export function containerBroker(container: Container, isUp: BootCheck): { servic
     const bootLoop = State.Status === 'restarting' || (runs && RestartCount > 0 && !(await isUp(true)));
     return {
       service: bootLoop ? 'activating' : runs ? 'active' : 'inactive',
-      ...{ runner: 'container', unit: containerText(container), processes: runs ? 1 : 0, registered: false },
+      runner: 'container',
+      unit: containerText(container),
+      processes: runs ? 1 : 0,
+      registered: false,
       ...(bootLoop && { bootLoop }),
       ...(!runs && State.ExitCode === 137 && { killed: true }),
       instance: runs && !bootLoop ? `${Id}:${State.StartedAt}` : undefined,

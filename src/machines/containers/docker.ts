@@ -46,7 +46,9 @@ interface Inspected {
 function engineState({ State, Config }: Inspected): ContainerState {
   const { Status: status, ExitCode: code = 0, OOMKilled: wasOutOfMemory = false, Error: error } = State;
   const state = (phase: ContainerState['phase'], text: string, more = {}): ContainerState => ({
-    ...{ phase, text, environment: Config?.Env ?? [] },
+    phase,
+    text,
+    environment: Config?.Env ?? [],
     ...more,
   });
   if (status === 'running') return state('running', 'runs');

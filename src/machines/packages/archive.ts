@@ -14,7 +14,14 @@ export function archivePackages(node: string, version: string): PackageManager {
   return {
     name: 'command',
     installed: async () => ({ version, rabbitmq: version, installedAt: 0, held: false, packages }),
-    ...{ candidate: refuseLater, erlangOffers: refuseLater, changes: refuseLater, pinnedDowngrades: refuseLater },
-    ...{ stage: refuseLater, hold: refuseLater, installArgv: refuse, restoreArgv: refuse, wayBack: refuse },
+    candidate: refuseLater,
+    erlangOffers: refuseLater,
+    changes: refuseLater,
+    pinnedDowngrades: refuseLater,
+    stage: refuseLater,
+    hold: refuseLater,
+    installArgv: refuse,
+    restoreArgv: refuse,
+    wayBack: refuse,
   };
 }

@@ -136,7 +136,9 @@ export function parseInstalled(text: string, packageName: string, host: string):
   const packages = rowsOf(text, 'package')
     .toSorted()
     .map(([name = '', version = '', time]) => ({
-      ...{ name, version, time: Number(time) },
+      name,
+      version,
+      time: Number(time),
     }));
   // After an interrupted transaction, both versions may be installed.
   const servers = packages.filter(({ name }) => name === packageName);

@@ -60,12 +60,18 @@ export const addNode: Procedure<AddNodePlan> = {
     const names = members.map(({ name }) => name);
     const all = [...names, ...outsiders.map(({ name }) => name)];
     const afterwards = predictFaultTolerance(survey, {
-      ...{ before: [...names, ...joined], after: all },
+      before: [...names, ...joined],
+      after: all,
       addedReplicas: (queue) =>
         options.withReplicas === true && isReplicated(queue) ? outsiders.map(({ name }) => name) : [],
     });
     const plan = {
-      ...{ cluster: cluster.name, options, nodes, members: names, afterwards, replicasMissing: Math.max(...missing) },
+      cluster: cluster.name,
+      options,
+      nodes,
+      members: names,
+      afterwards,
+      replicasMissing: Math.max(...missing),
     };
     const bare = options.install ? notJoined.map(({ name }) => name) : [];
     return withInstallation(
@@ -120,7 +126,9 @@ const checksOf = (
     const findings = listed.map((found) => asBlocker(disagreementFinding(found)));
     return [...toVerdicts('membership', findings, ''), ...rest.filter(({ level }) => level !== 'ok')];
   },
-  ...{ versions, vhosts, 'metadata-store': metadataStore },
+  versions,
+  vhosts,
+  'metadata-store': metadataStore,
   ...(!install && joiningNodeChecks(joiningNodes)),
   ...(ram && { ram: ramSupport }),
 });

@@ -65,7 +65,10 @@ function setupOptions(flags: CreationFlags) {
   }
   const absolutePath = (file: string | undefined) => (file === undefined ? undefined : resolve(file));
   return {
-    ...{ admin, definitions: absolutePath(flags.definitions), guest: guest === 'keep' ? undefined : guest },
-    ...{ adminPasswordFile: absolutePath(adminPasswordFile), guestPasswordFile: absolutePath(guestPasswordFile) },
+    admin,
+    definitions: absolutePath(flags.definitions),
+    guest: guest === 'keep' ? undefined : guest,
+    adminPasswordFile: absolutePath(adminPasswordFile),
+    guestPasswordFile: absolutePath(guestPasswordFile),
   };
 }

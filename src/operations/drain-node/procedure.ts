@@ -102,7 +102,8 @@ export const drainNode: Procedure = {
     const overview = await getOverview(member.node.api, identityColumns).catch(asUnknown);
     const inMaintenance = drained?.has(node.name);
     return {
-      ...{ name: node.name, standing: inMaintenance ? 'half-way' : 'to-do' },
+      name: node.name,
+      standing: inMaintenance ? 'half-way' : 'to-do',
       ...(overview?.rabbitmq_version !== undefined && { running: overview.rabbitmq_version }),
       ...(inMaintenance !== undefined && { drained: inMaintenance }),
     };
@@ -134,13 +135,19 @@ const checks: Readonly<Record<string, Check>> = {
           `Before the pod is deleted or evicted: ${commandToType('revive', [], { node: name })}`,
         ),
       })),
-  ...{ membership, shape, maintenance },
+  membership,
+  shape,
+  maintenance,
   alarms: async (survey, options) =>
     (await alarms(survey, options)).map((entry) =>
       entry.level === 'blocker' ? { ...entry, level: 'warning' } : entry,
     ),
-  ...{ leaders, quorum, mirrors },
-  ...{ 'initial-sync': initialSync, 'metadata-store': metadataStore, capacity },
+  leaders,
+  quorum,
+  mirrors,
+  'initial-sync': initialSync,
+  'metadata-store': metadataStore,
+  capacity,
   'dead-letters': deadLetters,
   'metadata-files': metadataFiles,
 };

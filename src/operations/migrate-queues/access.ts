@@ -19,7 +19,9 @@ export async function lockOut(run: MigrationRun, vhost: string): Promise<void> {
   const { api, record } = run;
   const present = await listVhostPermissions(api, vhost);
   const saved = record.access ?? {
-    ...{ vhost, since: run.engine.clock.now(), permissions: [] },
+    vhost,
+    since: run.engine.clock.now(),
+    permissions: [],
     maxConnections: await connectionLimit(api, vhost),
   };
   const removed = saved.permissions.filter(({ user }) => !present.some((row) => row.user === user));

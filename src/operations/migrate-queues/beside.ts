@@ -59,7 +59,8 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
   await run.save();
   const { description = '', tags = [] } = await getVhost(api, vhost);
   await putVhost(api, into, {
-    ...{ description, ...(tags.length > 0 && { tags: String(tags) }) },
+    description,
+    ...(tags.length > 0 && { tags: String(tags) }),
     ...(type !== undefined && { default_queue_type: type, defaultqueuetype: type }),
   });
   const present = await run.queues();
@@ -168,8 +169,11 @@ export async function federate(run: MigrationRun, into: string): Promise<void> {
     const keys = without(/^federation-/, policies.find(({ name }) => name === original)?.definition);
     for (const { pattern } of exactPatterns(group.map(({ name = '' }) => name))) {
       await writePolicy(run, into, {
-        ...{ name: `${temporaryPrefix}federation-${++number}`, pattern, 'apply-to': 'queues' },
-        ...{ priority: priorityAbove(policies), definition: { ...keys, 'federation-upstream': upstream.name } },
+        name: `${temporaryPrefix}federation-${++number}`,
+        pattern,
+        'apply-to': 'queues',
+        priority: priorityAbove(policies),
+        definition: { ...keys, 'federation-upstream': upstream.name },
       });
     }
   }

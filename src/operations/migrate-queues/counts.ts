@@ -29,7 +29,10 @@ export function compareCounts(
 ): readonly Difference[] {
   const rows = expected.map(
     ({ name, messages, hasTtl, expiresFrom = Number.POSITIVE_INFINITY, deadLettersTo = [] }) => ({
-      ...{ name, deadLettersTo, isTtlDue: hasTtl || now >= expiresFrom, missing: messages - count(name) },
+      name,
+      deadLettersTo,
+      isTtlDue: hasTtl || now >= expiresFrom,
+      missing: messages - count(name),
       text: `${name} (${messages} before the move, ${count(name)} after it)`,
     }),
   );

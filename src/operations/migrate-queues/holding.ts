@@ -85,8 +85,10 @@ export async function putTemporaryPolicy(
   const isReadOnly = isOperator && (await hasReadOnlyOperatorPolicies(run.api));
   if (isReadOnly && limitingPolicies(rivals, holders, run.version).length === 0) return;
   const policy = {
-    ...{ name: `${temporaryPrefix}holding`, pattern: `^${temporaryPrefix.replace('.', '\\.')}` },
-    ...{ priority: priorityAbove([...present, ...copies]), 'apply-to': isOperator ? 'queues' : 'all' },
+    name: `${temporaryPrefix}holding`,
+    pattern: `^${temporaryPrefix.replace('.', '\\.')}`,
+    priority: priorityAbove([...present, ...copies]),
+    'apply-to': isOperator ? 'queues' : 'all',
     definition: { ...noLimit, ...(!isOperator && storage) },
   };
   await writePolicy(run, vhost, policy, kind);
@@ -140,8 +142,10 @@ export const moveFromHolding = (run: MigrationRun, queues = run.record.queues): 
   moveMessages(
     run,
     queues.map((queue) => ({
-      ...{ name: temporaryName(queue.name, 'in'), backlog: queue },
-      ...{ source: temporaryName(queue.name, 'holding'), target: { queue: queue.name } },
+      name: temporaryName(queue.name, 'in'),
+      backlog: queue,
+      source: temporaryName(queue.name, 'holding'),
+      target: { queue: queue.name },
     })),
   );
 

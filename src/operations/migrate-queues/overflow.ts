@@ -70,8 +70,11 @@ export async function refuseOverflow(run: MigrationRun, vhost: string, names: re
   for (const group of grouped(needs, ({ original }) => original).values()) {
     for (const { pattern } of exactPatterns(group.map(({ name }) => name))) {
       await writePolicy(run, vhost, {
-        ...{ name: `${prefix}${digest(pattern)}`, pattern, 'apply-to': 'queues' },
-        ...{ priority: priorityAbove(all), definition: { ...group[0]?.definition } },
+        name: `${prefix}${digest(pattern)}`,
+        pattern,
+        'apply-to': 'queues',
+        priority: priorityAbove(all),
+        definition: { ...group[0]?.definition },
       });
     }
   }

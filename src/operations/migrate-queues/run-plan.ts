@@ -15,7 +15,6 @@ import { CheckFailed } from '../../errors.js';
 import { collectItems } from '../../items.js';
 import { federatedExchanges } from '../../queues/rules/routes.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
-import type { Plan } from '../../runs/records/plan.js';
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { shovelsWithoutUser } from './access.js';
 import { besideStates, nextCommands } from './beside.js';
@@ -62,7 +61,7 @@ export function planOf(
   members: readonly { readonly name: string }[],
   options: RunOptions,
   { way, vhost, into, skipsFederation, queues, copies, defaultQueueType, predictedSeconds, borrowed = [] }: Migration,
-): Plan {
+): MigrationRunPlan {
   const task: Migration = {
     way,
     vhost,
@@ -76,8 +75,12 @@ export function planOf(
     done: [],
   };
   return {
-    ...{ cluster: cluster.name, options, nodes: [], members: members.map(({ name }) => name) },
-    ...{ toDo: queues.length === 0 ? [] : statesOf[way], task: printJson(task) },
+    cluster: cluster.name,
+    options,
+    nodes: [],
+    members: members.map(({ name }) => name),
+    toDo: queues.length === 0 ? [] : statesOf[way],
+    task: printJson(task),
   };
 }
 

@@ -49,7 +49,11 @@ export async function planMove(
   const { verdicts, ...work }: Planned = permissions.length > 0 ? { verdicts: [] } : await count();
   return {
     plan: {
-      ...{ cluster: cluster.name, options, members: members.map(({ name }) => name), nodes: [], ...work },
+      cluster: cluster.name,
+      options,
+      members: members.map(({ name }) => name),
+      nodes: [],
+      ...work,
       toDo: work.move?.messages ? ['move', 'clean-up'] : [],
     },
     verdicts: [

@@ -57,7 +57,8 @@ async function moveBatches(run: MoveRun, target: string): Promise<void> {
 }
 
 const shovelOf = ({ options, engine, progress }: MoveRun) => ({
-  ...{ component: 'shovel', vhost: options.vhost },
+  component: 'shovel',
+  vhost: options.vhost,
   name: `${movePrefix}${engine.run}.${progress.batches}`,
 });
 

@@ -92,14 +92,22 @@ function skipRepeats(report: (reason: string) => void): (reason: string) => void
 
 function previewJson({ cluster, queues, nodes, most, moves, stuck }: RebalancePreview): object {
   return {
-    ...{ version: 1, cluster, most, decidedBy: 'server', nodes: countsOf(queues, nodes) },
-    ...{ moves: moves.map(moveJson), stuck: stuck.map(queueJson) },
+    version: 1,
+    cluster,
+    most,
+    decidedBy: 'server',
+    nodes: countsOf(queues, nodes),
+    moves: moves.map(moveJson),
+    stuck: stuck.map(queueJson),
   };
 }
 
 function outcomeJson({ before, after, nodes, moved }: RebalanceOutcome): object {
   return {
-    ...{ version: 1, before: countsOf(before, nodes), after: countsOf(after, nodes), moved: moved.map(moveJson) },
+    version: 1,
+    before: countsOf(before, nodes),
+    after: countsOf(after, nodes),
+    moved: moved.map(moveJson),
     leaderless: after.filter(({ leader }) => leader === undefined).map(queueJson),
   };
 }

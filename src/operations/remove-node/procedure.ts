@@ -38,7 +38,10 @@ export const removeNode: Procedure = {
     const change = { before: [...names, ...stillMembers.map(({ member }) => member.name)], after: names };
     const verdicts = leavingNode === undefined ? [] : await preflight(survey, options, checksOf(leavingNode, change));
     const plan = {
-      ...{ cluster: cluster.name, options, nodes: leavingNodes.map(leavingNodePlan), members: names },
+      cluster: cluster.name,
+      options,
+      nodes: leavingNodes.map(leavingNodePlan),
+      members: names,
       afterwards: predictFaultTolerance(survey, change),
     };
     const planned = { plan, verdicts: await withDiagnosis(cluster, options, verdicts) };
@@ -76,8 +79,14 @@ function checksOf(leavingNode: LeavingNode, change: MembershipChange): Readonly<
 
 /** Returns the plan for a leaving node. */
 export const leavingNodePlan = ({ member, listed, copies }: LeavingNode): NodePlan => ({
-  ...{ name: member.name, standing: listed ? 'to-do' : 'done', from: '', installed: '', changes: [] },
-  ...{ leaders: copies?.length ?? null, packages: [], held: false },
+  name: member.name,
+  standing: listed ? 'to-do' : 'done',
+  from: '',
+  installed: '',
+  changes: [],
+  leaders: copies?.length ?? null,
+  packages: [],
+  held: false,
 });
 
 /** Drops the queues whose loss the operator accepts, so that verification does not report them as missing. */

@@ -66,14 +66,13 @@ export function parseDataContents(text: string): DataContents {
   const [, freeOutside, outside] = /^outside (\d+) (.+)$/m.exec(text) ?? [];
   return {
     ...(outside !== undefined && { outside: { directory: outside, free: Number(freeOutside) * 1024 } }),
-    ...{
-      directory: all('directory')[0] ?? '',
-      obstacles: all('obstacle'),
-      moved: all('moved'),
-      movedEntries: all('entries'),
-      setsCookie: all('cookie').length > 0,
-    },
-    ...{ size: Number(all('size')[0]) * 1024, free: Number(all('free')[0]) * 1024 },
+    directory: all('directory')[0] ?? '',
+    obstacles: all('obstacle'),
+    moved: all('moved'),
+    movedEntries: all('entries'),
+    setsCookie: all('cookie').length > 0,
+    size: Number(all('size')[0]) * 1024,
+    free: Number(all('free')[0]) * 1024,
     queues: [
       ...queuesOf('classic', /^VHOST: (.*)\tQUEUE: ([^\t]*)/),
       ...queuesOf('quorum', /^\{resource,<<"([^"\\]*)"(?:\/utf8)?>>,queue,<<"([^"\\]*)"(?:\/utf8)?>>\}$/),

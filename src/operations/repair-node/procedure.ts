@@ -73,7 +73,8 @@ const conditions = {
 const withoutApplication = 'RabbitMQ may be stopped on the node, whose container keeps running';
 const inPlaceConditions = {
   ...conditions,
-  ...{ 'stop-app': withoutApplication, 'set-aside': withoutApplication },
+  'stop-app': withoutApplication,
+  'set-aside': withoutApplication,
 };
 
 function repairTurn(engine: Engine): Turn<RepairFacts> {

@@ -49,7 +49,8 @@ export interface RepairFacts {
 type RepairStep = Step<RepairFacts>;
 
 const beforeAside = (state: NodeState, perform: RepairStep['perform']): RepairStep => ({
-  ...{ state, perform },
+  state,
+  perform,
   isDone: ({ isSetAside }) => isSetAside,
 });
 

@@ -150,7 +150,11 @@ export const replaceNode: Procedure = {
     };
     const verdicts = leavingNode.listed ? await preflight(survey, options, checks) : [];
     const plan = {
-      ...{ cluster: cluster.name, options, nodes, members: names, afterwards: predictFaultTolerance(survey, change) },
+      cluster: cluster.name,
+      options,
+      nodes,
+      members: names,
+      afterwards: predictFaultTolerance(survey, change),
       streams: (leavingNode.copies ?? []).filter(({ type }) => type === 'stream').map(queueKey),
     };
     return withBaseline({ plan, verdicts }, baseline, (all) =>
@@ -196,7 +200,9 @@ function checksOf(
       const found = await membership(withoutNodes(survey, changingNodes), options);
       return found.filter(({ node }) => node === undefined || !changingNodes.includes(node));
     },
-    ...{ versions, vhosts, 'metadata-store': metadataStore },
+    versions,
+    vhosts,
+    'metadata-store': metadataStore,
     ...(joiningNodes.length > 0 && joiningNodeChecks(joiningNodes)),
     ...replacedChecks(leavingNode),
   };

@@ -158,7 +158,9 @@ function stepsAfterFiles({ nodes, manifest }: OfflineSurvey, options: RestoreOpt
 }
 
 const runSummary = (progressByNode: ReadonlyMap<string, NodeProgress>, startedAt: number, now: number) => ({
-  ...{ nodes: Object.fromEntries(progressByNode), seconds: (now - startedAt) / 1000, waited: 0 },
+  nodes: Object.fromEntries(progressByNode),
+  seconds: (now - startedAt) / 1000,
+  waited: 0,
 });
 
 /** Lists which nodes have which data. Printed after any failure, because starting a node now would mix old and current data. */
@@ -184,7 +186,15 @@ function closeKilledAttempts({ stateDirectory, cluster, clock }: RunConsole, { m
     const message = 'the process was killed; a later run continued the restore';
     const time = new Date(clock.now()).toISOString();
     journal.write({
-      ...{ version: 1, time, run, event: 'ended', outcome: 'aborted', message, nodes, seconds: 0, waited: 0 },
+      version: 1,
+      time,
+      run,
+      event: 'ended',
+      outcome: 'aborted',
+      message,
+      nodes,
+      seconds: 0,
+      waited: 0,
     });
     journal.close();
   }

@@ -139,8 +139,14 @@ const withNodes = (options: RestoreOptions, selected: readonly Member[]): Restor
     : options;
 
 export const nodePlan = (name: string, isToDo: boolean, { nodes }: Manifest): NodePlan => ({
-  ...{ name, standing: isToDo ? 'to-do' : 'done', from: nodes.find((node) => node.name === name)?.rabbitmq ?? '' },
-  ...{ installed: '', changes: [], leaders: 0, packages: [], held: false },
+  name,
+  standing: isToDo ? 'to-do' : 'done',
+  from: nodes.find((node) => node.name === name)?.rabbitmq ?? '',
+  installed: '',
+  changes: [],
+  leaders: 0,
+  packages: [],
+  held: false,
 });
 
 /** Verifies all nodes again, to catch changes that the server accepted but silently ignored. */

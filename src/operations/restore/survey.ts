@@ -45,7 +45,8 @@ export async function backupVerdicts(
   });
   const missing = nodes.filter(({ name }) => !members.some((member) => member.name === name)).map(({ name }) => name);
   const absent: Verdict = {
-    ...{ check: 'names', level: 'warning' },
+    check: 'names',
+    level: 'warning',
     message: `the backup has nodes that are not members: ${missing.join(', ')}`,
   };
   const ok = (check: string, message: string): Verdict => ({ check, level: 'ok', message });
@@ -206,7 +207,8 @@ export function definitionVerdicts({ changed, kept }: ImportPreview): readonly V
   return [
     ...kept.map(
       ({ object, fields }): Verdict => ({
-        ...{ check, level: 'warning' },
+        check,
+        level: 'warning',
         message: `${objectText(object)} already exists and will not be changed: ${fieldsText(fields)}`,
       }),
     ),
@@ -214,7 +216,8 @@ export function definitionVerdicts({ changed, kept }: ImportPreview): readonly V
       ? []
       : [
           {
-            ...{ check, level: 'warning' as const },
+            check,
+            level: 'warning' as const,
             message: `these users get their password from the backup: ${[...users].map(({ object }) => object.name).join(', ')}`,
           },
         ]),

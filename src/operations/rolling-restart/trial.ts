@@ -41,7 +41,11 @@ async function restartTrialVerdicts(
       const file = node.settings && { path: node.settings.path, content: content ?? '' };
       const hide = strictHider(file === undefined ? [] : [file]);
       const found = await tryMember(member, {
-        ...{ steps: [], put: file, isOfRun: true, seconds, signal },
+        steps: [],
+        put: file,
+        isOfRun: true,
+        seconds,
+        signal,
         note: (line) => note(member.name, line),
       });
       return found.map((finding) => ({ ...finding, message: hide(finding.message), node: member.name }));

@@ -130,7 +130,8 @@ async function withFreshCounts(
 function recordLayout({ vhost, name }: ShardingOptions, { exchange, shards, bindings }: Topology): ShardLayout {
   const common = ({ durable, auto_delete, arguments: table }: Queue) => ({ durable, auto_delete, arguments: table });
   return {
-    ...{ vhost, name },
+    vhost,
+    name,
     ...(exchange && { exchange: printJson({ ...common(exchange), type: exchange.type, internal: exchange.internal }) }),
     shards: shards.map((shard) => ({ name: shard.name, node: shard.node ?? '', definition: printJson(common(shard)) })),
     bindings: shards.flatMap(({ name: shard }) =>

@@ -81,7 +81,11 @@ export const startCluster: Procedure<StartPlan> = {
       ({ machine }) => machine?.record?.run === record?.run && !hasRestoredData(machine),
     );
     const plan: StartPlan = {
-      ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name), together: order.together },
+      cluster: cluster.name,
+      options,
+      nodes,
+      members: members.map(({ name }) => name),
+      together: order.together,
       ...(membersUnknown && { membersUnknown }),
       ...(record?.baseline !== undefined && isAsStopped && { baseline: record.baseline }),
       // Restored data contains the lock of its backup, even if every node runs already.
@@ -222,7 +226,8 @@ async function handleBootFailure({ member, plan, engine }: NodeContext, error: C
   const others = engine.plan.nodes.filter(({ name }) => name !== plan.name).map(({ name }) => name);
   const paused = await findPausedNodes(engine.members.filter((other) => other !== member));
   return new BootFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
-    ...{ node: member.name, cause: error },
+    node: member.name,
+    cause: error,
     hint: `${excerpt}\nThe broker is now stopped. ${paused.map(pausedNodeHint).join('')}${forceBootWarning(others)}`,
   });
 }

@@ -83,7 +83,8 @@ export async function startNode(input: BrokerCommandInput): Promise<Result> {
     const log = await readLogTail(member.node);
     const { reason, excerpt } = explainFailedBoot(log);
     throw new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
-      ...{ node: member.name, cause: error },
+      node: member.name,
+      cause: error,
       hint: [error.hint, excerpt].filter(Boolean).join('\n'),
     });
   }

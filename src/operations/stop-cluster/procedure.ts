@@ -167,8 +167,13 @@ export async function writeStopRecords({ plan, run, members, clock }: Engine, do
   const { user, host } = thisOwner();
   const { baseline } = plan;
   const record: StopRecord = {
-    ...{ version: 1, run, cluster: plan.cluster, by: `${user} on ${host}`, begun: new Date(clock.now()).toISOString() },
-    ...{ order: plan.nodes.map(({ name }) => name), done },
+    version: 1,
+    run,
+    cluster: plan.cluster,
+    by: `${user} on ${host}`,
+    begun: new Date(clock.now()).toISOString(),
+    order: plan.nodes.map(({ name }) => name),
+    done,
     ...(baseline !== undefined && { baseline }),
     ...(plan.options.kind === 'upgrade-all-at-once' && { upgrade: true }),
   };

@@ -73,8 +73,14 @@ async function surveyAfter(before: HopForecast, options: RunOptions): Promise<Su
       ...(erlang && { erlang_version: erlang }),
     };
     return {
-      ...{ ...now, overview, installed, problems: [] },
-      ...{ candidate: undefined, erlang: undefined, changes: undefined, pinned: undefined },
+      ...now,
+      overview,
+      installed,
+      problems: [],
+      candidate: undefined,
+      erlang: undefined,
+      changes: undefined,
+      pinned: undefined,
       ...(installed && (await packagesThen(now.member, installed, options))),
     };
   });

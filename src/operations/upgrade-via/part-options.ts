@@ -12,7 +12,11 @@ export function hopOptions(
   isLast: boolean,
 ): RunOptions {
   return {
-    ...{ ...way, kind: 'upgrade', target, khepri, featureFlags: isLast ? way.featureFlags : 'enable' },
+    ...way,
+    kind: 'upgrade',
+    target,
+    khepri,
+    featureFlags: isLast ? way.featureFlags : 'enable',
     ...(wantedErlang !== undefined && { erlang: wantedErlang }),
     ...(put && file !== undefined && { put: file }),
   };
@@ -28,7 +32,9 @@ export function restartOptions(way: RunOptions, step: RestartStep): RunOptions {
 /** The options of the run that converts one virtual host. */
 export const migrationOptions = ({ timeouts, overrides }: RunOptions, vhost: string): MigrationRunOptions => ({
   ...runOptionsOf('migrate-queues', {}),
-  ...{ timeouts, overrides, migration: { vhost, mirrored: true } },
+  timeouts,
+  overrides,
+  migration: { vhost, mirrored: true },
 });
 
 /** A cluster remembers its first version. This view asks each time, or reports the version of a later day. */
@@ -39,7 +45,11 @@ export function withVersion(cluster: Cluster, later?: string): Cluster {
     return { rabbitmq: later ?? rabbitmq, erlang };
   };
   return {
-    ...{ name, nodes, api, writeGate, version },
+    name,
+    nodes,
+    api,
+    writeGate,
+    version,
     journaledLocks,
     target: () => cluster.target(),
     answering: () => cluster.answering(),

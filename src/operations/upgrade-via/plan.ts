@@ -116,15 +116,16 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
     step === putIn ? { ...step, put: true as const, details: [...step.details, ...fileLines] } : step,
   );
   const plan = {
-    ...{ cluster: cluster.name, options, nodes: [], members: members.map(({ name }) => name) },
-    ...{
-      toDo: steps.map(({ state }) => state),
-      way: { steps, overrides: options.overrides },
-      details: [
-        ...steps.flatMap(stepLines),
-        ...(steps.some(({ state }) => state === 'migrate') ? ['', conversionText()] : []),
-      ],
-    },
+    cluster: cluster.name,
+    options,
+    nodes: [],
+    members: members.map(({ name }) => name),
+    toDo: steps.map(({ state }) => state),
+    way: { steps, overrides: options.overrides },
+    details: [
+      ...steps.flatMap(stepLines),
+      ...(steps.some(({ state }) => state === 'migrate') ? ['', conversionText()] : []),
+    ],
     ...(file && { putStamp: file.stamp }),
   };
   const restartsInTime =
@@ -177,8 +178,15 @@ function hopOf({ options, survey, erlang }: HopForecast, isKhepriOn: boolean): H
     `Then ${flags}${khepri ? `, and ${khepriText}` : '.'}`,
   ];
   return {
-    ...{ state: 'hop', from, to, target: candidate ?? options.target ?? '' },
-    ...{ erlang, wantedErlang: options.erlang, requiredFlags, khepri, details },
+    state: 'hop',
+    from,
+    to,
+    target: candidate ?? options.target ?? '',
+    erlang,
+    wantedErlang: options.erlang,
+    requiredFlags,
+    khepri,
+    details,
   };
 }
 

@@ -112,7 +112,9 @@ export const listAnswers: Answers = {
     arguments: table,
   }),
   list_connections: columns({
-    ...{ ...connection, ...certificate, ...traffic },
+    ...connection,
+    ...certificate,
+    ...traffic,
     ...each(optionalText, 'name state container_id'),
     ...each(integer, 'channels timeout channel_max connected_at'),
   }),
@@ -126,7 +128,9 @@ export const listAnswers: Answers = {
   list_consumers: columns({
     ...each(text, 'vhost queue_name consumer_tag activity_status'),
     ...each(boolean, 'ack_required active'),
-    ...{ channel_pid: pid, prefetch_count: integer, arguments: table },
+    channel_pid: pid,
+    prefetch_count: integer,
+    arguments: table,
   }),
   list_amqp10_connections: columns({
     ...connection,
@@ -142,7 +146,8 @@ export const listAnswers: Answers = {
     ...each(pid, 'connection channel'),
     ...each(text, 'session_id version auth_login'),
     ...each(integer, 'channels channel_max'),
-    ...{ implicit_connect: boolean, peer_addr: address },
+    implicit_connect: boolean,
+    peer_addr: address,
   }),
   list_stream_connections: columns({
     ...pluginConnection,
@@ -153,7 +158,9 @@ export const listAnswers: Answers = {
   list_stream_consumers: columns({
     ...streamClient,
     ...each(integer, 'subscription_id messages_consumed offset offset_lag credits'),
-    ...{ active: boolean, activity_status: text, properties: table },
+    active: boolean,
+    activity_status: text,
+    properties: table,
   }),
   list_stream_publishers: columns({
     ...streamClient,
@@ -168,7 +175,10 @@ export const listAnswers: Answers = {
   list_stream_tracking: rows('erlang', { type: text, name: text, tracking_value: integer }),
   list_users: rows('erlang', { user: text, tags: listOf(atomName) }),
   list_vhosts: columns({
-    ...{ name: text, tags: orElse(listOf(atomName), []), cluster_state: mapOf(text), metadata: table },
+    name: text,
+    tags: orElse(listOf(atomName), []),
+    cluster_state: mapOf(text),
+    metadata: table,
     description: optionalText,
     default_queue_type: prepared(text, (term) => (term === 'undefined' ? null : term)),
     ...each(boolean, 'tracing protected_from_deletion'),

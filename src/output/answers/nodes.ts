@@ -52,7 +52,11 @@ const status = single('json', {
   ),
   ...each(integer, 'pid uptime run_queue net_ticktime vm_memory_high_watermark_limit disk_free disk_free_limit'),
   ...each(texts, 'active_plugins config_files log_files'),
-  ...{ is_under_maintenance: boolean, alarms, tags, memory, listeners: objects(listener) },
+  is_under_maintenance: boolean,
+  alarms,
+  tags,
+  memory,
+  listeners: objects(listener),
   processes: object(each(integer, 'used limit')),
   file_descriptors: object(each(integer, 'total_used total_limit sockets_used sockets_limit')),
   vm_memory_high_watermark_setting: object({ relative: number, absolute: integer }),
@@ -69,11 +73,15 @@ const maintenance = prepared(text, (term) =>
 );
 
 const clusterStatus = single('json', {
-  ...{ cluster_name: text, cluster_tags: tags, alarms },
+  cluster_name: text,
+  cluster_tags: tags,
+  alarms,
   ...each(texts, 'disk_nodes running_nodes'),
   ram_nodes: orElse(texts, []),
   versions: mapOf(object(each(optionalText, 'rabbitmq_name rabbitmq_version erlang_version'))),
-  ...{ cpu_cores: mapOf(integer), maintenance_status: mapOf(maintenance), partitions: mapOf(texts) },
+  cpu_cores: mapOf(integer),
+  maintenance_status: mapOf(maintenance),
+  partitions: mapOf(texts),
   listeners: mapOf(objects(listener)),
   feature_flags: listOf(prepared(featureFlag, without('callbacks'))),
 });
@@ -153,7 +161,9 @@ export const nodeAnswers: Answers = {
   list_node_auth_attempt_stats: rows(
     'json',
     {
-      ...{ remote_address: address, username: text, protocol: text },
+      remote_address: address,
+      username: text,
+      protocol: text,
       ...each(integer, 'auth_attempts auth_attempts_failed auth_attempts_succeeded'),
     },
     inside('attempts'),
@@ -238,12 +248,12 @@ function interfaceRows(term: Term): Term {
           .map((line) => line.slice(key.length + 2))
           .reverse();
       return {
-        ...{
-          name,
-          hardware_address: all('hwaddr')[0] ?? null,
-          flags: all('flags').flatMap((flags) => flags.split(', ')),
-        },
-        ...{ addresses: all('addr'), netmasks: all('netmask'), broadcast_addresses: all('broadaddr') },
+        name,
+        hardware_address: all('hwaddr')[0] ?? null,
+        flags: all('flags').flatMap((flags) => flags.split(', ')),
+        addresses: all('addr'),
+        netmasks: all('netmask'),
+        broadcast_addresses: all('broadaddr'),
       };
     });
 }

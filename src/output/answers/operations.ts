@@ -35,7 +35,9 @@ const verdict = {
 };
 const afterwards = object({
   ...each(texts, 'members_before members_after'),
-  ...{ needs_majority: boolean, may_fail: integer, no_majority_to_spare: object({ count: integer, names: texts }) },
+  needs_majority: boolean,
+  may_fail: integer,
+  no_majority_to_spare: object({ count: integer, names: texts }),
 });
 const already = orElse(boolean, false);
 const stamp = { version: integer, ...each(text, 'time run event') };
@@ -75,7 +77,9 @@ const event: Shape = {
 };
 
 const reportFields = {
-  ...{ version: integer, ...each(text, 'run kind cluster target erlang started ended'), resumed: boolean },
+  version: integer,
+  ...each(text, 'run kind cluster target erlang started ended'),
+  resumed: boolean,
   ...ended,
   verdicts: objects(verdict),
   steps: objects({ ...eventFields['state-done'] }),
@@ -93,14 +97,20 @@ const partOf = object({ run: text, step: integer });
 const options = object({
   ...each(text, 'kind target erlang packages backup_dir feature_flags cluster_name definitions'),
   ...each(text, 'admin admin_password_file guest guest_password_file'),
-  ...{ install: boolean, install_version: text, ram: boolean },
+  install: boolean,
+  install_version: text,
+  ram: boolean,
   ...each(texts, 'nodes restores overrides'),
   ...each(number, 'canary soak parallel_stage'),
   ...each(boolean, 'hold cold_backup with_secrets sync_mirrors sync_cookie with_replicas khepri trial'),
   ...each(object({ argv: texts, where: text }), 'hook_before hook_after'),
   ...each(boolean, 'drain_queues keep_connections by_engine'),
-  ...{ via: prepared(texts, (via) => (via === 'auto' ? [via] : via)), migrate_queues: boolean },
-  ...{ hook_stopped: object({ argv: texts, where: text }), reboot: boolean, if_needed: boolean, put: text },
+  via: prepared(texts, (via) => (via === 'auto' ? [via] : via)),
+  migrate_queues: boolean,
+  hook_stopped: object({ argv: texts, where: text }),
+  reboot: boolean,
+  if_needed: boolean,
+  put: text,
   timeouts: mapOf(number),
   move: object({ ...each(text, 'vhost source to'), limit: integer }),
   sharding: object({
@@ -114,13 +124,19 @@ const options = object({
 });
 
 const plan = single('json', {
-  ...{ version: integer, blocked: boolean, cluster: text, options },
+  version: integer,
+  blocked: boolean,
+  cluster: text,
+  options,
   nodes: objects({
     ...each(optionalText, 'name standing from installed candidate instance data_base machine_of'),
     ...each(integer, 'leaders disk_free_limit'),
     ...each(boolean, 'held data_elsewhere was_up'),
-    ...{ changes, packages, erlang: packages },
-    ...{ reasons: texts, settings: object({ path: text, changes }) },
+    changes,
+    packages,
+    erlang: packages,
+    reasons: texts,
+    settings: object({ path: text, changes }),
     had: object(each(texts, 'plugins listeners')),
   }),
   move: object({
@@ -139,25 +155,27 @@ const plan = single('json', {
     steps: objects({
       ...each(text, 'state from to target erlang wanted_erlang vhost'),
       ...each(texts, 'flags required_flags details'),
-      ...{
-        ...each(boolean, 'khepri put'),
-        queues: integer,
-        outage_seconds: number,
-        policies: objects(each(text, 'kind vhost name')),
-      },
+      ...each(boolean, 'khepri put'),
+      queues: integer,
+      outage_seconds: number,
+      policies: objects(each(text, 'kind vhost name')),
     }),
   }),
   ...each(integer, 'already_done replicas_missing'),
   replicas: texts,
   ...each(text, 'put_stamp copy_in'),
   ...each(orElse(texts, []), 'members to_do details'),
-  ...{ together: orElse(boolean, false), afterwards, verdicts: objects(verdict) },
+  together: orElse(boolean, false),
+  afterwards,
+  verdicts: objects(verdict),
 });
 
 const statusFields = {
   version: integer,
   ...each(text, 'run kind cluster target erlang started standing claim node state message hint'),
-  ...{ owner: lockOwner, heartbeat_age: number, details: orElse(texts, []) },
+  owner: lockOwner,
+  heartbeat_age: number,
+  details: orElse(texts, []),
   nodes: objects({
     ...each(text, 'name standing running installed service problem'),
     drained: boolean,
@@ -181,11 +199,16 @@ const variants = {
     ...each(integer, 'done nodes seconds'),
   }),
   'history RUN': single('json', {
-    ...{ version: integer, run: text, title: text, cluster: states, warnings: texts },
+    version: integer,
+    run: text,
+    title: text,
+    cluster: states,
+    warnings: texts,
     notes: texts,
     sittings: objects({ started: text, ended: object({ ...stamp, ...ended }), seconds: number }),
     nodes: objects({ name: text, done: boolean, states, before: packages, after: packages }),
-    ...{ part_of: partOf, parts: objects({ ...each(text, 'run title outcome'), step: integer, seconds: number }) },
+    part_of: partOf,
+    parts: objects({ ...each(text, 'run title outcome'), step: integer, seconds: number }),
   }),
 } satisfies Variants['variants'];
 
@@ -202,7 +225,10 @@ function select(input: CommandInput): string {
 const file = object({ path: text, bytes: integer, sha256: text });
 const savedNode = { name: text, files: objects(each(text, 'path sha256')), left_out: texts };
 const manifest = object({
-  ...{ ...each(text, 'format cluster created'), version: integer, with_secrets: boolean, definitions: file },
+  ...each(text, 'format cluster created'),
+  version: integer,
+  with_secrets: boolean,
+  definitions: file,
   nodes: objects({ ...savedNode, ...each(text, 'rabbitmq erlang'), configuration: file, data: file }),
 });
 
@@ -222,7 +248,8 @@ export const operationAnswers: Answers = {
       ...variants,
       status: single('json', {
         ...statusFields,
-        ...{ steps: objects(each(text, 'state title standing')), part: object(migrationStatusFields) },
+        steps: objects(each(text, 'state title standing')),
+        part: object(migrationStatusFields),
       }),
     },
     select,

@@ -29,7 +29,9 @@ import {
 import { entriesOf, fieldsOf, isList, toData } from '../shapes/terms.js';
 
 const raftMember = {
-  ...{ node_name: text, raft_state: printed, membership: optionalText },
+  node_name: text,
+  raft_state: printed,
+  membership: optionalText,
   ...each(integer, 'last_log_index last_written last_applied commit_index snapshot_index term machine_version'),
 };
 
@@ -77,7 +79,8 @@ export const queueAnswers: Answers = {
   get_messages: rows('json', {
     ...each(text, 'routing_key exchange payload payload_encoding'),
     ...each(integer, 'message_count payload_bytes'),
-    ...{ redelivered: boolean, properties: table },
+    redelivered: boolean,
+    properties: table,
   }),
   'dump-messages': single('json', { ...each(text, 'vhost queue file'), ...each(integer, 'written removed inexact') }),
   'load-messages': single('json', { ...each(text, 'vhost queue exchange'), loaded: integer }),
@@ -132,7 +135,10 @@ function peekedMessage(term: Term): Term {
     ...properties
   } = Object.fromEntries(pairs.filter((pair) => !isHeader(pair)));
   return {
-    ...{ exchange, routing_keys, properties, payload: toData(payload) },
+    exchange,
+    routing_keys,
+    properties,
+    payload: toData(payload),
     payload_encoding: payload instanceof Uint8Array ? 'base64' : 'string',
     headers: Object.fromEntries(pairs.filter(isHeader).map(([key, value]) => [key.slice('header.'.length), value])),
   };

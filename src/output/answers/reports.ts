@@ -36,7 +36,9 @@ const findings = objects({ ...each(text, 'check level node message advice cause'
 const notChecked = objects(each(text, 'check node reason'));
 
 const health = single('json', {
-  ...{ version: integer, cluster: text, level: text },
+  version: integer,
+  cluster: text,
+  level: text,
   run: object({ ...each(text, 'run command standing started node state'), owner: lockOwner }),
   nodes: objects({ ...each(text, 'name version erlang'), ...each(boolean, 'running answers'), ...resources }),
   totals: object(each(integer, 'messages unacknowledged queues connections channels')),
@@ -50,14 +52,17 @@ const health = single('json', {
 const diagnosis = object(each(text, 'name state says advice'));
 
 const sample = {
-  ...{ version: integer, interval: number },
+  version: integer,
+  interval: number,
   ...each(text, 'time cluster answered_by statistics_time problem'),
   nodes: objects({
     ...each(text, 'name version'),
     ...each(boolean, 'running drained'),
     ...each(number, 'uptime run_queue connections_opened channels_opened'),
     http: object({ answers: boolean, milliseconds: number, problem: text }),
-    ...{ ...resources, erlang_processes: used, partitions: texts },
+    ...resources,
+    erlang_processes: used,
+    partitions: texts,
   }),
   totals: object(each(integer, 'messages ready unacknowledged queues connections channels consumers')),
   rates: object({
@@ -65,7 +70,9 @@ const sample = {
     ...each(number, 'connections_opened connections_closed channels_opened queues_declared'),
   }),
   queues: object({
-    ...{ time: text, count: integer, sorted_by: text },
+    time: text,
+    count: integer,
+    sorted_by: text,
     longest: objects({
       ...each(text, 'vhost name type state'),
       ...each(integer, 'messages ready unacknowledged consumers'),
@@ -95,18 +102,25 @@ const importPreview = single('json', {
 const effectivePolicy = object({ ...each(text, 'policy operator_policy'), definition: table });
 
 const migrationPlan = single('json', {
-  ...{ version: integer, cluster: text, rabbitmq: text, blocked: boolean },
+  version: integer,
+  cluster: text,
+  rabbitmq: text,
+  blocked: boolean,
   speed: object({
     source: text,
     ...each(number, 'messages_per_second bytes_per_second seconds_per_queue round_trip_seconds'),
   }),
   vhosts: objects({
     ...each(text, 'name into sets_default_queue_type'),
-    ...{ ...each(integer, 'messages bytes disk_bytes'), seconds: number, leaves_durable_classic: boolean },
+    ...each(integer, 'messages bytes disk_bytes'),
+    seconds: number,
+    leaves_durable_classic: boolean,
     federates: boolean,
     queues: objects({
       ...each(text, 'name outcome stays_because'),
-      ...{ mirrored: boolean, ...each(integer, 'messages bytes'), ...each(table, 'old_arguments arguments') },
+      mirrored: boolean,
+      ...each(integer, 'messages bytes'),
+      ...each(table, 'old_arguments arguments'),
       changes: objects({ ...each(text, 'effect source key reason'), value: anyValue }),
       ...each(effectivePolicy, 'before after'),
     }),
@@ -150,8 +164,12 @@ export const reportAnswers: Answers = {
     nodes: objects({ node: text, first: diagnosis, branches: objects({ title: text, items: listOf(diagnosis) }) }),
   }),
   'support-bundle': single('json', {
-    ...{ version: integer, file: text, bytes: integer },
-    ...{ files: texts, shortened: texts, missing: objects(each(text, 'node item reason')) },
+    version: integer,
+    file: text,
+    bytes: integer,
+    files: texts,
+    shortened: texts,
+    missing: objects(each(text, 'node item reason')),
   }),
   'diff-definitions': single('json', { version: integer, equal: boolean, ...each(text, 'first second'), differences }),
   import_definitions: withOption('dry-run', importPreview, done),

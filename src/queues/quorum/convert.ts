@@ -167,7 +167,12 @@ function draftQueue(source: Queue, policies: Record<PolicyKind, readonly FullPol
   const outcome = staysBecause === undefined ? possible : 'stays';
   const before = effectivePolicy(user.current, operator.current);
   const queue: QueueConversion = {
-    ...{ name, outcome, oldArguments, changes, before, after: before },
+    name,
+    outcome,
+    oldArguments,
+    changes,
+    before,
+    after: before,
     ...(staysBecause !== undefined && { staysBecause }),
     mirrored:
       'ha-mode' in before.definition && source.exclusive !== true && hasFeature(target.version, 'mirrored_queues'),

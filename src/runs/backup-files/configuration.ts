@@ -42,7 +42,11 @@ export async function backUpConfiguration({
   withSecrets,
 }: BackupSource): Promise<Manifest> {
   return {
-    ...{ format: 'rabbitctl-backup', version: 1, cluster, created: new Date().toISOString(), withSecrets },
+    format: 'rabbitctl-backup',
+    version: 1,
+    cluster,
+    created: new Date().toISOString(),
+    withSecrets,
     definitions: await hashBackupFile(directory, definitionsFile),
     nodes: await Promise.all(members.map((member) => backUpNode(member, directory, withSecrets))),
   };
@@ -68,8 +72,12 @@ async function backUpNode(member: QueryableMember, directory: string, withSecret
   });
   await verifyConfigurationArchive(join(directory, path), files).catch(rethrowAsDamagedCopy(name));
   return {
-    ...{ name, rabbitmq: overview.rabbitmq_version ?? '', erlang: overview.erlang_version ?? '' },
-    ...{ configuration: await hashBackupFile(directory, path), files, leftOut },
+    name,
+    rabbitmq: overview.rabbitmq_version ?? '',
+    erlang: overview.erlang_version ?? '',
+    configuration: await hashBackupFile(directory, path),
+    files,
+    leftOut,
   };
 }
 
@@ -80,7 +88,9 @@ const rethrowWithNode =
     if (!(error instanceof Unavailable)) throw error;
     const advice = `A backup needs every node. See which nodes run: ${commandToType('health')}`;
     throw new Unavailable(`${node} cannot be backed up: ${error.message}`, {
-      ...{ node, cause: error, reached: error.reached },
+      node,
+      cause: error,
+      reached: error.reached,
       hint: error.hint === undefined ? advice : `${advice}\n${error.hint}`,
     });
   };

@@ -191,7 +191,7 @@ const shortHash = (sha256: string): string => sha256.slice(0, 16);
 
 const runDataScript = ({ node }: Member, script: string, args: readonly string[], input?: Uint8Array) =>
   runAsOwner(node.host, ['sh', '-c', script, 'rabbitctl', ...args], {
-    ...{ deadline: input === undefined ? 60_000 : 600_000 },
+    deadline: input === undefined ? 60_000 : 600_000,
     ...(input !== undefined && { input }),
   });
 

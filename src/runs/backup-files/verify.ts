@@ -76,7 +76,8 @@ export const rethrowAsDamagedCopy =
   (error: unknown): never => {
     if (!(error instanceof DataError)) throw error;
     throw new CheckFailed(`the copy of ${node} was read back and is damaged: ${error.message}`, {
-      ...{ node, cause: error },
+      node,
+      cause: error,
       hint: 'It is not a valid backup. To copy it again, repeat the command or resume the run.',
     });
   };
@@ -97,7 +98,9 @@ export async function verifyBackupParts(directory: string, parts: BackupParts): 
   const blockers: Verdict[] = [];
   for (const { file, node, verify: prove } of filesToVerify(parts)) {
     const blocker = (check: string, message: string): Verdict => ({
-      ...{ check, level: 'blocker', message },
+      check,
+      level: 'blocker',
+      message,
       ...(node !== undefined && { node }),
     });
     const [changed] = await findDamagedFiles(directory, [file]);
@@ -137,7 +140,9 @@ function filesToVerify({
   return [
     ...(definitions === undefined ? [] : [{ file: definitions, node: undefined, verify: verifyDefinitionsFile }]),
     ...configuration.map(({ name, configuration: file, files }) => ({
-      ...{ file, node: name, verify: (path: string) => verifyConfigurationArchive(path, files) },
+      file,
+      node: name,
+      verify: (path: string) => verifyConfigurationArchive(path, files),
     })),
     ...data.flatMap(({ name, data: file }) =>
       file === undefined ? [] : [{ file, node: name, verify: (path: string) => verifyDataArchive(path).then(onData) }],

@@ -198,7 +198,11 @@ export function nodeContext(engine: Engine, member: Member, plan: NodePlan, stat
   const timeout = engine.plan.options.timeouts[state] ?? defaultTimeouts[state];
   const report = (reason: string) => engine.emit({ event: 'waiting', node, state, reason });
   return {
-    ...{ engine, member, plan, state, timeout },
+    engine,
+    member,
+    plan,
+    state,
+    timeout,
     peers: engine.members.filter((other) => other !== member),
     wait: (ask, options) => stopwatch.waiting(() => waitUntil(ask, { clock, signal, timeout, report, ...options })),
     report,

@@ -55,13 +55,25 @@ export function openEngine(
     });
   const { kind, target, partOf } = plan.options;
   const record = {
-    ...{ run, kind, members: plan.members, owner: thisOwner(), started: new Date(clock.now()).toISOString() },
+    run,
+    kind,
+    members: plan.members,
+    owner: thisOwner(),
+    started: new Date(clock.now()).toISOString(),
     ...(target !== undefined && { target }),
     ...(partOf !== undefined && { partOf }),
     up: plan.nodes.filter(({ wasUp }) => wasUp).map(({ name }) => name),
   };
   return {
-    ...{ run, plan, cluster, members, outsiders, clock, signal, person, emit },
+    run,
+    plan,
+    cluster,
+    members,
+    outsiders,
+    clock,
+    signal,
+    person,
+    emit,
     stopwatch,
     spec,
     commands,

@@ -70,7 +70,9 @@ export function rethrowWithStartHint({ nodes }: Cluster, error: unknown): never 
   const otherMember = nodes.length === 1 ? 'If another member is in service, name it with -n or --url.\n' : '';
   const startHint = `${otherMember}If all nodes are down, start them before you retry: ${commandToType('start-cluster')}`;
   throw new Unavailable(message, {
-    ...{ hint: hint === undefined ? startHint : `${hint}\n${startHint}`, reached, cause: error },
+    hint: hint === undefined ? startHint : `${hint}\n${startHint}`,
+    reached,
+    cause: error,
     ...(node !== undefined && { node }),
   });
 }
@@ -88,10 +90,20 @@ export async function readStoredPlan(
   const isOfRun = plan.run === undefined || plan.run === held.run;
   if (isOfRun && Array.isArray(plan.nodes) && plan.options !== undefined) return plan as Plan;
   return {
-    ...{ cluster: cluster.name, nodes: [], members: held.members },
+    cluster: cluster.name,
+    nodes: [],
+    members: held.members,
     options: {
-      ...{ kind: held.kind, soak: 0, parallelStage: 1, timeouts: {}, packages: 'auto', hold: false },
-      ...{ coldBackup: false, overrides: [], featureFlags: 'leave', khepri: false },
+      kind: held.kind,
+      soak: 0,
+      parallelStage: 1,
+      timeouts: {},
+      packages: 'auto',
+      hold: false,
+      coldBackup: false,
+      overrides: [],
+      featureFlags: 'leave',
+      khepri: false,
     },
   };
 }

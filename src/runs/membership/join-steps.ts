@@ -139,7 +139,8 @@ const startApp: Step<JoinFacts> = {
     } catch (error) {
       if (!(error instanceof CheckFailed)) throw error;
       throw new CheckFailed(`${member.name} is a member, but does not start`, {
-        ...{ node: member.name, cause: error },
+        node: member.name,
+        cause: error,
         hint: `${error.hint ?? error.message}\nThe other members already list it. If you cannot start it, abort this run, then remove the node: ${commandToType('remove-node', [member.name])}`,
       });
     }

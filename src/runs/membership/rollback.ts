@@ -122,7 +122,8 @@ export async function leaveStatus({ node, done, drained, seenBy }: NodeStatusInp
     return { name: node.name, standing: done ? 'done' : 'half-way', problem: 'no longer a member' };
   const inMaintenance = drained?.has(node.name);
   return {
-    ...{ name: node.name, standing: inMaintenance || !seen.running ? 'half-way' : 'to-do' },
+    name: node.name,
+    standing: inMaintenance || !seen.running ? 'half-way' : 'to-do',
     ...(inMaintenance !== undefined && { drained: inMaintenance }),
     ...(!seen.running && { problem: 'a member, but down' }),
   };

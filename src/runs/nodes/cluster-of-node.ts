@@ -6,7 +6,9 @@ export async function clusterOfNode(cluster: Cluster, name: string): Promise<Clu
   const [node] = await cluster.named([name]);
   if (node === undefined) return cluster;
   const own: Cluster = {
-    ...{ name: cluster.name, nodes: [node], api: node.api },
+    name: cluster.name,
+    nodes: [node],
+    api: node.api,
     target: async () => node,
     answering: async () => node,
     version: () => node.version(),

@@ -33,7 +33,8 @@ export async function openMembers(cluster: Cluster, options: RunOptions): Promis
     commands === undefined
       ? packageMember(node, options)
       : customCommandMember(node, commands, {
-          ...{ anyNode: cluster.api, alone: nodes.length === 1 },
+          anyNode: cluster.api,
+          alone: nodes.length === 1,
           here: isThisMachine(hostOf(node.name), localMachine),
         }),
   );
@@ -116,7 +117,8 @@ function packageMember(node: Node, { packages, byEngine }: RunOptions): Member {
     return packageSystems[manager].open(host);
   };
   return {
-    ...{ name, node },
+    name,
+    node,
     service: { ...broker, probe },
     launcher: machineLauncher(host, async () => (await anyProbe()).withoutRoot === true),
     packages: lazyPackages('apt', find),
@@ -142,7 +144,8 @@ function customCommandMember(
       ? { runner: host, machine: host, node: name, templates }
       : { runner: localHost(), ...(here && { machine: localHost() }), node: name, templates };
   return {
-    ...{ name, node },
+    name,
+    node,
     service: commandBroker(place, () => runningBroker(anyNode, name, { alone })),
     launcher: directLauncher(place.runner),
     packages: commandPackages(place),

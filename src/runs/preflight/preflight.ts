@@ -63,7 +63,10 @@ export async function makePlan(
     .map((node) => (noted.had.has(node.name) ? { ...node, had: noted.had.get(node.name) } : node))
     .toSorted(compareTurnOrder);
   const plan = {
-    ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name) },
+    cluster: cluster.name,
+    options,
+    nodes,
+    members: members.map(({ name }) => name),
     alreadyDone: nodes.filter(({ standing }) => standing === 'done').length,
   };
   const verdicts = [...checked, ...applyOverrides(noted.verdicts, options)];

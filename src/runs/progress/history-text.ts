@@ -124,8 +124,13 @@ export function runReport({ run, plan, events }: RecordedRun, others: readonly R
     };
   });
   return {
-    ...{ version: 1, run, title: runTitle({ ...plan.options, cluster: plan.cluster }) },
-    ...{ sittings: splitSessions(events), cluster: states.get('') ?? [], nodes, warnings: warningsOf(events) },
+    version: 1,
+    run,
+    title: runTitle({ ...plan.options, cluster: plan.cluster }),
+    sittings: splitSessions(events),
+    cluster: states.get('') ?? [],
+    nodes,
+    warnings: warningsOf(events),
     notes: notesOf(events),
     ...(plan.options.partOf !== undefined && { partOf: plan.options.partOf }),
     ...(plan.way !== undefined && { parts: partsOf(run, plan.way, others) }),

@@ -154,7 +154,9 @@ export async function rollingStatus(input: NodeStatusInput): Promise<NodeStatus>
   const wayBack =
     down && asksVersion && options.kind === 'upgrade' ? await rollbackCommands(member, node, input) : undefined;
   return {
-    ...{ ...facts, standing, service: probe.value.service },
+    ...facts,
+    standing,
+    service: probe.value.service,
     ...(installed.value !== undefined && { installed: installed.value.version }),
     ...(wayBack !== undefined && { wayBack }),
   };

@@ -150,7 +150,9 @@ function skipOrAdvise(engine: Engine, { name }: NodePlan, error: unknown, takeOv
   });
   const abortHint = `If you cannot fix this, abort the run and leave ${name} as it is: ${command}`;
   throw new Unavailable(`the abort failed on ${name}: ${error.message}`, {
-    ...{ node: name, cause: error, hint: error.hint === undefined ? abortHint : `${error.hint}\n${abortHint}` },
+    node: name,
+    cause: error,
+    hint: error.hint === undefined ? abortHint : `${error.hint}\n${abortHint}`,
     ...(!(error instanceof TimedOut) && { exitCode: error.exitCode }),
   });
 }

@@ -60,7 +60,16 @@ export interface OperationInput {
 export function withArguments(context: Omit<OperationInput, 'args'>, args: OperationInput['args']): OperationInput {
   const { cluster, flags, givenOptions, signal, outputFormat, interactive, colour, screen, env } = context;
   return {
-    ...{ args, cluster, flags, givenOptions, signal, outputFormat, interactive, colour, screen, env },
+    args,
+    cluster,
+    flags,
+    givenOptions,
+    signal,
+    outputFormat,
+    interactive,
+    colour,
+    screen,
+    env,
     confirm: (question) => context.confirm(question),
     readSecret: (prompt) => context.readSecret(prompt),
     note: (line) => context.note(line),

@@ -14,7 +14,10 @@ export function announceStart({ plan, emit }: Engine, resumed: boolean): void {
   const { kind, target, erlang } = plan.options;
   emit({
     event: 'started',
-    ...{ kind, cluster: plan.cluster, nodes: plan.nodes.map(({ name }) => name), resumed },
+    kind,
+    cluster: plan.cluster,
+    nodes: plan.nodes.map(({ name }) => name),
+    resumed,
     ...(target !== undefined && { target }),
     ...(erlang !== undefined && { erlang }),
   });
@@ -82,7 +85,8 @@ async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>,
     await after(engine);
     const { closing } = engine;
     return {
-      ...{ outcome: 'done', ...spec.texts.done(plan, closing) },
+      outcome: 'done',
+      ...spec.texts.done(plan, closing),
       ...(procedure.closingHint && { hint: await procedure.closingHint(engine) }),
       ...(closing !== undefined && { afterwards: closing.afterwards }),
     };
@@ -157,7 +161,10 @@ async function pauseRun(engine: Engine, error: unknown): Promise<RunResult> {
     error instanceof Paused ? error.reason : error instanceof Interrupted ? 'interrupted' : lost ? 'lock' : 'gate';
   const hint = hintWithCommand(engine, error, 'resume');
   return {
-    ...{ outcome: 'paused', reason, message: error.message, error },
+    outcome: 'paused',
+    reason,
+    message: error.message,
+    error,
     ...(error.node !== undefined && { node: error.node }),
     ...(hint !== '' && { hint }),
   };

@@ -117,7 +117,9 @@ function summariseRun(
   const lastEnd = claim !== 'gone' && ended?.event === 'ended' && held?.paused !== false ? ended : undefined;
   const place = held?.state === undefined && last?.event === 'state' ? last : held;
   return {
-    ...{ run: held?.run ?? recorded?.run ?? '', kind: plan.options.kind, cluster: plan.cluster },
+    run: held?.run ?? recorded?.run ?? '',
+    kind: plan.options.kind,
+    cluster: plan.cluster,
     started: held?.started ?? recorded?.events[0]?.time ?? '',
     standing: claim === 'gone' ? 'over' : held === undefined || held.paused ? 'paused' : silent ? 'silent' : 'at-work',
     claim,

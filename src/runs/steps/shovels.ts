@@ -21,8 +21,12 @@ export interface TemporaryShovel {
 export async function putShovel(api: ManagementApi, shovel: TemporaryShovel): Promise<void> {
   const { name, from, to, source, exchange, prefetch, count } = shovel;
   const value = {
-    ...{ 'src-uri': localUri(from), 'src-queue': source, 'dest-uri': localUri(to), 'dest-exchange': exchange },
-    ...{ 'ack-mode': 'on-confirm', 'src-prefetch-count': prefetch },
+    'src-uri': localUri(from),
+    'src-queue': source,
+    'dest-uri': localUri(to),
+    'dest-exchange': exchange,
+    'ack-mode': 'on-confirm',
+    'src-prefetch-count': prefetch,
     // After a failure, a shovel that reconnects would count from zero. A delay of 0 keeps it stopped.
     ...(count === undefined ? { 'reconnect-delay': 1 } : { 'reconnect-delay': 0, 'src-delete-after': count }),
   };

@@ -59,7 +59,8 @@ export function definitionSteps(definitions: Definition): readonly DefinitionSte
     return Array.isArray(objects) ? objects.map(asRecord) : [];
   };
   const imported = (section: Section, wanted = (_: Definition) => true): DefinitionStep => ({
-    ...{ action: 'import', section },
+    action: 'import',
+    section,
     groups: objectsOf(section).flatMap((object) => (wanted(object) ? [[object]] : [])),
   });
   const declared = (section: Section, context: (object: Definition) => unknown): DefinitionStep => {

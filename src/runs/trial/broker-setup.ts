@@ -53,7 +53,9 @@ export async function readBrokerSetup(host: Host, node: string, signal: AbortSig
   if (!server) throw new CheckFailed(`${host.name} has no process or unit that shows how ${node} is started`);
   const [user = '', , , , , home = ''] = text('account').split(':');
   const ofUnit = {
-    ...{ HOME: home, USER: user, LOGNAME: user },
+    HOME: home,
+    USER: user,
+    LOGNAME: user,
     ...(running.CREDENTIALS_DIRECTORY !== undefined && { CREDENTIALS_DIRECTORY: running.CREDENTIALS_DIRECTORY }),
     ...parseAssignments(text('manager')),
     ...parseAssignments(unit.Environment ?? ''),
@@ -61,7 +63,10 @@ export async function readBrokerSetup(host: Host, node: string, signal: AbortSig
   };
   const ofProcess = Object.fromEntries(Object.entries(running).filter(([name]) => !setAtStart.test(name)));
   return {
-    ...{ pid: text('pid'), user, group: unit.Group ?? '', groups: unit.SupplementaryGroups?.match(/\S+/g) ?? [] },
+    pid: text('pid'),
+    user,
+    group: unit.Group ?? '',
+    groups: unit.SupplementaryGroups?.match(/\S+/g) ?? [],
     server: /^\/usr\/(sbin|lib\/rabbitmq)\//.test(server) ? packagedServer : server,
     directory: /\/.*/.exec(unit.WorkingDirectory ?? '')?.[0] ?? (text('directory') || '/'),
     environment: unitServer === undefined ? ofProcess : ofUnit,

@@ -64,12 +64,17 @@ export async function runTrial(
     return notTried([lines.pop() || `the trial ended with exit code ${output.code}`, ...lines].join('\n'));
   }
   return judgeTrial({
-    ...{ console, steps, version: target?.version, environment: setup.environment, seconds: output.seconds },
+    console,
+    steps,
+    version: target?.version,
+    environment: setup.environment,
+    seconds: output.seconds,
     events: parseReport(sections.get('report') ?? ''),
     isPatch: target?.isPatch === true,
     // The scratch place covers /dev/shm.
     hiddenMounts: [...(sections.get('hidden')?.trim().split('\n') ?? []), '/dev/shm'],
-    ...{ cutOff, isOfRun: request.isOfRun },
+    cutOff,
+    isOfRun: request.isOfRun,
   });
 }
 

@@ -26,7 +26,9 @@ const brokerDirectory = `${trialDirectory}/broker`;
 /** Returns the scripts that start the broker inside the sandbox, by file name. They hold secrets: send them over stdin. */
 export function launchFiles(node: string, setup: BrokerSetup, put?: ConfigFile): Readonly<Record<string, string>> {
   return {
-    ...{ launch: launchScript(node, setup, put), start: startScript(setup), 'env.conf': envConf(node, setup) },
+    launch: launchScript(node, setup, put),
+    start: startScript(setup),
+    'env.conf': envConf(node, setup),
     ...(put !== undefined && { settings: put.content }),
   };
 }

@@ -105,7 +105,8 @@ const upstreamKeys: Keys = {
 
 const shovelKeys: Keys = {
   ...linkKeys,
-  ...{ 'src-uri': required(uris), 'dest-uri': required(uris) },
+  'src-uri': required(uris),
+  'dest-uri': required(uris),
   ...all('src-prefetch-count', number),
   ...all('src-delete-after', deleteAfter),
   ...all('dest-add-forward-headers dest-add-timestamp-header', boolean),

@@ -170,6 +170,7 @@ const leftovers = ({ vhostNames }: MigrationSurvey): readonly Verdict[] =>
   vhostNames
     .filter((name) => name.startsWith(measuringPrefix))
     .map((name) => ({
-      ...{ check: 'speed', level: 'warning' },
+      check: 'speed',
+      level: 'warning',
       message: `virtual host ${name} holds the test messages of another measurement\nIf that has ended, delete it: ${commandToType('delete_vhost', [name])}`,
     }));

@@ -165,13 +165,20 @@ async function declareTarget({ api, vhost }: Bench, queue: string, type: string,
 async function shovel({ api, vhost, signal }: Bench, queue: string, exchange: string, count: number, ackMode: string) {
   const uri = `amqp:///${vhost}`;
   const value = {
-    ...{ 'src-uri': uri, 'src-queue': queue, 'src-delete-after': count },
-    ...{ 'dest-uri': uri, 'dest-exchange': exchange, 'ack-mode': ackMode },
+    'src-uri': uri,
+    'src-queue': queue,
+    'src-delete-after': count,
+    'dest-uri': uri,
+    'dest-exchange': exchange,
+    'ack-mode': ackMode,
   };
   await putParameter(api, { component: 'shovel', vhost, name: queue, value });
   const isRunning = () => isFound(api.request('GET', path`parameters/shovel/${vhost}/${queue}`));
   await waitUntil(async () => !(await isRunning()) || `a shovel has not moved its ${count} test messages`, {
-    ...{ clock, signal, timeout: 120, every: 50 },
+    clock,
+    signal,
+    timeout: 120,
+    every: 50,
     report: () => {},
   });
 }

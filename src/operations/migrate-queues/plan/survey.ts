@@ -121,7 +121,12 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
     });
   }
   return {
-    ...{ cluster: cluster.name, version: rabbitmq, user, hasStatistics, settings, vhosts },
+    cluster: cluster.name,
+    version: rabbitmq,
+    user,
+    hasStatistics,
+    settings,
+    vhosts,
     nodes: hasStatistics ? nodes : await withFigures(cluster, nodes),
     hasReadOnlyOperatorPolicies: isReadOnly,
     disabledFlags: flags.filter(({ state }) => state !== 'enabled').map(({ name = '' }) => name),

@@ -94,7 +94,12 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
   return {
     ...conversion,
     notInherited: (setsDefaultQueueType ?? now.defaultQueueType) === 'quorum' ? notInherited : [],
-    ...{ name: vhost.name, into, queues, messages, bytes, setsDefaultQueueType },
+    name: vhost.name,
+    into,
+    queues,
+    messages,
+    bytes,
+    setsDefaultQueueType,
     clients: adviseClients({ ...now, defaultQueueType: setsDefaultQueueType ?? now.defaultQueueType }),
     federates: isNewVhost && !selection['skip-federation'] && hasFeature(version, 'quorum_federation_from_classic'),
     diskBytes: bytes === null ? null : leastDiskBytes({ queues, into }),
