@@ -66,14 +66,17 @@ export async function drainedNodes(via: NamedNode, views?: readonly NodeView[]):
 
 /**
  * True if a running node is under maintenance. Asks the first peer that sees the node, since a partitioned peer cannot
- * know. Falls back to the node tool; if that fails, the broker is still starting. Throws if the machine is unreachable.
+ * know. Falls back to the node tool. If that fails while a peer sees the node down, the broker is still starting.
+ * Throws if nobody can tell, or the machine is unreachable.
  */
 export async function isDrained(member: NamedNode, peers: readonly NamedNode[]): Promise<boolean> {
+  let mayBeStarting = peers.length === 0;
   for (const peer of peers) {
     try {
       const views = await viewFrom(peer);
-      if (!views.some(({ name, running }) => name === member.name && running)) continue;
-      return (await drainedNodes(peer, views)).has(member.name);
+      if (views.some(({ name, running }) => name === member.name && running))
+        return (await drainedNodes(peer, views)).has(member.name);
+      mayBeStarting = true;
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
     }
@@ -81,7 +84,7 @@ export async function isDrained(member: NamedNode, peers: readonly NamedNode[]):
   try {
     return (await drainedByTool(member)).has(member.name);
   } catch (error) {
-    if (error instanceof CheckFailed) return false;
+    if (error instanceof CheckFailed && mayBeStarting) return false;
     throw error;
   }
 }

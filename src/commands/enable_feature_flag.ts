@@ -45,7 +45,7 @@ export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureF
     }
     const { guardFlag } = await import('../health/guard-flag.js');
     const request = { name, optIn, allowsRetainedLoss: flags['allow-retained-loss'] };
-    const known = await listFeatureFlags(cluster.api).catch(async (error: unknown) => {
+    const guardFallback = async (error: unknown): Promise<never> => {
       // The node tool, which answers instead of HTTP, has no such guard.
       if (fallbackReason(error, EnableFeatureFlag, settings.apiOnly.value) !== undefined)
         await guardFlag(context, request).catch((failure: unknown) => {
@@ -53,8 +53,9 @@ export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureF
           throw combineFailures(error, [[cluster.nodes[0]?.name ?? cluster.name, failure]]);
         });
       throw error;
-    });
-    await guardFlag(context, request, known);
+    };
+    const known = await listFeatureFlags(cluster.api).catch(guardFallback);
+    await guardFlag(context, request, known).catch(guardFallback);
     await (name === 'all' ? enableAll(cluster.api, known) : enableOne(cluster.api, known, name, optIn));
     return nothing;
   }

@@ -34,7 +34,9 @@ export async function guardFlag(caller: Caller, request: Request, flags?: readon
   await guardOldQueues(caller, request.name, flags);
   const { cluster } = caller;
   const viaTool = flags === undefined ? await askAnyTool(caller) : undefined;
-  const names = (viaTool?.off ?? flags ?? []).filter((flag) => wouldEnable(request, flag)).map(({ name }) => name);
+  // The node tool of early 3.13 enables an experimental flag without an opt-in.
+  const effective = { ...request, optIn: request.optIn || viaTool !== undefined };
+  const names = (viaTool?.off ?? flags ?? []).filter((flag) => wouldEnable(effective, flag)).map(({ name }) => name);
   if (names.includes('khepri_db')) return guardKhepri(caller, request, viaTool?.members);
   if (names.length === 0) return;
   // The broker itself refuses any other flag that a running member lacks. Old versions overlook a stopped member.

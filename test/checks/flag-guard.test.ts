@@ -28,7 +28,7 @@ const plugin = 'rabbitmq_delayed_message_exchange';
 const noAnswer = new ApiUnavailable('refused', 'no answer', { reached: false });
 
 /** Three members of 4.2.5, of which the last has these facts. They may change during the test. */
-function clusterWith(last: Facts, { hasHttp = true, hasTool = true } = {}) {
+function clusterWith(last: Facts, { hasHttp = true, hasTool = true, stability = 'stable', listsNodes = true } = {}) {
   const enabled: string[] = [];
   const all = [{}, {}, last].map((facts: Facts, index) => ({ name: `rabbit@mq${index + 1}`, facts }));
   const versionOf = ({ version = '4.2.5' }: Facts) => version;
@@ -69,12 +69,12 @@ function clusterWith(last: Facts, { hasHttp = true, hasTool = true } = {}) {
       ...Object.fromEntries(lists.map((list) => [`GET ${list}`, []])),
       ...Object.fromEntries(names.map((one) => [`PUT feature-flags/${one}/enable`, () => void enabled.push(one)])),
       'GET overview': overview,
-      'GET nodes': () => all.map(row),
+      'GET nodes': listsNodes ? () => all.map(row) : noAnswer,
       'GET feature-flags': hasHttp ? flags : noAnswer,
     });
     const tool = async (_: string, [, expression = '']: readonly string[]) => {
       if (!hasTool) throw new Unavailable('no way to the machine');
-      const members = [...all.map(line), ...names.map((one) => `off ${one} stable`), 'members_asked'].join('\n');
+      const members = [...all.map(line), ...names.map((one) => `off ${one} ${stability}`), 'members_asked'].join('\n');
       const stdout = expression.includes('dets:') ? `${facts.retained ?? 0}` : `${members}\nversions_asked`;
       return { code: 0, stdout, stderr: '' };
     };
@@ -144,6 +144,18 @@ describe('enable_feature_flag', () => {
     });
   });
 
+  test('guards an experimental flag without --opt-in, which an old node tool would enable', async () => {
+    const given = clusterWith(old, { hasHttp: false, stability: 'experimental' });
+    expect((await enable(given, 'khepri_db'))?.message).toMatch(/^khepri_db cannot be/);
+  });
+
+  test('guards the fallback if HTTP fails during the guard', async () => {
+    expect((await enable(clusterWith(old, { listsNodes: false }), 'khepri_db'))?.message).toMatch(
+      /^khepri_db cannot be/,
+    );
+    expect(await enable(clusterWith({}, { listsNodes: false }), 'khepri_db')).toBe(noAnswer);
+  });
+
   test('leaves another flag to the broker, unless a member is down', async () => {
     expect(await enable(clusterWith(old), 'other')).toBeUndefined();
     expect(await enable(clusterWith({ isDown: true }), 'other')).toMatchObject({ exitCode: 69 });
@@ -203,7 +215,10 @@ describe('a run', () => {
 
   test('pauses for a missing member if the flags were demanded, unless that is accepted', async () => {
     const given = clusterWith({ isDown: true });
-    await expect(run(given, demands)).rejects.toThrow('not all members run');
+    await expect(run(given, demands)).rejects.toMatchObject({
+      message: expect.stringContaining('not all members run'),
+      accept: { override: 'unreached-node' },
+    });
     expect(await run(given, { ...demands, overrides: ['unreached-node'] })).toContain('left disabled');
     expect(given.enabled).toEqual([]);
   });

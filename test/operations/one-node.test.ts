@@ -46,6 +46,17 @@ describe.each([
     expect([node().service, versionOf(node()), scene.world.parameters.size]).toEqual(['active', version, 0]);
   });
 
+  it.runIf(kind === 'upgrade').each(['resume', 'abort'] as const)(
+    '%s leaves the packages of a later run',
+    async (action) => {
+      await fail();
+      node().disk.version = '4.3.6-1';
+      const { error } = await scene.use(action);
+      expect(error?.message ?? endedOf(scene)).toContain('has 4.3.6-1, which this run has neither found nor installed');
+      expect([node().disk.version, node().broker]).toEqual(['4.3.6-1', undefined]);
+    },
+  );
+
   it('abort still works after a resume that fails again', async () => {
     await fail();
     node().mishaps.add('boot-fails');

@@ -1,7 +1,9 @@
 import { describe, expect, it, vi } from 'vitest';
 import type { StateName } from '../../src/cluster/runs/state-name.js';
 import { ConfigError, NotPermitted } from '../../src/errors.js';
-import { expectGone, fourth, mq1, mq4, open } from './remove-node-scene.js';
+import { nothingChanged } from '../../src/runs/runner/changed-options.js';
+import { answers, sets } from './no-guess/table.js';
+import { expectGone, fourth, mq1, mq3, mq4, open } from './remove-node-scene.js';
 import { expectRefused } from './simulation/expect-refused.js';
 import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
 import { powerOff } from './simulation/machine.js';
@@ -253,4 +255,18 @@ describe('a run that dies', () => {
       expect(scene.world.parameters.size).toBe(0);
     },
   );
+});
+
+it.each([
+  ['fails', answers('replicas_compared')],
+  ['cannot be reached', sets(mq3, { sshCut: true })],
+])('has a way past a peer whose node tool %s', async (_, fault) => {
+  const scene = open();
+  expect(await scene.use('run', { meanwhile: { shrink: () => fault(scene) } })).toMatchObject({ code: 75 });
+  expect(endedOf(scene)).toContain('To continue without this measurement');
+  expect(
+    await scene.use('resume', { changed: { ...nothingChanged, overrides: ['unavailable-queues'] } }),
+    endedOf(scene),
+  ).toMatchObject({ code: 0 });
+  expectGone(scene);
 });

@@ -1,7 +1,8 @@
 import { commandToType } from '../../advice.js';
 import { listPolicies } from '../../api/policies.js';
 import { hasFederationKey } from '../../queues/rules/routes.js';
-import { answeringMembers, type Check, toVerdicts } from './verdict.js';
+import { askEach } from '../node-queries.js';
+import { answeringMembers, type Check, notChecked, toVerdicts } from './verdict.js';
 
 /** Warns if the link of a federated exchange would get another upstream queue on another node. */
 export const federation: Check = async ({ members }) => {
@@ -10,7 +11,9 @@ export const federation: Check = async ({ members }) => {
   const [name, ...others] = new Set(answering.flatMap(({ overview }) => overview?.cluster_name ?? []));
   const [via] = answering;
   if (via === undefined || name === undefined || others.length === 0) return [];
-  const federates = (await listPolicies(via.member.node.api)).some(
+  const { found: policies, unchecked } = await askEach([via.member.node], ({ api }) => listPolicies(api));
+  if (unchecked[0] !== undefined) return toVerdicts('federation', [notChecked(unchecked[0].error.message)], '');
+  const federates = policies.some(
     (policy) => hasFederationKey(policy.definition) && ['all', 'exchanges'].includes(policy['apply-to'] ?? 'all'),
   );
   if (!federates) return [];

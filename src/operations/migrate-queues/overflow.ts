@@ -108,10 +108,10 @@ export async function restoreOverflow(run: MigrationRun, vhost: string): Promise
     await removeWithinLimits(run, vhost);
   } catch (cause) {
     if (!(cause instanceof TimedOut)) throw cause;
-    const again = run.engine.commands()[run.record.aborting ? 'abort' : 'resume'];
+    const again = run.record.aborting ? 'abort again' : 'resume';
     const hint = [
       `Clients may use ${vhost}. Until the run ends, a full queue there refuses new messages instead of dropping old ones.`,
-      `Let consumers empty the queue, or raise a limit that it exceeds. Then: ${again}`,
+      `Let consumers empty the queue, or raise a limit that it exceeds. Then ${again}.`,
     ].join('\n');
     throw new CheckFailed(`a length limit could still drop moved messages: ${cause.message}`, {
       hint,

@@ -1,7 +1,7 @@
 import { allowing, nodeOverrides } from '../../cluster/runs/run-options.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { leaveStates } from '../../runs/membership/leave-steps.js';
+import { leaveOverrides, leaveStates } from '../../runs/membership/leave-steps.js';
 import { openChangingMembers } from '../../runs/nodes/open-run-nodes.js';
 import { oneNode } from '../../runs/options/node-arguments.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
@@ -12,7 +12,7 @@ export const removeNodeSpec: NodeOperationSpec = {
   kind: 'remove-node',
   options: (flags, nodes) => runOptionsOf('remove-node', { ...flags, nodes }),
   states: ['export', ...leaveStates, 'watch-clients', 'verify', 'release'],
-  overrides: { ...nodeOverrides, ...allowing('queue-loss', 'unreached-node', 'lost-consumers') },
+  overrides: { ...nodeOverrides, ...leaveOverrides, ...allowing('queue-loss', 'unreached-node', 'lost-consumers') },
   lock: clusterLock,
   nodes: openChangingMembers,
   texts: removalTexts,

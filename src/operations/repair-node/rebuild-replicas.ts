@@ -34,7 +34,7 @@ export async function removeAllReplicas(context: Context): Promise<void> {
   if (gained.length > 0)
     throw new Paused(state, `${member.name} has replicas that the plan lacks: ${joinNames(gained.map(queueTitle))}`, {
       node: member.name,
-      hint: `It may have run since. Abort this run, and plan again: ${commandToType('repair-node', ['abort'])}`,
+      hint: 'It may have run since. Abort this run, and plan again.',
     });
   await removeReplicas(context);
 }

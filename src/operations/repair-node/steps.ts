@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { commandToType } from '../../advice.js';
 import { listAllCopies, queueKey } from '../../checks/survey/queue-copies.js';
 import { isApplicationRunning } from '../../checks/views.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';
@@ -87,7 +86,7 @@ const gate = beforeAside('gate', async (context: NodeContext<RepairPlan>) => {
   if (now === undefined || now.cause !== cause || now.remedy !== remedy) {
     throw new Paused('gate', `the diagnosis has changed: ${member.name} ${now?.message ?? 'shows no incident'}`, {
       node: member.name,
-      hint: `Abort this run, and plan again: ${commandToType('repair-node', ['abort'])}`,
+      hint: 'Abort this run, and plan again.',
     });
   }
   if (remedy === 'restart' && !isDown(await member.service.probe())) await saveOwnDefinitions(context);
@@ -120,7 +119,7 @@ const awaitDown = (context: NodeContext) =>
 export const proveDown = beforeAside('prove-down', awaitDown);
 
 /** Throws Paused if clients have declared a queue on the node since planning. */
-async function assertNoOwnQueues({ engine, member }: NodeContext<RepairPlan>): Promise<void> {
+async function assertNoOwnQueues({ engine, member, state }: NodeContext<RepairPlan>): Promise<void> {
   const { overrides, repair } = engine.plan.options;
   if (overrides.includes('data-loss')) return;
   const cluster = hasOwnHistory(repair?.cause) ? [] : await engine.fromPeers(member, listAllCopies);
@@ -129,9 +128,10 @@ async function assertNoOwnQueues({ engine, member }: NodeContext<RepairPlan>): P
     repair?.cause === 'empty' ? await engine.fromPeers(member, (peer) => withoutStreamsOf(peer, queues)) : queues;
   const names = queuesOnlyInData(own, cluster, member.name);
   if (names.length === 0) return;
-  throw new Paused('set-aside', `the data of ${member.name} has queues of its own: ${names.join(', ')}`, {
+  const lead = state === 'reset' ? 'To lose them and their messages' : 'To set them aside with their messages';
+  throw new Paused(state, `the data of ${member.name} has queues of its own: ${names.join(', ')}`, {
     node: member.name,
-    accept: { override: 'data-loss', lead: 'To set them aside with their messages' },
+    accept: { override: 'data-loss', lead },
   });
 }
 
@@ -217,9 +217,9 @@ const leaveInPlace: readonly RepairStep[] = [
   }),
 ];
 
-/** A stopped application still has the data that was checked and copied, and must not start with it. */
-async function resetInPlace(context: NodeContext): Promise<void> {
-  if (await isApplicationRunning(context.member)) await assertNoQueues(context);
+/** A stopped application must not start with its old data. It may have run since the copy, so its files are checked. */
+async function resetInPlace(context: NodeContext<RepairPlan>): Promise<void> {
+  await ((await isApplicationRunning(context.member)) ? assertNoQueues : assertNoOwnQueues)(context);
   await resetNode(context);
 }
 

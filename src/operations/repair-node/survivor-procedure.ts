@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { commandToType } from '../../advice.js';
 import { joinNames } from '../../checks/finding.js';
 import { isApplicationRunning } from '../../checks/views.js';
 import { memberNamed } from '../../cluster/runs/member.js';
@@ -229,7 +228,7 @@ async function perform(
       hint: 'Stop the broker there, and move its data away.',
     });
   if (unnamed.length > 0) {
-    const hint = `Abort this run, and name every other member: ${commandToType('repair-node', ['abort'])}`;
+    const hint = 'Abort this run, and name every other member.';
     throw new Paused(state, `--gone does not name these members: ${unnamed.join(', ')}`, { hint });
   }
   return result;

@@ -2,7 +2,7 @@ import { allowing } from '../../cluster/runs/run-options.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { joinOverrides, joinStates } from '../../runs/membership/join-steps.js';
-import { leaveStates } from '../../runs/membership/leave-steps.js';
+import { leaveOverrides, leaveStates } from '../../runs/membership/leave-steps.js';
 import { openChangingMembers } from '../../runs/nodes/open-run-nodes.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
 import { type ReplacementPlan, replaceNode } from './procedure.js';
@@ -12,7 +12,7 @@ export const replaceNodeSpec: NodeOperationSpec<ReplacementPlan> = {
   kind: 'replace-node',
   options: (flags, nodes) => runOptionsOf('replace-node', { ...flags, nodes }),
   states: ['export', ...joinStates, 'grow', 'await-sync', ...leaveStates, 'watch-clients', 'verify', 'release'],
-  overrides: { ...joinOverrides, ...allowing('queue-loss', 'unreached-node', 'lost-consumers') },
+  overrides: { ...joinOverrides, ...leaveOverrides, ...allowing('queue-loss', 'unreached-node', 'lost-consumers') },
   lock: clusterLock,
   nodes: openChangingMembers,
   texts: replacementTexts,

@@ -1,7 +1,5 @@
-import { commandToType } from '../../advice.js';
 import { errorWithHint } from '../../checks/finding.js';
 import { clusterAlarms } from '../../checks/resources.js';
-import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
 import { Paused } from '../../runs/engine/engine.js';
@@ -109,9 +107,8 @@ async function returnToService(context: NodeContext, failure: CliError): Promise
     if (!(error instanceof CliError) || error instanceof Locked || engine.signal.aborted) throw error;
     return result(`Its return to the previous settings failed too: ${hide(errorWithHint(error))}`, false);
   }
-  const abort = commandToType(commandOfRun(engine.plan.options), ['abort']);
   return result(
-    `If the fault is on that machine, repair it and resume, which tries the same file again. To change the file, abort first: ${abort}`,
+    'If the fault is on that machine, repair it and resume, which tries the same file again. To change the file, abort first.',
     true,
   );
 }

@@ -16,6 +16,8 @@ export const rollingUpgradeSpec: OperationSpec<Plan, UpgradeFlags> = {
   states: ['stage', 'trial', 'prepare-machines', 'put-settings', 'install', 'flags', ...rollingSpec.states],
   overrides: {
     ...rollingSpec.overrides,
+    'unreached-node':
+      'leave the feature flags off if a member is missing; with abort: skip a node that cannot be checked',
     ...allowing(
       'unsupported-path',
       'unknown-series',

@@ -67,7 +67,7 @@ export async function allowBootAlone({ member, peers, engine, note }: NodeContex
     if ((await readStoppedMachine(peer)).copy?.isUnchanged === true) continue;
     throw new CheckFailed(`${peer.name} was started after the restore, so ${member.name} must not boot alone`, {
       node: member.name,
-      hint: `Abort this run and plan a new one:\n  ${commandToType('start-cluster', ['abort'])}\n  ${commandToType('start-cluster')}`,
+      hint: `Abort this run and plan a new one: ${commandToType('start-cluster')}`,
     });
   }
   await changeForceFile(member, 'touch -- "$1/force_load"');

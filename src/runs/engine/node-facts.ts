@@ -1,8 +1,10 @@
+import { commandToType } from '../../advice.js';
 import { isReplaced } from '../../checks/survey/survey.js';
 import { isDrained } from '../../checks/views.js';
 import { type BrokerProbe, isSameInstance } from '../../machines/broker/broker-service.js';
 import { hasTarget, type InstalledPackages, type PackageTarget } from '../../machines/packages/package-manager.js';
 import type { JobState } from '../../ssh/launcher.js';
+import { Paused } from './engine.js';
 import { jobName } from './job.js';
 import type { NodeContext } from './node-turn.js';
 
@@ -48,6 +50,7 @@ export async function inspectNode(context: NodeContext): Promise<NodeFacts> {
     job('start'),
     engine.spec.upgradesPackages ? member.packages.installed() : undefined,
   ]);
+  if (installed !== undefined) assertJournalIsCurrent(context, installed);
   const onTarget = installed === undefined || isOnTarget(installed, plan, install);
   const replaced =
     isReplaced(probe, plan.instance, installed, plan) ||
@@ -65,6 +68,21 @@ export async function inspectNode(context: NodeContext): Promise<NodeFacts> {
     jobs,
     bootLoop: probe.bootLoop,
   };
+}
+
+/** An interrupted installation leaves `4.0.5-5 (unpacked)` with apt, and `4.0.5-1 and 4.0.9-1` with dnf. */
+const versionsIn = (text: string): readonly string[] => text.replace(/ \(.*\)$/, '').split(' and ');
+
+/** While the only node is down, its lock cannot tell that another machine has ended this run and upgraded further. */
+function assertJournalIsCurrent({ engine, member, plan, state }: NodeContext, { version }: InstalledPackages): void {
+  if (engine.cluster.journaledLocks === undefined) return;
+  const own = [...versionsIn(plan.installed), plan.candidate];
+  if (versionsIn(version).every((one) => own.includes(one))) return;
+  const message = `${member.name} has ${version}, which this run has neither found nor installed: its record may be outdated`;
+  throw new Paused(state, message, {
+    node: member.name,
+    hint: `If a later run has stopped the node, continue that run on its machine. Otherwise, start the node first: ${commandToType('start-node', [member.name])}`,
+  });
 }
 
 /**

@@ -119,7 +119,7 @@ class TimeLimit {
 export const isRetryableAfterStart = (error: CliError): boolean =>
   !(error instanceof UsageError || error instanceof ConfigError || error instanceof Paused);
 
-const isRetryable = (error: CliError): boolean =>
+export const isRetryable = (error: CliError): boolean =>
   error instanceof NoTokenNow ||
   (!(error instanceof NotPermitted || error instanceof Locked) && isRetryableAfterStart(error));
 

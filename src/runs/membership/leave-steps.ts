@@ -13,15 +13,16 @@ import {
 } from '../../checks/survey/queue-copies.js';
 import { isApplicationRunning, isDrained, viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
+import type { DeclaredOverrides } from '../../cluster/runs/run-options.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { maySkipNode, Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import type { Poll, Remaining } from '../engine/wait-until.js';
+import { isRetryable, type Poll, type Remaining } from '../engine/wait-until.js';
 import { isUnreachable } from '../nodes/unreachable.js';
-import { LagTracker } from '../rolling/await-positions.js';
+import { LagTracker, LagWait } from '../rolling/await-positions.js';
 import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.js';
 import { runStepTool } from '../steps/node-tool.js';
 import { noteConsumers } from '../steps/watch-consumers.js';
@@ -95,12 +96,12 @@ async function removeReplicas(
   let toolError = '';
   const hasNewSuccess = successTracker();
   const deferred = new Set<string>();
-  const trackers = new Map<Member, LagTracker>();
+  const waits = new Map<Member, LagWait>();
   await askEveryMember(context);
   await engine.lock.check();
   const poll: Poll = async (progressed) => {
     const copies = await readLiveCopies(context);
-    const lag = await measureOtherReplicas(context, copies, trackers, progressed);
+    const lag = await measureOtherReplicas(context, copies, waits, progressed);
     if (lag !== undefined) return lag;
     const remaining = copies.filter(
       (queue) => isReplicated(queue) && shouldRemove(queue, member.name) && !deferred.has(queueTitle(queue)),
@@ -118,7 +119,11 @@ async function removeReplicas(
     return `${counted(failures.length, 'replica')} to remove${toolError === '' ? '' : `: ${toolError}`}`;
   };
   // A peer may learn of a new queue a moment later.
-  await context.wait(poll, { every: 3000, times: 2 });
+  await context.wait(poll, {
+    every: 3000,
+    times: 2,
+    helps: (error) => isRetryable(error) && ![...waits.values()].some(({ isHopeless }) => isHopeless),
+  });
   if (deferred.size > 0)
     context.warn(
       `the node is down, so its stream replicas cannot be removed until it is forgotten: ${joinNames([...deferred])}`,
@@ -130,20 +135,22 @@ async function removeReplicas(
  * replica on this node may still be the only one with the older messages.
  */
 async function measureOtherReplicas(
-  { engine, member }: NodeContext,
+  context: NodeContext,
   copies: readonly QueueCopies[],
-  trackers: Map<Member, LagTracker>,
+  waits: Map<Member, LagWait>,
   progressed: () => void,
 ): Promise<Remaining | undefined> {
+  const { engine, member } = context;
   const running = copies.filter((queue) => isReplicated(queue) && queue.online.includes(member.name));
   const lags = await Promise.all(
     [...engine.members, ...engine.outsiders].map(async (other) => {
       const shared = new Set(running.filter(({ online }) => online.includes(other.name)).map(queueKey));
       if (other === member || shared.size === 0) return undefined;
-      const tracker = trackers.get(other) ?? new LagTracker(other.node, (replica) => shared.has(queueKey(replica)));
-      trackers.set(other, tracker);
-      const lag = await tracker.measure(progressed, shared.size);
-      return lag && { ...lag, reason: `${other.name} has ${lag.reason}`, unit: other.name };
+      const wait =
+        waits.get(other) ??
+        new LagWait(context, new LagTracker(other.node, (replica) => shared.has(queueKey(replica))));
+      waits.set(other, wait);
+      return wait.poll(progressed, shared.size);
     }),
   );
   return lags.find((lag) => lag !== undefined);
@@ -343,3 +350,7 @@ export const leaveSteps: readonly Step<LeaveFacts>[] = [
 
 /** A rollback starts the application again. */
 export const leaveStates: readonly StateName[] = [...leaveSteps.map(({ state }) => state), 'start-app'];
+
+export const leaveOverrides: DeclaredOverrides = {
+  'unavailable-queues': 'continue even if the lag of the replicas that stay cannot be measured: they may lack messages',
+};

@@ -5,6 +5,7 @@ import { counted } from '../../format/prose.js';
 import type { ToolNode } from '../../queues/ask-queues.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { isRetryableAfterStart, type Remaining } from '../engine/wait-until.js';
+import { isMachineFailure } from '../nodes/unreachable.js';
 import { compareReplicas, type LaggingReplica } from './replica-lag.js';
 
 /**
@@ -13,13 +14,53 @@ import { compareReplicas, type LaggingReplica } from './replica-lag.js';
  * progress, and CheckFailed if the node keeps failing to compare them. Resolves to true if the last measurement also
  * proved that no replica is in its initial sync.
  */
-export async function awaitPositions({ engine, member, wait, warn }: NodeContext): Promise<boolean> {
-  const lag = new LagTracker(member.node);
-  let blindPolls = 0;
-  let isHopeless = false;
+export async function awaitPositions(context: NodeContext): Promise<boolean> {
+  const lag = new LagWait(context, new LagTracker(context.member.node));
+  await context.wait(async (progressed) => (await lag.poll(progressed)) ?? true, {
+    every: 5000,
+    helps: (error) => !lag.isHopeless && isRetryableAfterStart(error),
+  });
+  return lag.tracker.isSynchronised;
+}
+
+/** The polls of one tracker, with the override for a lag that cannot be measured. */
+export class LagWait {
+  /** Waiting repairs neither a sudoers line nor an expression that this version cannot evaluate. */
+  isHopeless = false;
+  #blindPolls = 0;
+  #isOverridden = false;
+
+  constructor(
+    readonly context: NodeContext,
+    readonly tracker: LagTracker,
+  ) {}
+
+  /** Returns undefined once nothing is left to wait for. Throws CheckFailed while the lag is unknown. */
+  async poll(progressed: () => void, expected = 0): Promise<Remaining | undefined> {
+    if (this.#isOverridden) return undefined;
+    const { tracker } = this;
+    const isPeer = tracker.node.name !== this.context.member.name;
+    let rest: Remaining | undefined;
+    try {
+      rest = await tracker.measure(progressed, expected);
+    } catch (error) {
+      // The run needs the machine of its own node in any case, but not that of every peer.
+      if (!isMachineFailure(error) || !(isPeer || error instanceof CheckFailed || error instanceof NotPermitted))
+        throw error;
+      this.isHopeless = this.#blindPolls + 1 >= maxBlindPolls;
+      return this.#unmeasured(error.message, error.hint);
+    }
+    if (rest === undefined) return undefined;
+    if (isPeer) rest = { ...rest, reason: `${tracker.node.name} has ${rest.reason}`, unit: tracker.node.name };
+    if (tracker.isUnmeasured) return this.#unmeasured(rest.reason, rest.hint);
+    this.#blindPolls = 0;
+    return rest;
+  }
+
   /** The override ends a wait only if nothing is left that can be measured. */
-  const unmeasured = (reason: string, advice = ''): true => {
-    if (++blindPolls < maxBlindPolls || !engine.plan.options.overrides.includes('unavailable-queues')) {
+  #unmeasured(reason: string, advice = ''): undefined {
+    const { engine, member, warn } = this.context;
+    if (++this.#blindPolls < maxBlindPolls || !engine.plan.options.overrides.includes('unavailable-queues')) {
       throw new CheckFailed(reason, {
         node: member.name,
         hint: advice.trim(),
@@ -27,25 +68,9 @@ export async function awaitPositions({ engine, member, wait, warn }: NodeContext
       });
     }
     warn(`not checked whether all replicas have caught up: ${reason} (overridden by --allow-unavailable-queues)`);
-    return true;
-  };
-  const ask = async (progressed: () => void): Promise<true | Remaining> => {
-    let rest: Remaining | undefined;
-    try {
-      rest = await lag.measure(progressed);
-    } catch (error) {
-      if (!(error instanceof CheckFailed || error instanceof NotPermitted)) throw error;
-      // Waiting repairs neither a sudoers line nor an expression that this version cannot evaluate.
-      isHopeless = blindPolls + 1 >= maxBlindPolls;
-      return unmeasured(error.message, error.hint);
-    }
-    if (rest === undefined) return true;
-    if (lag.isUnmeasured) return unmeasured(rest.reason, rest.hint);
-    blindPolls = 0;
-    return rest;
-  };
-  await wait(ask, { every: 5000, helps: (error) => !isHopeless && isRetryableAfterStart(error) });
-  return lag.isSynchronised;
+    this.#isOverridden = true;
+    return undefined;
+  }
 }
 
 /** Follows the replicas of a node that were behind at the first measurement. */

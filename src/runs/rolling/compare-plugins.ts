@@ -42,7 +42,7 @@ async function awaitLoss(context: NodeContext): Promise<Loss> {
   }
 }
 
-async function findLoss({ engine, member, plan }: NodeContext): Promise<Loss> {
+async function findLoss({ member, plan }: NodeContext): Promise<Loss> {
   if (plan.had === undefined) return 'not in the plan';
   const expected = withoutForeseen(plan.had, plan);
   const now = await readNodePlugins(member);
@@ -57,7 +57,7 @@ async function findLoss({ engine, member, plan }: NodeContext): Promise<Loss> {
     hint:
       plugins.length > 0
         ? `Enable what is missing, then resume: ${enable}\nA plugin that does not ship with RabbitMQ must first be installed for this version.`
-        : `Correct its settings. Then abort the run, and restart the node:\n  ${engine.commands().abort}\n  ${restart}`,
+        : `Correct its settings. Then abort the run, and restart the node: ${restart}`,
   };
 }
 

@@ -40,7 +40,7 @@ export async function assertNoDowngrade({ member, plan, engine }: NodeContext): 
   const downgrade = (from: string, to: string) =>
     new CheckFailed(`${member.name} has ${from}, and this run would install ${to}: a downgrade`, {
       node: member.name,
-      hint: `The cluster is already past the target of this run. Abort the run: ${commandToType('rolling-upgrade', ['abort'])}`,
+      hint: 'The cluster is already past the target of this run. Abort the run.',
     });
   if (compareVersions(rabbitmq, rabbitVersion(plan.candidate)) > 0) throw downgrade(version, plan.candidate);
   const [present, planned] = [erlangRuntime(packages), erlangRuntime(plan.erlang ?? [])];

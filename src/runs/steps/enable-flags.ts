@@ -82,8 +82,10 @@ async function membersAllow(
     options.khepri || (options.featureFlags === 'enable' && names.some((name) => name !== 'khepri_db'));
   // A member may return during a pause, but no other upgrade can run then.
   const awaitsMember = members.some(({ version }) => !version) && !allowsUnreachedNode(engine);
-  if (isDemanded && (awaitsMember || isNeededByWay(engine, options)))
-    throw new CheckFailed(`${names.join(', ')} cannot be enabled now: ${obstacle}`);
+  const message = `${names.join(', ')} cannot be enabled now: ${obstacle}`;
+  if (isDemanded && isNeededByWay(engine, options)) throw new CheckFailed(message);
+  if (isDemanded && awaitsMember)
+    throw new CheckFailed(message, { accept: { override: 'unreached-node', lead: 'To leave the flags off' } });
   warnLeftDisabled(engine, names, `The reason: ${obstacle}`);
   return false;
 }

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { missingConsumers } from '../../../src/checks/applications/usage-changes.js';
 import { federation } from '../../../src/checks/preflight/federation.js';
 import type { Baseline } from '../../../src/checks/survey/baseline.js';
+import { Unavailable } from '../../../src/errors.js';
 import { compareBaseline } from '../../../src/runs/steps/verify.js';
 import { member, restart, survey, verdictLines } from './surveys.js';
 
@@ -21,6 +22,15 @@ test.each([
   expect(verdictLines(await federation(survey(members), restart()))).toEqual(
     advises ? [expect.stringMatching(/^warning: .*rabbitctl set_cluster_name rabbit@mq1\n/s)] : [],
   );
+});
+
+test('only warns if the policies cannot be listed', async () => {
+  const answers = { policies: new Unavailable('no answer') };
+  const members = ['rabbit@mq1', 'rabbit@mq2'].map((name) => ({
+    ...member(name, { answers }),
+    overview: { cluster_name: name },
+  }));
+  expect(verdictLines(await federation(survey(members), restart()))).toEqual(['warning: not checked: no answer']);
 });
 
 test('the queue of a link is never missing, but its end is reported', () => {

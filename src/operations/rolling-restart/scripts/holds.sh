@@ -14,6 +14,8 @@ free_packages() {
 # $1 is the directory of a record. The list is written first, so that an interrupted attempt can be released.
 # shellcheck disable=SC2086 # one word for each package
 hold_packages() {
+  # 1 means no such package, and 127 no dpkg. After another failure, an empty list would prove nothing.
+  problem=$(dpkg-query -W rabbitmq-server 2>&1) || case $? in 1 | 127) ;; *) echo "$problem" >&2; return 1 ;; esac
   if [ -n "$(debian_packages)" ]; then manager=apt; else manager=dnf; fi
   names=$(free_packages $manager)
   [ -n "$names" ] || return 0
