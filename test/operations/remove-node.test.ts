@@ -196,7 +196,8 @@ describe('is refused without changes', () => {
 
 it('loses only the queues that the operator agreed to lose', async () => {
   const scene = open({ overrides: ['queue-loss'] });
-  scene.world.queues.push({ name: 'given-up', type: 'classic', members: [mq4], leader: mq4 });
+  for (const type of ['classic', 'quorum', 'stream'] as const)
+    scene.world.queues.push({ name: `given-up-${type}`, type, members: [mq4], leader: mq4 });
   expect(await scene.use('run')).toMatchObject({ code: 0 });
   expectGone(scene);
   expect(scene.world.queues.map(({ name }) => name)).toEqual(['orders', 'pair', 'events', 'plain']);

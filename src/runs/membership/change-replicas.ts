@@ -1,6 +1,6 @@
 import { addMember, deleteMember } from '../../api/queues.js';
 import { runningVersion } from '../../checks/node-queries.js';
-import { type QueueCopies, queueKey } from '../../checks/survey/queue-copies.js';
+import { type QueueCopies, queueKey, queueTitle } from '../../checks/survey/queue-copies.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
 import { changeEach } from '../engine/change-each.js';
 import type { NodeContext } from '../engine/node-turn.js';
@@ -33,6 +33,24 @@ export async function changeReplicas(
       else failures.push({ queue, message });
     }
     if (changed.size > 0) context.report(`${verbs[change]} replicas: ${changed.size} of ${copies.length}`);
+  }
+  return failures;
+}
+
+/** Deletes these queues through a peer, and returns the failures. Throws the errors of `callInBatches`. */
+export async function deleteQueues(
+  context: NodeContext,
+  items: readonly QueueCopies[],
+): Promise<readonly ReplicaChangeFailure[]> {
+  const callOf = ({ vhost, name }: QueueCopies) =>
+    `{ok, Q} = rabbit_amqqueue:lookup(rabbit_misc:r(${binaryOf(vhost)}, queue, ${binaryOf(name)})),
+    rabbit_amqqueue:delete(Q, false, false, <<"rabbitctl">>)`;
+  const failures: ReplicaChangeFailure[] = [];
+  for await (const outcomes of callInBatches(context, { items, callOf })) {
+    for (const { item: queue, failure: message } of outcomes) {
+      if (message === undefined) context.note(`deleted ${queueTitle(queue)}, which had no other replica`);
+      else failures.push({ queue, message });
+    }
   }
   return failures;
 }

@@ -27,7 +27,7 @@ import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '..
 import { runStepTool } from '../steps/node-tool.js';
 import { noteConsumers } from '../steps/watch-consumers.js';
 import { askEveryMember, assertPlannedCluster, fromCluster, type Membership, readMembership } from './ask-members.js';
-import { changeReplicas, type ReplicaChangeFailure, successTracker } from './change-replicas.js';
+import { changeReplicas, deleteQueues, type ReplicaChangeFailure, successTracker } from './change-replicas.js';
 
 /** A leaving node's progress, as its peers see it. */
 export interface LeaveFacts extends Membership {
@@ -111,8 +111,11 @@ async function removeReplicas(
     const needed = remaining.filter((queue) => blocksRemoval(queue, member.name));
     if (needed.length > 0)
       return `queues would lose their majority, because their other replicas are down: ${joinNames(needed.map(queueTitle))}`;
-    const failures = await changeReplicas(context, 'delete', remaining);
-    if (hasNewSuccess(remaining, failures)) progressed();
+    // The broker refuses to remove a last replica, so such a queue is deleted, after all others have left the node.
+    const shared = remaining.filter((queue) => !isOnlyOn(queue, member.name));
+    const deletes = shared.length === 0 && engine.plan.options.overrides.includes('queue-loss');
+    const failures = await (deletes ? deleteQueues(context, remaining) : changeReplicas(context, 'delete', shared));
+    if (hasNewSuccess(deletes ? remaining : shared, failures)) progressed();
     for (const { queue: of } of failures.filter(isDeferredUntilForget)) deferred.add(queueTitle(of));
     toolError = failures.find((failure) => !isDeferredUntilForget(failure))?.message ?? toolError;
     if (failures.length === 0) return `checking the removal of ${counted(remaining.length, 'replica')}`;

@@ -36,6 +36,7 @@ export function runOwnTool(
       return json({ result: 'ok' });
     case 'eval':
       if (words.some((word) => word.includes('plugins_file'))) return pluginsAndListeners(world, node);
+      if (words.some((word) => word.includes('rabbit_amqqueue:delete('))) return deleteQueues(world, words.join(' '));
       if (words.some((word) => word.includes('calls_made'))) return makeCalls(world, words.join(' '));
       if (words.some((word) => word.includes('{Coordinator, Gone}')) && node.mishaps.has('coordinator-fails'))
         return { code: 70, stderr: 'Error:\n{timeout, leader}' };
@@ -181,6 +182,13 @@ function makeCalls(world: World, expression: string): Begun {
     ms: calls.length * 500,
     output: () => ({ stdout: calls.map((call) => `outcome ${outcomeOf(call)}\n`).join('') }),
   };
+}
+
+function deleteQueues(world: World, expression: string): Begun {
+  const names = [...expression.matchAll(/, queue, base64:decode\("(.*?)"/g)].map(([, name = '']) => atob(name));
+  world.queues.splice(0, Infinity, ...world.queues.filter(({ name }) => !names.includes(name)));
+  world.changed();
+  return { ms: 500, output: () => ({ stdout: 'outcome ok\n'.repeat(names.length) }) };
 }
 
 function restartStream(world: World, stream: string, target: string): string {
