@@ -1,5 +1,8 @@
+import { Advice, say, type Text } from './advice-text.js';
 import type { Container } from './ssh/container.js';
 import { quoteWords } from './ssh/quote.js';
+
+export { type Advice, commandsIn, lines, say, type Text, toCopy } from './advice-text.js';
 
 /**
  * The options that selected the target of this invocation. Every suggested command repeats them, so that it reaches the
@@ -37,11 +40,11 @@ export type AdviceOptions = Readonly<Record<string, string | readonly string[] |
  * returns `rabbitctl -n rabbit@mq1 forget_cluster_node rabbit@mq3`. Write placeholders in capitals: `NAME`.
  * test/surface/advice.test.ts extracts the calls from the sources and parses each line as its command would.
  */
-export function commandToType(command: string, words: readonly string[] = [], options: AdviceOptions = {}): string {
+export function commandToType(command: string, words: readonly string[] = [], options: AdviceOptions = {}): Advice {
   const { node, vhost, ...others } = options;
   const nodeArgs =
     typeof node !== 'string' || route.node.includes(node) ? route.node : [...route.otherNode, '-n', node];
-  return quoteWords([
+  return commandHere([
     ...[
       'rabbitctl',
       ...route.cluster,
@@ -73,13 +76,13 @@ const vhostArgs = (vhost: string): readonly string[] => (vhost.startsWith('-') ?
  * Formats a command to run on the machine itself, for tasks that rabbitctl has no command for. `machine` is a host name
  * or a node name: `on the machine of rabbit@mq3: systemctl status rabbitmq-server`.
  */
-export function commandOnMachine(machine: string, argv: readonly string[]): string {
+export function commandOnMachine(machine: string, argv: readonly string[]): Advice {
   const container = containers.get(machine);
   if (container !== undefined) {
     const { engine } = container;
-    return `in its ${engine.noun}: ${commandOnEngine(container, [...engine.execWords(container), ...argv])}`;
+    return say`in its ${engine.noun}: ${commandOnEngine(container, [...engine.execWords(container), ...argv])}`;
   }
-  return `on ${machine.includes('@') ? `the machine of ${machine}` : machine}: ${quoteWords(argv)}`;
+  return new Advice([{ argv, place: `on ${machine.includes('@') ? `the machine of ${machine}` : machine}: ` }]);
 }
 
 const containers = new Map<string, Container | undefined>();
@@ -97,33 +100,35 @@ export const containerOfNode = (node: string): Container | undefined => containe
 export const usesContainers = (): boolean => [...containers.values()].some((container) => container !== undefined);
 
 /** Formats a command of a container's engine: `kubectl -n shop describe pod mq-0`. */
-export function commandOnEngine({ cli, machine }: Container, words: readonly string[]): string {
-  return `${machine.name === 'this machine' ? '' : `on ${machine.name}: `}${quoteWords([...cli, ...words])}`;
+export function commandOnEngine({ cli, machine }: Container, words: readonly string[]): Advice {
+  return new Advice([
+    { argv: [...cli, ...words], place: machine.name === 'this machine' ? '' : `on ${machine.name}: ` },
+  ]);
 }
 
 /** Returns `lead` and the command that starts a node. Only its scheduler can start a pod. */
-export function startAdvice(node: string, lead: string, container = containers.get(node)): string {
+export function startAdvice(node: string, lead: string, container = containers.get(node)): Advice {
   if (container?.engine.scheduler === undefined)
-    return `${lead}${lead.trim() === '' ? '' : ': '}${commandToType('start-node', [node])}`;
+    return say`${lead}${lead.trim() === '' ? '' : ': '}${commandToType('start-node', [node])}`;
   const [instead, words = []] = container.engine.remedies(container.name, {}).stopped[0] ?? [];
-  return `${lead.trim() === '' ? lead : `${instead}: `}${commandOnEngine(container, words)}`;
+  return say`${lead.trim() === '' ? lead : `${instead}: `}${commandOnEngine(container, words)}`;
 }
 
 /** Formats a command of another program, to run on this machine. */
-export const commandHere = (argv: readonly string[]): string => quoteWords(argv);
+export const commandHere = (argv: readonly string[]): Advice => new Advice([{ argv }]);
 
 /** Builds a command line for the cluster of another config file, without the options of this invocation. */
-export const commandForConfig = (config: string, command: string): string =>
-  quoteWords(['rabbitctl', '--config', config, command]);
+export const commandForConfig = (config: string, command: string): Advice =>
+  commandHere(['rabbitctl', '--config', config, command]);
 
 /** Returns two indented lines that give every node a setting. Its own file in conf.d overrides rabbitmq.conf. Containers get their files from outside. */
-export function settingCommands(key: string, value: string): string {
+export function settingCommands(key: string, value: string): Text {
   if (usesContainers()) return `  ${key} = ${value}`;
   const file = settingFileName(key);
-  return `  ${quoteWords(['echo', `${key} = ${value}`])} > ${file}\n  ${commandToType('rolling-restart', [], { put: file })}`;
+  return say`  ${commandHere(['echo', `${key} = ${value}`])} > ${file}\n  ${commandToType('rolling-restart', [], { put: file })}`;
 }
 
 export const settingFileName = (key: string): string => `90-${key.split('.').at(-1)}.conf`;
 
-export const migrationAdvice = (): string =>
-  `To convert existing queues to quorum queues: ${commandToType('migrate-queues plan')}`;
+export const migrationAdvice = (): Advice =>
+  say`To convert existing queues to quorum queues: ${commandToType('migrate-queues plan')}`;

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { commandOnMachine, commandToType, setAdviceRoute } from '../src/advice.js';
+import * as advice from '../src/advice.js';
 import { adviceRoute } from '../src/cli/connect.js';
 import type { GlobalFlags } from '../src/cli/flags/global.js';
 import { globalFlags } from '../src/cli/flags/global.js';
@@ -7,7 +7,16 @@ import { emptyConfig } from '../src/config/config-file.js';
 import { emptyLayer } from '../src/config/layer.js';
 import { resolveSettings } from '../src/config/settings.js';
 
+const { commandHere, commandsIn, lines, say, setAdviceRoute } = advice;
+const commandToType = (...given: Parameters<typeof advice.commandToType>) => String(advice.commandToType(...given));
+
 afterEach(() => setAdviceRoute());
+
+it('advice keeps its commands as data, and quotes them when it is joined', () => {
+  const text = lines(say`Wait ${5} s, then: ${commandHere(['ls', 'a b'])}`, undefined, false, 'Done.');
+  expect(commandsIn(text)).toEqual([{ argv: ['ls', 'a b'] }]);
+  expect(JSON.stringify({ text })).toBe(JSON.stringify({ text: "Wait 5 s, then: ls 'a b'\nDone." }));
+});
 
 describe('a suggested command', () => {
   it('includes the node, options and arguments, quoted for a shell', () => {
@@ -27,7 +36,7 @@ describe('a suggested command', () => {
   });
 
   it('names the machine to run it on if it is not a rabbitctl command', () => {
-    expect(commandOnMachine('mq3', ['systemctl', 'status', 'rabbitmq-server'])).toBe(
+    expect(String(advice.commandOnMachine('mq3', ['systemctl', 'status', 'rabbitmq-server']))).toBe(
       'on mq3: systemctl status rabbitmq-server',
     );
   });

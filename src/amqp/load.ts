@@ -104,7 +104,8 @@ async function openForLoad({ cluster: { api }, note }: LoadContext, vhost: strin
     });
   });
   const permissions = await visiblePermissions(api, vhost);
-  for (const warning of refusedRetries(permissions ?? [], vhost, [queue], () => exchange)) note(`Warning: ${warning}`);
+  for (const { problem, advice } of refusedRetries(permissions ?? [], vhost, [queue], () => exchange))
+    note(`Warning: ${problem}\n${advice}`);
   if (permissions === undefined)
     note(`Consumers that retry to the exchange of a delivery need the permission to write to ${exchange}.`);
   return exchange;

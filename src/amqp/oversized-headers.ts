@@ -23,7 +23,9 @@ export function filterForOversizedHeaders(message: Message): string | undefined 
     excess -= bytes;
   }
   if (paths.length === 0) return undefined;
-  return commandHere(['jq', '-c', `if any(.inexact[]?; contains("64 KiB")) then del(${paths.join(', ')}) else . end`]);
+  return String(
+    commandHere(['jq', '-c', `if any(.inexact[]?; contains("64 KiB")) then del(${paths.join(', ')}) else . end`]),
+  );
 }
 
 const entrySizes = (table: object) =>

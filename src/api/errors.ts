@@ -1,4 +1,4 @@
-import { commandToType, usernameOrigin } from '../advice.js';
+import { commandToType, lines, say, type Text, usernameOrigin } from '../advice.js';
 import { CheckFailed, type ErrorFacts, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 
 /**
@@ -89,17 +89,17 @@ export class TagNeeded extends NotPermitted {
 }
 
 /** Returns a hint on how to continue as a user with the tag. `username` is undefined with a token. */
-export function tagHint(tag: string, username: string | undefined): string {
+export function tagHint(tag: string, username: string | undefined): Text {
   const [tagName = tag] = tag.split(' ');
   if (username === undefined)
     return `the user needs the tag ${tag}: a scope such as rabbitmq.tag:${tagName} in the token`;
   const origin = usernameOrigin();
   const grantCommand = commandToType('set_user_tags', [username, tagName], { username: 'ADMINISTRATOR' });
-  return [
+  return lines(
     `the user needs the tag ${tag}`,
     `log in as a user with that tag: use --username${origin === undefined ? '' : ` or replace "${username}" where it is set: ${origin}`}`,
-    `or have an administrator give "${username}" that tag (this replaces its current tags): ${grantCommand}`,
-  ].join('\n');
+    say`or have an administrator give "${username}" that tag (this replaces its current tags): ${grantCommand}`,
+  );
 }
 
 /** The server accepted the login but refused the request: HTTP 405, 409, 412, or 503 from a health check. */

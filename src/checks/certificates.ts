@@ -1,4 +1,4 @@
-import { commandOnMachine, commandToType } from '../advice.js';
+import { commandOnMachine, commandToType, lines, say } from '../advice.js';
 import { expiringInFiles, type StoredCertificate } from './certificate-files.js';
 import {
   type HealthFinding,
@@ -25,7 +25,7 @@ async function checkNode(member: AnsweringNode, days: number, limits: Thresholds
   const { reached, refusing, gaps } = await reachTlsListeners(member);
   const inFiles = await eachNode({ nodes: [member] }, 'certificates', async () => {
     const found = (await expiringInFiles(member, days)).flatMap((stored) => judgeStored(name, stored, reached, limits));
-    return [...new Map(found.map((finding) => [finding.message, finding])).values()];
+    return [...new Map(found.map((finding) => [finding.problem, finding])).values()];
   });
   const unreached = gaps.map((reason) => notChecked(['certificates'], reason, name));
   const refusals = refusing.map(
@@ -33,8 +33,8 @@ async function checkNode(member: AnsweringNode, days: number, limits: Thresholds
       check: 'certificates',
       level: 'warning',
       node: name,
-      message: `port ${label} refuses the TLS handshake before it shows a certificate`,
-      advice: `Check its certificate, key and ciphers. To find the cause: ${commandToType('log_tail', [], { node: name })}`,
+      problem: `port ${label} refuses the TLS handshake before it shows a certificate`,
+      advice: say`Check its certificate, key and ciphers. To find the cause: ${commandToType('log_tail', [], { node: name })}`,
     }),
   );
   return mergeOutcomes([outcome([...judgeServed(name, reached, limits), ...refusals]), inFiles, ...unreached]);
@@ -66,10 +66,10 @@ function judgeStored(
   if (chain?.some((served) => served.end === end)) return [];
   // A listener will load its certfile again.
   if (!isCa) return [expiryFinding(node, `the certificate in ${file}`, end, limits)];
-  const advice = [
+  const advice = lines(
     'Renew it if it signs certificates that are still in use, such as those of clients. Otherwise remove it from the file.',
-    `Find its name by that date ${commandOnMachine(node, ['openssl', 'storeutl', '-noout', '-text', '-certs', file])}`,
-  ].join('\n');
+    say`Find its name by that date ${commandOnMachine(node, ['openssl', 'storeutl', '-noout', '-text', '-certs', file])}`,
+  );
   const subject = `a CA certificate in ${file}, ${chain ? 'which the listener does not serve' : 'whose use is unknown without a handshake'},`;
   return [{ ...expiryFinding(node, subject, end, limits), level: 'warning', advice }];
 }
@@ -79,17 +79,17 @@ function expiryFinding(node: string, subject: string, end: number, limits: Thres
   const day = new Date(end).toISOString().slice(0, 10);
   const value = Math.floor(days);
   const level = days <= 0 || levelOf('certificates', days, limits) === 'critical' ? 'critical' : 'warning';
-  const message = days <= 0 ? `${subject} expired on ${day}` : `${subject} expires on ${day}, in ${value} days`;
-  return { ...critical(node, message), level, value };
+  const problem = days <= 0 ? `${subject} expired on ${day}` : `${subject} expires on ${day}, in ${value} days`;
+  return { ...critical(node, problem), level, value };
 }
 
 const daysUntil = (time: number): number => (time - Date.now()) / 86_400_000;
 
-const critical = (node: string, message: string): HealthFinding => ({
+const critical = (node: string, problem: string): HealthFinding => ({
   check: 'certificates',
   level: 'critical',
   node,
-  message,
+  problem,
   // By itself, Erlang reloads only a file with a recent modification time.
-  advice: `Replace the certificate's file, then make the listeners load it: ${commandToType('eval', ['ssl:clear_pem_cache().'], { node })}`,
+  advice: say`Replace the certificate's file, then make the listeners load it: ${commandToType('eval', ['ssl:clear_pem_cache().'], { node })}`,
 });

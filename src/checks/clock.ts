@@ -38,7 +38,7 @@ export async function checkClocks({ nodes, limits, apiOnly }: Snapshot): Promise
         level,
         node,
         value: Math.round(skew * 10) / 10,
-        message: `its clock is ${formatNumber(skew)} s ${direction} the other nodes (${thresholdText('clock', level, limits)})`,
+        problem: `its clock is ${formatNumber(skew)} s ${direction} the other nodes (${thresholdText('clock', level, limits)})`,
         advice: `Synchronise ${containerOfNode(node) ? 'the machine of its container with NTP' : 'it with NTP (timedatectl, chronyc tracking)'}: certificates, tokens and logs depend on it.`,
       },
     ];
@@ -56,14 +56,14 @@ function lowerMedian(values: readonly number[]): number {
 export function checkMachineClock(offset: ClockOffset | undefined): readonly Diagnosis[] {
   if (offset === undefined) return [];
   const skew = skewOf(offset.offset, offset.within);
-  const message =
+  const problem =
     skew < 1
       ? 'matches this machine'
       : `${skew.toFixed(1)} s ${offset.offset > 0 ? 'ahead of' : 'behind'} this machine`;
   return [
     skew < 5
-      ? ok('clock', message)
-      : warning('clock', message, 'Check both clocks: certificates and tokens depend on them.'),
+      ? ok('clock', problem)
+      : warning('clock', problem, 'Check both clocks: certificates and tokens depend on them.'),
   ];
 }
 

@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises';
 import { connect } from 'node:net';
-import { commandToType } from '../advice.js';
+import { commandToType, say } from '../advice.js';
 import { ApiUnavailable, tagHint } from '../api/errors.js';
 import { getOverview, identityColumns } from '../api/overview.js';
 import { slashError, testSlashHandling } from '../api/slash-check.js';
@@ -37,8 +37,8 @@ export async function checkHttpAccess({ api }: Node, settings: NodeSettings): Pr
     () => testSlashHandling(api),
     (handling) => {
       if (handling === 'keeps') return ok('proxy', 'no proxy decodes or refuses %2F');
-      const { message, hint } = slashError(api.url, handling);
-      return failure('proxy', message, hint);
+      const error = slashError(api.url, handling);
+      return failure('proxy', error.message, error.hint);
     },
   );
   return { title, items: [...connection, answered.item, user.item, proxy.item] };
@@ -102,12 +102,12 @@ function classifyFailure(item: Diagnosis, error: CliError): readonly Diagnosis[]
 }
 
 function checkUserTags({ name, tags }: { readonly name: string; readonly tags: readonly string[] }): Diagnosis {
-  const message = `${name}, tagged ${tags.join(', ') || 'with nothing'}`;
-  if (tags.includes('administrator')) return ok('user', message);
+  const problem = `${name}, tagged ${tags.join(', ') || 'with nothing'}`;
+  if (tags.includes('administrator')) return ok('user', problem);
   const advice = `For operations on whole clusters ${tagHint('administrator', name)}`;
   return tags.includes('monitoring')
-    ? warning('user', message, advice)
-    : failure('user', `${message}: this user cannot list nodes`, advice);
+    ? warning('user', problem, advice)
+    : failure('user', `${problem}: this user cannot list nodes`, advice);
 }
 
 /** A node and the facts collected from its machine. */
@@ -204,6 +204,6 @@ function versions({ machine }: InspectedNode, others: readonly InspectedNode[]):
   if (different.length === 0) return [];
   const advice = machine.container
     ? 'Give all nodes the same image.'
-    : `Install the same version before clustering the nodes. In a cluster, finish the upgrade: ${commandToType('rolling-upgrade', ['status'])}`;
+    : say`Install the same version before clustering the nodes. In a cluster, finish the upgrade: ${commandToType('rolling-upgrade', ['status'])}`;
   return [warning('version', `it has ${own}, ${different.join(', ')}`, advice)];
 }

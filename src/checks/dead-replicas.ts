@@ -1,8 +1,8 @@
-import { commandToType } from '../advice.js';
+import { commandToType, say } from '../advice.js';
 import { CheckFailed } from '../errors.js';
 import type { ToolNode } from '../queues/ask-queues.js';
 import { script } from '../ssh/script.js';
-import { type HealthFinding, joinNames, queueNames } from './finding.js';
+import { type HealthFinding, joinNames, namesOf, queueNames, queueSubjects } from './finding.js';
 import { askEach, type NamedNode } from './node-queries.js';
 
 /** A replica of a quorum queue that has no process or no data, although its node is in service. */
@@ -47,11 +47,12 @@ export async function checkDeadReplicas({ name, node }: NamedNode): Promise<read
   const dead = await listDeadReplicas(node);
   const names = queueNames(dead);
   if (names.length === 0) return [];
-  const [message, reason] = dead.some(isStreamCoordinator)
+  const [problem, reason] = dead.some(isStreamCoordinator)
     ? [`runs, but these replicas on it do not: ${joinNames(names)}`, 'It has probably lost its data.']
     : [`runs, but its replicas of these quorum queues do not: ${joinNames(names)}`, 'Their files may be damaged.'];
-  const advice = `${reason} Stop no other node.\nTo rebuild them from the other replicas: ${commandToType('repair-node', [name])}`;
-  return [{ check: 'quorum', level: 'warning', node: name, cause: 'dead-replicas', names, message, advice }];
+  const advice = say`${reason} Stop no other node.\nTo rebuild them from the other replicas: ${commandToType('repair-node', [name])}`;
+  const objects = queueSubjects(dead);
+  return [{ check: 'quorum', level: 'warning', node: name, cause: 'dead-replicas', objects, problem, advice }];
 }
 
 /**
@@ -66,8 +67,8 @@ export async function withDeadReplicas(
   const symptoms = found.filter(({ check, lasting }) => check === 'quorum' && lasting !== 'structural');
   if (symptoms.length === 0) return found;
   const { found: dead } = await askEach(nodes, checkDeadReplicas);
-  const located = new Set(dead.flatMap(({ names = [] }) => names));
-  const isExplained = ({ node, names }: HealthFinding) =>
-    names?.every((name) => located.has(name)) ?? dead.some((one) => one.node === node);
+  const located = new Set(dead.flatMap(({ objects = [] }) => namesOf(objects)));
+  const isExplained = ({ node, objects }: HealthFinding) =>
+    objects ? namesOf(objects).every((name) => located.has(name)) : dead.some((one) => one.node === node);
   return [...dead, ...found.filter((one) => !(symptoms.includes(one) && isExplained(one)))];
 }

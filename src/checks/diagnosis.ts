@@ -1,3 +1,4 @@
+import type { Text } from '../advice.js';
 import { CliError, Interrupted } from '../errors.js';
 import type { Finding } from './finding.js';
 
@@ -19,20 +20,14 @@ export interface NodeDiagnosis {
   readonly branches: readonly Branch[];
 }
 
-export const ok = (name: string, message: string): Diagnosis => ({ name, level: 'ok', message });
-export const warning = (name: string, message: string, advice: string): Diagnosis => ({
-  name,
-  level: 'warning',
-  message,
-  advice,
-});
-export const failure = (name: string, message: string, advice = ''): Diagnosis => ({
-  name,
-  level: 'failed',
-  message,
-  ...(advice !== '' && { advice }),
-});
-export const skipped = (name: string, message: string): Diagnosis => ({ name, level: 'skipped', message });
+const itemAt =
+  (level: Diagnosis['level']) =>
+  (name: string, problem: string, advice?: Text): Diagnosis => ({ name, level, problem, ...(advice && { advice }) });
+
+export const ok = itemAt('ok');
+export const warning = itemAt('warning');
+export const failure = itemAt('failed');
+export const skipped = itemAt('skipped');
 
 export interface Attempt<T> {
   readonly item: Diagnosis;

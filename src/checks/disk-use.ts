@@ -1,4 +1,4 @@
-import { commandToType } from '../advice.js';
+import { commandToType, lines, say, type Text } from '../advice.js';
 import { CheckFailed } from '../errors.js';
 import { script } from '../ssh/script.js';
 import { formatNumber, type HealthFinding, queueName } from './finding.js';
@@ -6,21 +6,21 @@ import { askEach, type NamedNode } from './node-queries.js';
 
 /** Adds to a disk alarm of one of these nodes what fills its disk, in one call of the node tool. Other findings stay as they are. */
 export async function withDiskUse(finding: HealthFinding, nodes: readonly NamedNode[]): Promise<HealthFinding> {
-  if (finding.check !== 'alarms' || !finding.names?.includes('disk')) return finding;
+  if (finding.check !== 'alarms' || finding.objects?.[0]?.name !== 'disk') return finding;
   const { found, unchecked } = await askEach(
     nodes.filter(({ name }) => name === finding.node),
     describeDiskUse,
   );
   const instead = unchecked.flatMap(({ node, error }) => [
     `The queues on ${node.name} were not measured: ${error.message}`,
-    `Look for large queues, and for quorum queues with unacknowledged messages: ${commandToType('list_queues', ['name', 'type', 'message_bytes', 'messages_unacknowledged'], { 'all-vhosts': true })}`,
+    say`Look for large queues, and for quorum queues with unacknowledged messages: ${commandToType('list_queues', ['name', 'type', 'message_bytes', 'messages_unacknowledged'], { 'all-vhosts': true })}`,
   ]);
-  return { ...finding, advice: [...found, ...instead, finding.advice].join('\n') };
+  return { ...finding, advice: lines(...found, ...instead, finding.advice) };
 }
 
 const question = script('checks/scripts/disk-use.erl').replace(/\n\s*/g, ' ').trim();
 
-async function describeDiskUse({ name, node }: NamedNode): Promise<readonly string[]> {
+async function describeDiskUse({ name, node }: NamedNode): Promise<readonly Text[]> {
   const { code, stdout } = await node.tool('rabbitmqctl', ['eval', question], { quiet: true, deadline: 45_000 });
   const [, data, wal, unmeasured] = /^total (\d+|unknown) (\d+) (\d+)$/m.exec(stdout) ?? [];
   if (data === undefined) throw new CheckFailed(`the node gave no sizes (code ${code})`);
@@ -34,7 +34,7 @@ async function describeDiskUse({ name, node }: NamedNode): Promise<readonly stri
   ];
 }
 
-function describeQueue(node: string, line: string): readonly string[] {
+function describeQueue(node: string, line: string): readonly Text[] {
   const [type, vhost, name, bytes, messages, unacknowledged, seconds, tag, channel] = line.split(' ');
   const queue = queueName(decode(vhost), decode(name));
   const count = messages === 'unknown' ? 'an unknown number of messages' : counted(Number(messages), 'message');
@@ -44,7 +44,10 @@ function describeQueue(node: string, line: string): readonly string[] {
   const summary = `The ${type} queue ${size}${isHeld ? ` (${unacknowledged} unacknowledged)` : ''}.`;
   if (channel === undefined)
     return isHeld
-      ? [summary, `  Find the consumers of ${queue}: ${commandToType('list_consumers', [], { vhost: decode(vhost) })}`]
+      ? [
+          summary,
+          say`  Find the consumers of ${queue}: ${commandToType('list_consumers', [], { vhost: decode(vhost) })}`,
+        ]
       : [summary];
   // Any working consumer holds a message for a moment.
   if (Number(seconds) < 10) return [summary];
@@ -58,7 +61,7 @@ function describeQueue(node: string, line: string): readonly string[] {
     ...(connection === undefined
       ? []
       : [
-          `  If it is stuck, return its messages to the queue: ${commandToType('close_connection', [connection, 'stuck'])}`,
+          say`  If it is stuck, return its messages to the queue: ${commandToType('close_connection', [connection, 'stuck'])}`,
         ]),
   ];
 }

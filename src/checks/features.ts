@@ -1,4 +1,4 @@
-import { commandToType, migrationAdvice } from '../advice.js';
+import { commandToType, lines, migrationAdvice, say, type Text } from '../advice.js';
 import type { Fields } from '../api/definitions.js';
 import { type FeatureFlag, listFeatureFlags, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import { CheckFailed } from '../errors.js';
@@ -24,7 +24,7 @@ export async function checkDeprecatedFeatures(snapshot: Pick<Snapshot, 'nodes'>)
     if (used === undefined) return [];
     reported.push(...used);
     const version = member.overview.rabbitmq_version ?? '';
-    const others = unreportedFeatures(version).filter((name) => !used.some(({ names }) => names?.includes(name)));
+    const others = unreportedFeatures(version).filter((name) => !used.some((one) => featureOf(one) === name));
     for (const [name, users] of await featuresInDefinitions(member, version, others)) reported.push(inUse(name, users));
     const hidden = await hiddenVhosts(member.node.api);
     if (hidden.length > 0) throw new CheckFailed(hiddenVhostsReason(hidden));
@@ -41,17 +41,19 @@ export async function reportedFeatures({ node }: NamedNode): Promise<readonly He
       [desc, page].filter(Boolean).join('\n') || commandToType('list_deprecated_features', [], { used: true });
     return name === undefined
       ? []
-      : [inUse(name, name === 'classic_queue_mirroring' ? `${advice}\n${migrationAdvice()}` : advice)];
+      : [inUse(name, name === 'classic_queue_mirroring' ? lines(advice, migrationAdvice()) : advice)];
   });
 }
 
-const inUse = (name: string, advice: string): HealthFinding => ({
+const inUse = (name: string, advice: Text): HealthFinding => ({
   check: 'deprecated-features',
   level: 'warning',
-  names: [name],
+  objects: [{ kind: 'deprecated_feature', name }],
   advice,
-  message: `${name} is in use but deprecated: a later version will remove it`,
+  problem: `${name} is in use but deprecated: a later version will remove it`,
 });
+
+export const featureOf = ({ objects }: HealthFinding): string => objects?.[0]?.name ?? '';
 
 /** Maps each of `features` that queues or policies use to a text that names them, with the next step. */
 export async function featuresInDefinitions(
@@ -103,9 +105,9 @@ export async function loggedFeatures(
     ? host.run([...argv, ...(printed ? ['-'] : files)], { ...options, input })
     : runAsRoot(host, [...argv, ...files], options));
   if (code !== 0) throw new CheckFailed(`the log of ${name} cannot be searched`, { node: name, hint: stderr.trim() });
-  const [firstRecentDay = '', ...lines] = stdout.trim().split('\n');
+  const [firstRecentDay = '', ...rows] = stdout.trim().split('\n');
   const latest = new Map<string, LoggedFeature>();
-  for (const line of lines.toSorted()) {
+  for (const line of rows.toSorted()) {
     const [feature = '', day] = line.trim().split(' ');
     latest.set(feature, { name: feature, day, isRecent: day !== undefined && day >= firstRecentDay });
   }
@@ -142,9 +144,10 @@ export function checkStableFlags(
   const disabled = flags.filter(isStableAndOff);
   const names = disabled.flatMap(({ name }) => name ?? []);
   if (names.length === 0) return [];
-  const message = `stable feature flags are off: ${joinNames(names)}`;
+  const problem = `stable feature flags are off: ${joinNames(names)}`;
+  const objects = names.map((name) => ({ kind: 'feature_flag' as const, name }));
   return [
-    { check: 'feature-flags', level: 'warning', names, message, advice: enableFlagsText(disabled, members, risk) },
+    { check: 'feature-flags', level: 'warning', objects, problem, advice: enableFlagsText(disabled, members, risk) },
   ];
 }
 
@@ -178,22 +181,26 @@ export function enableFlagsText(
   flags: readonly FeatureFlag[],
   members: readonly FlagMember[],
   risk: FlagRisk = {},
-): string {
+): Text {
   const uneven = flagObstacle(members);
-  if (uneven !== undefined) return `Leave the flags off for now: ${uneven}`;
+  if (uneven !== undefined) return say`Leave the flags off for now: ${uneven}`;
   const { obstacle, unchecked } = flags.some(({ name }) => enablesRiskyFlag(name)) ? risk : {};
-  if (obstacle !== undefined) return `Leave the flags off for now. ${obstacle}`;
+  if (obstacle !== undefined) return say`Leave the flags off for now. ${obstacle}`;
   const others = flags.filter(({ name }) => name !== 'khepri_db');
   const withKhepri = others.length < flags.length;
   const noKhepri = withKhepri ? khepriObstacle(members) : undefined;
   if (noKhepri !== undefined) {
     const rest =
-      others.length > 0 ? `\nThis does not concern the others. ${enableFlagsText(others, members, risk)}` : '';
-    return `Leave khepri_db off for now: ${noKhepri}${rest}`;
+      others.length > 0 ? say`\nThis does not concern the others. ${enableFlagsText(others, members, risk)}` : '';
+    return say`Leave khepri_db off for now: ${noKhepri}${rest}`;
   }
   const commands = flags.map(({ name = 'NAME', stability }) =>
     commandToType('enable_feature_flag', [name], { experimental: stability === 'experimental' }),
   );
   const caveat = withKhepri ? `${khepriCaveat} ` : '';
-  return `${unchecked === undefined ? '' : `${unchecked}\n`}${caveat}Turn ${flags.length === 1 ? 'it' : 'them'} on when all nodes are up:\n${commands.join('\n')}`;
+  return lines(
+    unchecked,
+    `${caveat}Turn ${flags.length === 1 ? 'it' : 'them'} on when all nodes are up:`,
+    lines(...commands),
+  );
 }

@@ -1,44 +1,132 @@
-import type { Queue } from '../api/queues.js';
+import type { Text } from '../advice.js';
 import { isWorse, type Threshold, type ThresholdName, thresholds } from '../config/health-thresholds.js';
 import type { CliError } from '../errors.js';
 import { joinFirst } from '../first-few.js';
 
-/** In the order in which passed checks are listed. */
-export const checkNames = [
-  ...['reach', 'members', 'running', 'partitions', 'maintenance', 'lock-out'],
-  ...['alarms', 'memory', 'memory-limit', 'disk', 'file-descriptors'],
-  ...['listeners', 'vhosts', 'leaders', 'quorum', 'mirrors', 'metadata-store', 'queue-length', 'unacknowledged'],
-  ...['connection-churn', 'channel-churn', 'feature-flags', 'deprecated-features', 'certificates', 'versions', 'clock'],
-  ...['queues', 'consumers'],
-] as const;
+/** Why a member gives no answer of its own. `indirect`: this client cannot address it, as behind a load balancer. */
+export type Obstacle = 'booting' | 'down' | 'indirect' | 'silent';
 
-export type CheckName = (typeof checkNames)[number];
+/**
+ * What a check needs to judge a member: the answers of any node, the member's overview, or its own answer, which every
+ * obstacle prevents. A list names the only obstacles that prevent the check.
+ */
+export type Need = 'any-node' | 'overview' | 'own-answer' | readonly Obstacle[];
+
+/** All checks of `health`, in the order in which passed ones are listed. */
+export const checkNeeds = {
+  reach: ['indirect'],
+  members: ['indirect', 'silent'],
+  running: 'any-node',
+  partitions: 'any-node',
+  maintenance: 'any-node',
+  'lock-out': 'any-node',
+  alarms: 'any-node',
+  memory: 'any-node',
+  'memory-limit': 'any-node',
+  disk: 'any-node',
+  'file-descriptors': 'any-node',
+  listeners: 'own-answer',
+  vhosts: ['down', 'silent'],
+  leaders: 'any-node',
+  quorum: 'own-answer',
+  mirrors: 'any-node',
+  'metadata-store': 'own-answer',
+  'queue-length': 'any-node',
+  unacknowledged: 'any-node',
+  'connection-churn': 'any-node',
+  'channel-churn': 'any-node',
+  'feature-flags': 'any-node',
+  'deprecated-features': 'any-node',
+  certificates: 'own-answer',
+  versions: 'overview',
+  clock: ['booting', 'indirect'],
+  queues: 'any-node',
+  consumers: 'any-node',
+} satisfies Record<string, Need>;
+
+export type CheckName = keyof typeof checkNeeds;
+export const checkNames = Object.keys(checkNeeds) as readonly CheckName[];
 
 /** From best to worst. */
 export const levels = ['ok', 'warning', 'critical'] as const;
 export type Level = (typeof levels)[number];
 
-/** The result of any check. `health`, `doctor` and the preflight differ in their levels. */
+/**
+ * The result of any check. `health`, `doctor` and the plans differ in their levels. Code decides by `rule`, `vhost`,
+ * `objects` and the commands of `advice`, never by the wording.
+ */
 export interface Finding<Levels extends string> {
   readonly level: Levels;
+  /** Tells the findings of one check apart, where other code must. It is neither printed nor stored. */
+  readonly rule?: Rule;
   /** Absent for a cluster-wide finding. */
   readonly node?: string;
+  /** Set if the finding concerns one virtual host. */
+  readonly vhost?: string;
+  /** All that it concerns; the problem may name only some. */
+  readonly objects?: readonly Subject[];
   /** Text that follows the node's name: `is down`. */
-  readonly message: string;
+  readonly problem: string;
+  /** The problem without its node, virtual host and objects, by which a long plan merges warnings. Not stored. */
+  readonly summary?: string;
   /** How to fix the problem, in one or more lines. */
-  readonly advice?: string;
+  readonly advice?: Text | undefined;
+  /** What stands between problem and advice in `messageOf`. Default: a line end. */
+  readonly separator?: string;
   /** The measured value, if any. */
   readonly value?: number;
-  /** All affected queues, virtual hosts or flags; the message may list only some. */
-  readonly names?: readonly string[];
   /** Whether waiting may help. A structural problem comes from the cluster's topology and does not go away. */
   readonly lasting?: 'structural' | 'transient';
 }
 
+export type Rule = 'amqp10-plugin' | 'selection' | 'boot-file';
+
+/** Something that a finding concerns. */
+export interface Subject {
+  readonly kind:
+    | 'queue'
+    | 'policy'
+    | 'operator_policy'
+    | 'binding'
+    | 'definition'
+    | 'parameter'
+    | 'exchange'
+    | 'resource'
+    | 'version'
+    | 'client'
+    | 'node'
+    | 'feature_flag'
+    | 'deprecated_feature'
+    | 'vhost';
+  readonly vhost?: string | undefined;
+  readonly name: string;
+}
+
+export type Wording = Pick<Finding<string>, 'problem' | 'advice' | 'separator'>;
+
+/** Joins problem and advice. */
+export const messageOf = ({ problem, advice, separator = '\n' }: Omit<Finding<string>, 'level'>): string =>
+  advice === undefined ? problem : `${problem}${separator}${advice}`;
+
+export interface QueueId {
+  readonly vhost?: string | undefined;
+  readonly name?: string | undefined;
+}
+
+export const queueSubjects = (queues: readonly QueueId[]): readonly Subject[] =>
+  queues.map(({ vhost, name = '' }) => ({ kind: 'queue', vhost, name }));
+
+export const subjectsNamed = (kind: Subject['kind'], names: readonly string[]): readonly Subject[] =>
+  names.map((name) => ({ kind, name }));
+
+/** The key `names` of JSON and journals. */
+export const namesOf = (objects: readonly Subject[]): readonly string[] =>
+  objects.map(({ vhost, name }) => queueName(vhost, name));
+
 /** A problem of a running cluster. `health` reports it as it is; the preflight gives it its own level. */
 export interface HealthFinding extends Finding<Exclude<Level, 'ok'>> {
   readonly check: CheckName;
-  readonly advice: string;
+  readonly advice: Text;
   /** The result of the node's diagnosis, such as `paused`. */
   readonly cause?: string;
 }
@@ -91,7 +179,7 @@ export const errorWithHint = ({ message, hint }: CliError): string =>
   hint === undefined ? message : `${message}\n${hint}`;
 
 /** Returns the display names of queues. */
-export const queueNames = (queues: readonly Pick<Queue, 'name' | 'vhost'>[]): readonly string[] =>
+export const queueNames = (queues: readonly QueueId[]): readonly string[] =>
   queues.map(({ vhost, name }) => queueName(vhost, name));
 
 /** A message and the nodes that share it. */

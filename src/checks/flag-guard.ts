@@ -1,6 +1,6 @@
 // A feature flag cannot be disabled again. Whatever enables or advises one asks this file about all members first.
 
-import { commandToType } from '../advice.js';
+import { commandToType, say, type Text } from '../advice.js';
 import type { FeatureFlag } from '../api/feature-flags.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
@@ -9,7 +9,7 @@ import { CheckFailed } from '../errors.js';
 import type { ToolNode } from '../queues/ask-queues.js';
 import { script } from '../ssh/script.js';
 import { hasFeature } from '../versions/capabilities.js';
-import { joinNames } from './finding.js';
+import { type Finding, joinNames } from './finding.js';
 import { askEach } from './node-queries.js';
 import { distinctVersions } from './versions.js';
 
@@ -21,36 +21,52 @@ export interface FlagMember {
   readonly hasDelayedPlugin?: boolean | undefined;
 }
 
+type Obstacle = Pick<Finding<string>, 'problem' | 'advice'>;
+
+const toText = (found: Obstacle | undefined): Text | undefined =>
+  found?.advice === undefined ? found?.problem : say`${found.problem}. ${found.advice}`;
+
+export const flagObstacle = (members: readonly FlagMember[]) => toText(flagProblem(members));
+export const khepriObstacle = (members: readonly FlagMember[]) => toText(khepriProblem(members));
+
 /** Returns why no flag may be enabled or advised, or undefined if all members run one version. */
-export function flagObstacle(members: readonly FlagMember[]): string | undefined {
+export function flagProblem(members: readonly FlagMember[]): Obstacle | undefined {
   const namesOf = (some: readonly FlagMember[]) => joinNames(some.map(({ name }) => name));
-  const look = `See the state of the members: ${commandToType('health')}`;
-  if (members.length === 0) return `the members of the cluster are unknown. ${look}`;
+  const advice = say`See the state of the members: ${commandToType('health')}`;
+  if (members.length === 0) return { problem: 'the members of the cluster are unknown', advice };
   const down = members.filter(({ isDown }) => isDown);
-  if (down.length > 0) return `not all members run: ${namesOf(down)}. ${look}`;
+  if (down.length > 0) return { problem: `not all members run: ${namesOf(down)}`, advice };
   const unseen = members.filter(({ version }) => !version);
-  if (unseen.length > 0) return `the version of ${namesOf(unseen)} could not be read. ${look}`;
+  if (unseen.length > 0) return { problem: `the version of ${namesOf(unseen)} could not be read`, advice };
   const versions = distinctVersions(members.map(({ version }) => version));
   if (versions.length === 1) return undefined;
   const groups = versions.map((one) => `${one} on ${namesOf(members.filter(({ version }) => version === one))}`);
-  return `the members run different versions (${groups.join('; ')}). Upgrade all of them first`;
+  return { problem: `the members run different versions (${groups.join('; ')})`, advice: 'Upgrade all of them first' };
 }
 
 /**
- * Like `flagObstacle`, for khepri_db. The broker accepts that flag beside a member of 3.13, which may then copy the
+ * Like `flagProblem`, for khepri_db. The broker accepts that flag beside a member of 3.13, which may then copy the
  * metadata to paths that 4.x does not read.
  */
-export function khepriObstacle(members: readonly FlagMember[]): string | undefined {
-  const obstacle = flagObstacle(members);
+export function khepriProblem(members: readonly FlagMember[]): Obstacle | undefined {
+  const obstacle = flagProblem(members);
   if (obstacle !== undefined) return obstacle;
   for (const { name, version = '', hasDelayedPlugin } of members) {
     if (!hasFeature(version, 'upgradable_khepri'))
-      return `${version} with Khepri can never be upgraded to 4.x, and khepri_db cannot be disabled. Upgrade to 4.2 first, and enable it there`;
+      return {
+        problem: `${version} with Khepri can never be upgraded to 4.x, and khepri_db cannot be disabled`,
+        advice: 'Upgrade to 4.2 first, and enable it there',
+      };
     if (hasDelayedPlugin === undefined)
-      return `${name} does not list its exchange types, so it may have delayed messages, which khepri_db deletes`;
+      return {
+        problem: `${name} does not list its exchange types, so it may have delayed messages, which khepri_db deletes`,
+      };
     // The plugin keeps them in Mnesia, whose files the migration deletes (rabbit_khepri.erl).
     if (hasDelayedPlugin)
-      return `${name} runs rabbitmq_delayed_message_exchange, and enabling khepri_db deletes its waiting messages. Before you enable it, let them reach their queues and disable the plugin on every node`;
+      return {
+        problem: `${name} runs rabbitmq_delayed_message_exchange, and enabling khepri_db deletes its waiting messages`,
+        advice: 'Before you enable it, let them reach their queues and disable the plugin on every node',
+      };
   }
   return undefined;
 }

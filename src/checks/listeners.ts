@@ -1,4 +1,4 @@
-import { commandToType } from '../advice.js';
+import { commandToType, say } from '../advice.js';
 import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { getEffectiveConfiguration } from '../api/nodes.js';
@@ -31,8 +31,8 @@ const findingOf = (node: string, { protocol, port }: ConfiguredPort): HealthFind
   level: 'critical',
   node,
   value: port,
-  message: `does not listen on port ${port} (${protocol}), although it is configured to`,
-  advice: `Restart the node to reopen the port. To find the cause: ${commandToType('log_tail', [], { node })}`,
+  problem: `does not listen on port ${port} (${protocol}), although it is configured to`,
+  advice: say`Restart the node to reopen the port. To find the cause: ${commandToType('log_tail', [], { node })}`,
 });
 
 /**

@@ -1,4 +1,4 @@
-import { commandOnMachine, commandToType, startAdvice } from '../advice.js';
+import { commandOnMachine, commandToType, lines, say, startAdvice } from '../advice.js';
 import { headOf } from '../config/addresses.js';
 import { slowBootWarning } from '../machines/broker/boot-time.js';
 import { megabytes } from '../quantities.js';
@@ -18,7 +18,7 @@ export function checkMachine(node: string, machine: InspectedMachine): Branch {
     title: container === undefined ? 'its machine, over SSH' : `its ${container.engine.noun}`,
     items: [
       ...machine.items,
-      ...(dead === undefined ? [] : [failure('service', dead.message, dead.advice)]),
+      ...(dead === undefined ? [] : [failure('service', dead.problem, dead.advice)]),
       ...(dead?.excerpt === undefined ? [] : [failure('log', `before it ended:\n${dead.excerpt}`)]),
       ...(facts === undefined ? [] : [installed(node, machine), cookie(node, machine), disk(machine)]),
       ...(probe === undefined ? [] : [service(node, machine), ...registration(node, machine)]),
@@ -42,7 +42,7 @@ function installed(node: string, { facts, probe, container }: InspectedMachine):
     return failure(
       'package',
       `rabbitmq-server ${facts.version} is ${facts.halfInstalled}: its installation was interrupted`,
-      `To finish it, ${commandOnMachine(node, ['dpkg', '--configure', '-a'])}\nIf that fails, ${commandOnMachine(node, ['apt-get', '-f', 'install'])}`,
+      say`To finish it, ${commandOnMachine(node, ['dpkg', '--configure', '-a'])}\nIf that fails, ${commandOnMachine(node, ['apt-get', '-f', 'install'])}`,
     );
   }
   if (facts?.archive !== undefined)
@@ -72,10 +72,10 @@ function cookie(node: string, { facts }: InspectedMachine): Diagnosis {
     );
   }
   const [user, mode = ''] = owner.split(' ');
-  const advice = [
-    `Set its owner, ${commandOnMachine(node, ['chown', brokerUser === 'rabbitmq' ? 'rabbitmq:rabbitmq' : brokerUser, file])}`,
-    `Set its mode, ${commandOnMachine(node, ['chmod', '400', file])}`,
-  ].join('\n');
+  const advice = lines(
+    say`Set its owner, ${commandOnMachine(node, ['chown', brokerUser === 'rabbitmq' ? 'rabbitmq:rabbitmq' : brokerUser, file])}`,
+    say`Set its mode, ${commandOnMachine(node, ['chmod', '400', file])}`,
+  );
   if (user !== brokerUser && brokerUser !== 'root')
     return failure('cookie', `.erlang.cookie belongs to ${user}: the node cannot read it`, advice);
   // Erlang refuses a cookie file that other users can read.
@@ -91,17 +91,17 @@ function cookie(node: string, { facts }: InspectedMachine): Diagnosis {
 function disk({ facts }: InspectedMachine): Diagnosis {
   const { diskFree: free, diskPercent: percent } = facts ?? {};
   if (free === undefined || percent === undefined) return skipped('disk', 'df reports nothing for the data directory');
-  const message = `${megabytes(free, Math.floor)} free on the data disk, ${percent} % in use`;
+  const problem = `${megabytes(free, Math.floor)} free on the data disk, ${percent} % in use`;
   if (free < 50e6)
-    return failure('disk', message, 'Free up disk space: RabbitMQ needs it to boot and to accept messages.');
-  return percent >= 95 ? warning('disk', message, 'Free up disk space.') : ok('disk', message);
+    return failure('disk', problem, 'Free up disk space: RabbitMQ needs it to boot and to accept messages.');
+  return percent >= 95 ? warning('disk', problem, 'Free up disk space.') : ok('disk', problem);
 }
 
 function service(node: string, { probe, container }: InspectedMachine): Diagnosis {
+  const others = probe?.others?.length ? `; other brokers there: ${probe.others.join(', ')}` : '';
   if (container !== undefined && probe !== undefined && probe.runner !== 'systemd') {
     if (probe.service === 'active') return ok('service', 'running in its container');
-    const others = probe.others?.length ? `; other brokers there: ${probe.others.join(', ')}` : '';
-    const advice = `Check the node's name in the config file, and see the log: ${logCommand(container)}`;
+    const advice = say`Check the node's name in the config file, and see the log: ${logCommand(container)}`;
     return failure('service', `its container runs, but has no process of this node${others}`, advice);
   }
   if (probe?.systemctlFailure !== undefined)
@@ -110,16 +110,15 @@ function service(node: string, { probe, container }: InspectedMachine): Diagnosi
   const start = startAdvice(node, 'Start it');
   const hasJournal = probe?.runner !== 'itself' && !probe?.withoutRoot;
   const advice = hasJournal
-    ? `${start}\nWhy it did not start: ${commandOnMachine(node, ['journalctl', '-u', unit])}`
+    ? say`${start}\nWhy it did not start: ${commandOnMachine(node, ['journalctl', '-u', unit])}`
     : start;
-  const others = probe?.others?.length ? `; other brokers there: ${probe.others.join(', ')}` : '';
   const slowBoot = slowBootWarning(probe?.boot);
   if (probe?.bootLoop)
     return failure('service', `${unit} fails to boot, and systemd restarts it again and again`, 'See the log below.');
   switch (probe?.service) {
     case 'active':
       if (slowBoot !== undefined)
-        return warning('service', `${unit} is active, but boots slowly`, `Note that ${slowBoot}`);
+        return warning('service', `${unit} is active, but boots slowly`, say`Note that ${slowBoot}`);
       if (probe.runner === 'container') return ok('service', 'running in its container');
       return ok('service', probe.runner === 'systemd' ? `${unit} is active` : 'running, but not managed by systemd');
     case 'unknown':
@@ -147,8 +146,8 @@ function metadataFiles(node: string, { probe }: InspectedMachine): readonly Diag
   if (probe?.runner === 'container' && probe.metadataFiles === undefined)
     return [skipped('metadata files', "not checked: the container does not show the broker's open files")];
   if (probe?.metadataFiles !== 'deleted') return [];
-  const { message, advice } = deletedMetadata(node);
-  return [failure('metadata files', `the node ${message}`, advice)];
+  const { problem, advice } = deletedMetadata(node);
+  return [failure('metadata files', `the node ${problem}`, advice)];
 }
 
 function registration(node: string, { probe, facts }: InspectedMachine): readonly Diagnosis[] {
@@ -158,11 +157,11 @@ function registration(node: string, { probe, facts }: InspectedMachine): readonl
   const port = facts.epmd.get(headOf(node));
   if (port !== undefined) return [ok('epmd', `knows ${headOf(node)} at port ${port}`)];
   const others = [...facts.epmd.keys()];
-  const message = others.length > 0 ? `knows ${others.join(', ')} and not ${headOf(node)}` : 'knows no node';
+  const problem = others.length > 0 ? `knows ${others.join(', ')} and not ${headOf(node)}` : 'knows no node';
   return [
     failure(
       'epmd',
-      message,
+      problem,
       `Is the node called ${node}? Check NODENAME in ${(facts.layout ?? packageLayout).environmentFile}. If epmd was restarted meanwhile, restart the node.`,
     ),
   ];
@@ -188,11 +187,11 @@ function log(node: string, { log: text, probe, facts, container }: InspectedMach
   const hasFailed = probe?.bootLoop === true || probe?.result !== undefined;
   const reason = errors !== '' || hasFailed ? boot?.reason : undefined;
   if (errors === '' && reason === undefined) return [ok('log', 'no recent errors')];
-  const message = `recent errors:\n${hasFailed && boot !== undefined ? boot.excerpt : errors}`;
+  const problem = `recent errors:\n${hasFailed && boot !== undefined ? boot.excerpt : errors}`;
   const more =
     runs || container
       ? commandToType('log_tail', [], { node })
       : commandOnMachine(node, ['tail', '-n', '100', `${logDirectory}/${node}.log`]);
-  const advice = reason === undefined ? `See more: ${more}` : `The reason in the log: ${reason}.`;
-  return [runs ? warning('log', message, advice) : failure('log', message, advice)];
+  const advice = reason === undefined ? say`See more: ${more}` : `The reason in the log: ${reason}.`;
+  return [runs ? warning('log', problem, advice) : failure('log', problem, advice)];
 }

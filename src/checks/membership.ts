@@ -1,7 +1,15 @@
-import { commandToType, startAdvice } from '../advice.js';
+import { commandToType, say, startAdvice, type Text } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
 import type { Overview } from '../api/overview.js';
-import { type HealthFinding, joinNames, mergeOutcomes, notChecked, type Outcome, outcome } from './finding.js';
+import {
+  type HealthFinding,
+  joinNames,
+  mergeOutcomes,
+  notChecked,
+  type Outcome,
+  outcome,
+  subjectsNamed,
+} from './finding.js';
 import { firstNode, type NamedNode } from './node-queries.js';
 import { checkReach, hangingAdvice, hangs } from './reach.js';
 import { answering, membersOf, ownView, rowOf, type Snapshot, whyUnreported } from './snapshot.js';
@@ -40,8 +48,8 @@ const bootingFinding = (node: string): HealthFinding => ({
   check: 'running',
   level: 'critical',
   node,
-  message: 'has not finished booting: it accepts no AMQP clients yet',
-  advice: `Wait for it: ${commandToType('await_startup', [], { node })}`,
+  problem: 'has not finished booting: it accepts no AMQP clients yet',
+  advice: say`Wait for it: ${commandToType('await_startup', [], { node })}`,
 });
 
 /** Nodes that see each other again may still have separate databases. Only their lists of partitions show that. */
@@ -62,46 +70,46 @@ export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<st
         check: 'members',
         level: 'critical',
         node,
-        names: found.counts,
-        message: `counts ${found.counts.join(', ')} as members, unlike the others`,
+        objects: subjectsNamed('node', found.counts),
+        problem: `counts ${found.counts.join(', ')} as members, unlike the others`,
         advice: memberListAdvice(found),
       };
     case 'down':
       if (hanging.has(node)) {
-        const message = 'is reported down by its peers, and hangs: its port accepts connections but does not answer';
-        return { check: 'running', level: 'critical', node, message, advice: hangingAdvice(node) };
+        const problem = 'is reported down by its peers, and hangs: its port accepts connections but does not answer';
+        return { check: 'running', level: 'critical', node, problem, advice: hangingAdvice(node) };
       }
       return {
         check: 'running',
         level: 'critical',
         node,
-        message: 'is down',
-        advice: `${startAdvice(node, 'Start it')}\nIf it never comes back: ${commandToType('remove-node', [node])}`,
+        problem: 'is down',
+        advice: say`${startAdvice(node, 'Start it')}\nIf it never comes back: ${commandToType('remove-node', [node])}`,
       };
     case 'apart':
       return {
         check: 'partitions',
         level: 'critical',
         node,
-        names: [found.from],
-        message: `does not see ${found.from}: the cluster is partitioned`,
-        advice: `Fix the network (port 25672, both directions) or the Erlang cookie. With Mnesia, one side must then restart.\nTo find the cause, and that side: ${commandToType('doctor')}`,
+        objects: [{ kind: 'node', name: found.from }],
+        problem: `does not see ${found.from}: the cluster is partitioned`,
+        advice: say`Fix the network (port 25672, both directions) or the Erlang cookie. With Mnesia, one side must then restart.\nTo find the cause, and that side: ${commandToType('doctor')}`,
       };
   }
 }
 
 /** Commands that change the members go through a node of the majority, because this node knows other members. */
-function memberListAdvice({ node, counts, isListed, majority: [via] }: MemberListDisagreement): string {
+function memberListAdvice({ node, counts, isListed, majority: [via] }: MemberListDisagreement): Text {
   const status = commandToType('cluster_status', [], { node });
   if (counts.length > 1)
-    return `A node may be joining or leaving. If its list stays different, see its status: ${status}`;
+    return say`A node may be joining or leaving. If its list stays different, see its status: ${status}`;
   if (!isListed) {
-    return `To make it a member: ${commandToType('add-node', [node], { node: via })}\nOr remove it from the config file.`;
+    return say`To make it a member: ${commandToType('add-node', [node], { node: via })}\nOr remove it from the config file.`;
   }
   if (via === undefined) {
-    return `Either it was reset, or it removed the others. Find out which side has your data before you stop a node: ${status}`;
+    return say`Either it was reset, or it removed the others. Find out which side has your data before you stop a node: ${status}`;
   }
-  return `It was probably reset, and the others still list it. To check that, and to join it again: ${commandToType('repair-node', [node])}`;
+  return say`It was probably reset, and the others still list it. To check that, and to join it again: ${commandToType('repair-node', [node])}`;
 }
 
 /** Finds nodes of the config file that are not members and do not answer. The comparison of views covers those that answer. */
@@ -116,14 +124,14 @@ function configuredNonMembers(snapshot: Snapshot, members: readonly string[]): r
     if (!isCertain) {
       return {
         ...finding,
-        message: `is named in the config file, but ${joinNames(members)} ${members.length === 1 ? 'does' : 'do'} not list it, and it cannot be asked: ${reason}`,
-        advice: `It is unknown whether it has not joined yet, or ${joinNames(members)} lost the data of the cluster.\nJoin, reset or remove no node before you know. Examine it: ${commandToType('doctor', [name])}`,
+        problem: `is named in the config file, but ${joinNames(members)} ${members.length === 1 ? 'does' : 'do'} not list it, and it cannot be asked: ${reason}`,
+        advice: say`It is unknown whether it has not joined yet, or ${joinNames(members)} lost the data of the cluster.\nJoin, reset or remove no node before you know. Examine it: ${commandToType('doctor', [name])}`,
       };
     }
     return {
       ...finding,
-      message: `is named in the config file, but is not a member and does not answer: ${reason}`,
-      advice: `${startAdvice(name, 'Start it')}\nThen make it a member: ${commandToType('add-node', [name], { node: majorityOf(nodes, members)[0] })}\nOr remove it from the config file.`,
+      problem: `is named in the config file, but is not a member and does not answer: ${reason}`,
+      advice: say`${startAdvice(name, 'Start it')}\nThen make it a member: ${commandToType('add-node', [name], { node: majorityOf(nodes, members)[0] })}\nOr remove it from the config file.`,
     };
   });
 }
@@ -143,8 +151,8 @@ export const checkMaintenance = async (
       check: 'maintenance',
       level: 'warning',
       node: drained,
-      message: 'is under maintenance: it accepts no clients and leads no queues',
-      advice: `Continue the run that drained it, or end the maintenance: ${commandToType('revive', [], { node: drained })}`,
+      problem: 'is under maintenance: it accepts no clients and leads no queues',
+      advice: say`Continue the run that drained it, or end the maintenance: ${commandToType('revive', [], { node: drained })}`,
     }));
 
 /** A node and its responses. Either response proves that it runs. */

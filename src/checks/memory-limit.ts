@@ -1,4 +1,4 @@
-import { commandToType } from '../advice.js';
+import { commandToType, lines, say } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
 import { CheckFailed } from '../errors.js';
 import { limitScript, readMachineOnce } from './clock.js';
@@ -41,11 +41,11 @@ export async function checkMemoryLimit(
       level: 'warning',
       node: name,
       value: limit,
-      message: `has its memory alarm at ${mebibytes(alarm)} MiB, but ${owner} may use only ${mebibytes(limit)} MiB: the kernel would kill it before the alarm`,
-      advice: [
+      problem: `has its memory alarm at ${mebibytes(alarm)} MiB, but ${owner} may use only ${mebibytes(limit)} MiB: the kernel would kill it before the alarm`,
+      advice: lines(
         `Raise that limit, or set vm_memory_high_watermark.absolute = ${advised} in its configuration.`,
-        `To lower the alarm until its next restart: ${commandToType('set_vm_memory_high_watermark', ['absolute', advised], { node: name })}`,
-      ].join('\n'),
+        say`To lower the alarm until its next restart: ${commandToType('set_vm_memory_high_watermark', ['absolute', advised], { node: name })}`,
+      ),
     },
   ];
 }

@@ -1,8 +1,8 @@
-import { commandToType, migrationAdvice } from '../advice.js';
+import { commandToType, lines, migrationAdvice, say, type Text } from '../advice.js';
 import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { listQueuesWithPolicies } from '../queues/queue-policies.js';
-import { type HealthFinding, joinNames, queueName } from './finding.js';
+import { type HealthFinding, joinNames, queueNames, queueSubjects } from './finding.js';
 import { type NamedNode, runsWith } from './node-queries.js';
 import { type CriticalQueue, criticalQueues } from './quorum.js';
 import { maxAdvisedCommands } from './replica-commands.js';
@@ -11,25 +11,24 @@ export type MirroredQueue = Pick<CriticalQueue, 'name' | 'vhost'>;
 
 /** Describes queues with unsynchronised mirrors. */
 export function staleMirrorsFinding(queues: readonly MirroredQueue[]): HealthFinding {
-  const names = queues.map(({ vhost, name }) => queueName(vhost, name));
   return {
     check: 'mirrors',
     level: 'warning',
-    names,
-    message: `mirrored queues have mirrors that are not synchronised: ${joinNames(names)}`,
-    advice: [
+    objects: queueSubjects(queues),
+    problem: `mirrored queues have mirrors that are not synchronised: ${joinNames(queueNames(queues))}`,
+    advice: lines(
       'Wait until consumers have emptied them, or synchronise each queue, which blocks it meanwhile:',
       ...syncCommands(queues),
       migrationAdvice(),
-    ].join('\n'),
+    ),
   };
 }
 
 /** Returns indented lines with the commands that synchronise the first few queues. */
-export const syncCommands = (queues: readonly MirroredQueue[]): readonly string[] => [
+export const syncCommands = (queues: readonly MirroredQueue[]): readonly Text[] => [
   ...queues
     .slice(0, maxAdvisedCommands)
-    .map(({ name, vhost }) => `  ${commandToType('sync_queue', [name], { vhost })}`),
+    .map(({ name, vhost }) => say`  ${commandToType('sync_queue', [name], { vhost })}`),
   ...(queues.length > maxAdvisedCommands ? ['  and likewise for the others'] : []),
 ];
 

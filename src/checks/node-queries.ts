@@ -1,4 +1,4 @@
-import { commandToType } from '../advice.js';
+import { commandToType, say } from '../advice.js';
 import { ApiRefused, ApiUnavailable } from '../api/errors.js';
 import type { Path } from '../api/management-api.js';
 import { getOverview, identityColumns } from '../api/overview.js';
@@ -135,10 +135,10 @@ export async function firstNode(
 }
 
 /** The node answered a moment ago, so a request that hangs now indicates a problem. */
-const unanswered = (check: CheckName, node: string, { message }: CliError): HealthFinding => ({
+const unanswered = (check: CheckName, node: string, error: CliError): HealthFinding => ({
   check,
   node,
   level: 'warning',
-  message: `did not answer this check: ${message}`,
-  advice: `Try again, with a longer --timeout if the node is busy. Check its log: ${commandToType('log_tail', [], { node })}`,
+  problem: `did not answer this check: ${error.message}`,
+  advice: say`Try again, with a longer --timeout if the node is busy. Check its log: ${commandToType('log_tail', [], { node })}`,
 });

@@ -1,27 +1,28 @@
-import { commandToType } from '../advice.js';
+import { commandToType, say, type Text } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
 import { queueItems } from '../api/queues.js';
 import { exchangeItems } from '../api/topology.js';
 import { CliError, Interrupted, NotOverHttp } from '../errors.js';
 import { type PolicyTarget, patternMatches, policiesThatMatch } from '../queues/policies.js';
-import { joinNames, queueName } from './finding.js';
+import { type Finding, joinNames, queueName, type Subject } from './finding.js';
 
 /** A remark of `health` that changes neither its level nor its exit code. */
-export interface HealthNote {
+export interface HealthNote extends Finding<'ok'> {
   readonly check: 'policies';
-  readonly message: string;
-  readonly advice: string;
-  /** All affected objects; the message may list only some. */
-  readonly names: readonly string[];
+  readonly advice: Text;
 }
+
+/** Queues and exchanges may share a name, so a note also says the kind. */
+export const noteNames = (objects: readonly Subject[]): readonly string[] =>
+  objects.map(({ kind, vhost, name }) => `${kind} ${queueName(vhost, name)}`);
 
 /** Policies of one kind in one virtual host. Only these compete for an object. */
 interface Rivals {
   readonly kind: PolicyKind;
   readonly policies: readonly Policy[];
   /** The objects by the policies that share the highest priority for them. */
-  readonly ties: Map<string, { readonly tied: readonly Policy[]; readonly names: string[] }>;
+  readonly ties: Map<string, { readonly tied: readonly Policy[]; readonly objects: Subject[] }>;
 }
 
 /**
@@ -34,25 +35,25 @@ export async function findPolicyTies(api: ManagementApi, version: string): Promi
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
     const advice = 'Try again, or omit this comparison with --skip policies.';
-    return [{ check: 'policies', message: `priorities were not compared: ${error.message}`, advice, names: [] }];
+    return [{ check: 'policies', level: 'ok', problem: `priorities were not compared: ${error.message}`, advice }];
   }
 }
 
 async function comparePolicies(api: ManagementApi, version: string): Promise<readonly HealthNote[]> {
   const rivals = await rivalsByVhost(api);
   if (rivals.size === 0) return [];
-  const unknown = new Set<string>();
+  const unknown = new Set<Subject>();
   const visit = (vhost: string, target: PolicyTarget) => {
     const isQueue = target.queueType !== undefined;
+    const object = { kind: isQueue ? 'queue' : 'exchange', vhost, name: target.name } as const;
     for (const { kind, policies, ties } of rivals.get(vhost) ?? []) {
       if (!isQueue && (kind === 'operator-policies' || target.name === '')) continue;
-      const name = `${isQueue ? 'queue' : 'exchange'} ${queueName(vhost, target.name)}`;
       const tied = highest(policies, target, version);
-      if (tied === undefined) unknown.add(name);
+      if (tied === undefined) unknown.add(object);
       if (tied === undefined || tied.length < 2) continue;
       const key = JSON.stringify(tied.map((policy) => policy.name));
-      const tie = ties.get(key) ?? { tied, names: [] };
-      tie.names.push(name);
+      const tie = ties.get(key) ?? { tied, objects: [] };
+      tie.objects.push(object);
       ties.set(key, tie);
     }
   };
@@ -62,7 +63,7 @@ async function comparePolicies(api: ManagementApi, version: string): Promise<rea
     for (const { vhost = '', name = '' } of exchanges) visit(vhost, { name });
   const notes = [...rivals.values()]
     .flat()
-    .flatMap(({ kind, ties }) => [...ties.values()].map(({ tied, names }) => tieNote(kind, tied, names)));
+    .flatMap(({ kind, ties }) => [...ties.values()].map(({ tied, objects }) => tieNote(kind, tied, objects)));
   return unknown.size === 0 ? notes : [...notes, unknownNote([...unknown])];
 }
 
@@ -97,7 +98,7 @@ function highest(policies: readonly Policy[], target: PolicyTarget, version: str
   }
 }
 
-function tieNote(kind: PolicyKind, tied: readonly Policy[], names: readonly string[]): HealthNote {
+function tieNote(kind: PolicyKind, tied: readonly Policy[], objects: readonly Subject[]): HealthNote {
   const policies = tied.map(({ name = '' }) => name).toSorted();
   const { vhost, priority = 0 } = tied[0] ?? {};
   const [first = ''] = policies;
@@ -105,15 +106,17 @@ function tieNote(kind: PolicyKind, tied: readonly Policy[], names: readonly stri
   const raise = commandToType('update_policy', [first], { vhost, operator, priority: String(priority + 1) });
   return {
     check: 'policies',
-    names,
-    message: `the ${operator ? 'operator ' : ''}policies ${joinNames(policies)} have priority ${priority} and match ${joinNames(names)}`,
-    advice: `Only one of them applies, and RabbitMQ does not define which. Merge them, or prefer one: ${raise}`,
+    level: 'ok',
+    objects,
+    problem: `the ${operator ? 'operator ' : ''}policies ${joinNames(policies)} have priority ${priority} and match ${joinNames(noteNames(objects))}`,
+    advice: say`Only one of them applies, and RabbitMQ does not define which. Merge them, or prefer one: ${raise}`,
   };
 }
 
-const unknownNote = (names: readonly string[]): HealthNote => ({
+const unknownNote = (objects: readonly Subject[]): HealthNote => ({
   check: 'policies',
-  names,
-  message: `policies of equal priority may match ${joinNames(names)}; only the broker can match their keys or patterns`,
-  advice: `Ask it about a queue: ${commandToType('list_policies_that_match', ['QUEUE'], { vhost: 'VHOST' })}`,
+  level: 'ok',
+  objects,
+  problem: `policies of equal priority may match ${joinNames(noteNames(objects))}; only the broker can match their keys or patterns`,
+  advice: say`Ask it about a queue: ${commandToType('list_policies_that_match', ['QUEUE'], { vhost: 'VHOST' })}`,
 });

@@ -1,4 +1,4 @@
-import { commandToType } from '../advice.js';
+import { commandToType, lines, say } from '../advice.js';
 import { ApiRefused } from '../api/errors.js';
 import { type ManagementApi, path } from '../api/management-api.js';
 import { listQueues, type Queue, queueItems } from '../api/queues.js';
@@ -10,11 +10,14 @@ import {
   joinNames,
   levelOf,
   mergeOutcomes,
+  namesOf,
   notChecked,
   type Outcome,
   outcome,
+  type QueueId,
   queueName,
   queueNames,
+  queueSubjects,
   type Thresholds,
   thresholdText,
 } from './finding.js';
@@ -31,8 +34,8 @@ import { type AnsweringNode, answering, type Snapshot } from './snapshot.js';
  */
 export async function checkQueues(snapshot: Snapshot): Promise<Outcome> {
   const unelected = firstNode(snapshot, 'leaders', async ({ node, name }) => {
-    const names = queueNames((await withoutElectedLeader({ node, name })) ?? []);
-    return names.length === 0 ? [] : [leaderlessFinding(names)];
+    const queues = (await withoutElectedLeader({ node, name })) ?? [];
+    return queues.length === 0 ? [] : [leaderlessFinding(queues)];
   });
   return mergeLeaderless(mergeOutcomes(await Promise.all([checkListedQueues(snapshot), unelected])));
 }
@@ -65,7 +68,7 @@ async function checkListedQueues(snapshot: Snapshot): Promise<Outcome> {
 type QueueCheck = 'leaders' | 'mirrors' | 'queue-length' | 'unacknowledged';
 
 interface Amount {
-  readonly name: string;
+  readonly queue: QueueId;
   readonly count: number;
   readonly isStream: boolean;
 }
@@ -75,7 +78,7 @@ async function judgeQueues(
   checks: readonly QueueCheck[],
   { limits, apiOnly }: Snapshot,
 ): Promise<Outcome> {
-  const leaderless: string[] = [];
+  const leaderless: QueueId[] = [];
   const mirrors: MirroredQueue[] = [];
   const large = { 'queue-length': [] as Amount[], unacknowledged: [] as Amount[] };
   const unknown: Record<QueueCheck, string[]> = { leaders: [], mirrors: [], 'queue-length': [], unacknowledged: [] };
@@ -83,11 +86,11 @@ async function judgeQueues(
     const name = queueName(queue.vhost, queue.name);
     const isStream = queue.type === 'stream';
     const measure = (check: keyof typeof large, count: number | undefined) => {
-      if (count !== undefined && levelOf(check, count, limits) !== 'ok') large[check].push({ name, count, isStream });
+      if (count !== undefined && levelOf(check, count, limits) !== 'ok') large[check].push({ queue, count, isStream });
       // A queue that is down may report 0 or an old count.
       else if (count === undefined || isOutOfService(queue)) unknown[check].push(name);
     };
-    if (isLeaderless(queue)) leaderless.push(name);
+    if (isLeaderless(queue)) leaderless.push(queue);
     else if (queue.state === undefined || isStreamWithoutPlacement(queue)) unknown.leaders.push(name);
     if (hasStaleMirror(queue)) mirrors.push({ name: queue.name ?? '', vhost: queue.vhost ?? '/' });
     else if (!hasStatistics && mayHaveUnlistedMirrors(queue)) unknown.mirrors.push(name);
@@ -128,31 +131,29 @@ function thresholdFindings(
   if (most === undefined) return [];
   const level = levelOf(check, most, limits);
   if (level === 'ok') return [];
-  const streams = sorted.filter(({ isStream }) => isStream).map(({ name }) => name);
-  const names = sorted.map(({ name }) => name);
-  const shown = joinNames(sorted.map(({ name, count }) => `${name} (${formatNumber(count)})`));
+  const streams = queueNames(sorted.filter(({ isStream }) => isStream).map(({ queue }) => queue));
+  const shown = joinNames(
+    sorted.map(({ queue, count }) => `${queueName(queue.vhost, queue.name)} (${formatNumber(count)})`),
+  );
   const what = check === 'queue-length' ? 'messages' : 'unacknowledged messages';
   const threshold = thresholdText(check, sorted.length > 1 ? 'warning' : level, limits);
   return [
     {
       check,
       level,
-      names,
+      objects: queueSubjects(sorted.map(({ queue }) => queue)),
       value: most,
-      message: `queues have ${threshold} ${what}: ${shown}`,
-      advice: [
-        ...(streams.length < sorted.length ? [advice[check]()] : []),
-        ...(streams.length > 0 ? [streamAdvice(streams)] : []),
-      ].join('\n'),
+      problem: `queues have ${threshold} ${what}: ${shown}`,
+      advice: lines(streams.length < sorted.length && advice[check](), streams.length > 0 && streamAdvice(streams)),
     },
   ];
 }
 
 const advice = {
   'queue-length': () =>
-    `They need more or faster consumers, or a limit by policy if old messages may be lost. List the consumers: ${commandToType('list_consumers', [], { 'all-vhosts': true })}`,
+    say`They need more or faster consumers, or a limit by policy if old messages may be lost. List the consumers: ${commandToType('list_consumers', [], { 'all-vhosts': true })}`,
   unacknowledged: () =>
-    `Consumers take messages and do not acknowledge them: ${commandToType('list_channels', ['name', 'prefetch_count', 'messages_unacknowledged'])}`,
+    say`Consumers take messages and do not acknowledge them: ${commandToType('list_channels', ['name', 'prefetch_count', 'messages_unacknowledged'])}`,
 } as const;
 
 const streamAdvice = (names: readonly string[]): string =>
@@ -160,20 +161,23 @@ const streamAdvice = (names: readonly string[]): string =>
 
 /** Merges the leaderless queues from both sources into one finding. */
 function mergeLeaderless({ found, notChecked }: Outcome): Outcome {
-  const both = found.filter(({ check, names }) => check === 'leaders' && names !== undefined);
-  const names = new Set(both.flatMap((finding) => finding.names ?? []));
+  const both = found.filter(({ check, objects }) => check === 'leaders' && objects !== undefined);
+  const queues = both.flatMap(({ objects = [] }) => objects);
   const rest = found.filter((finding) => !both.includes(finding));
-  return { found: [...(names.size === 0 ? [] : [leaderlessFinding([...names])]), ...rest], notChecked };
+  return { found: [...(queues.length === 0 ? [] : [leaderlessFinding(queues)]), ...rest], notChecked };
 }
 
-/** Describes queues that are down or have no leader. */
-export const leaderlessFinding = (names: readonly string[]): HealthFinding => ({
-  check: 'leaders',
-  level: 'critical',
-  names,
-  message: `queues without a leader, or down: ${joinNames(names)}`,
-  advice: `Start the nodes that have their replicas. List those nodes: ${commandToType('list_queues', ['name', 'type', 'state', 'members'], { 'all-vhosts': true })}`,
-});
+/** Describes queues that are down or have no leader, each once. */
+export function leaderlessFinding(queues: readonly QueueId[]): HealthFinding {
+  const byName = new Map(queues.map((queue) => [queueName(queue.vhost, queue.name), queue]));
+  return {
+    check: 'leaders',
+    level: 'critical',
+    objects: queueSubjects([...byName.values()]),
+    problem: `queues without a leader, or down: ${joinNames([...byName.keys()])}`,
+    advice: say`Start the nodes that have their replicas. List those nodes: ${commandToType('list_queues', ['name', 'type', 'state', 'members'], { 'all-vhosts': true })}`,
+  };
+}
 
 /** Returns the queues and streams that have no leader or are not running, as `VHOST NAME`. Throws API errors. */
 export async function listLeaderlessQueues(via: NamedNode): Promise<readonly string[]> {
@@ -233,17 +237,23 @@ async function findQueues(api: ManagementApi, { vhost, names, minConsumers }: Na
   return found;
 }
 
+const queuesIn = (vhost: string, names: readonly string[]) => queueSubjects(names.map((name) => ({ vhost, name })));
+
 function missingQueues(queues: readonly Queue[], { vhost, names: wanted }: NamedQueues): readonly HealthFinding[] {
   const existing = new Set(queues.map(({ name }) => name));
-  const names = wanted.filter((name) => !existing.has(name)).map((name) => queueName(vhost, name));
+  const objects = queuesIn(
+    vhost,
+    wanted.filter((name) => !existing.has(name)),
+  );
+  const names = namesOf(objects);
   if (names.length === 0) return [];
   return [
     {
       check: 'queues',
       level: 'critical',
-      names,
-      message: `${joinNames(names)} ${names.length === 1 ? 'does' : 'do'} not exist`,
-      advice: `Check the names and -p, or start the application that declares the queues. List all queues: ${commandToType('list_queues', [], { 'all-vhosts': true })}`,
+      objects,
+      problem: `${joinNames(names)} ${names.length === 1 ? 'does' : 'do'} not exist`,
+      advice: say`Check the names and -p, or start the application that declares the queues. List all queues: ${commandToType('list_queues', [], { 'all-vhosts': true })}`,
     },
   ];
 }
@@ -251,44 +261,45 @@ function missingQueues(queues: readonly Queue[], { vhost, names: wanted }: Named
 function missingConsumers(queues: readonly Queue[], { vhost, minConsumers }: NamedQueues): readonly HealthFinding[] {
   if (minConsumers === undefined) return [];
   const label = ({ name }: Queue) => queueName(vhost, name);
+  const subjects = (some: readonly Queue[]) => queueSubjects(some.map(({ name }) => ({ vhost, name })));
   const few = queues.filter(({ consumers }) => typeof consumers === 'number' && consumers < minConsumers);
-  const unknown = queues.filter(({ consumers }) => typeof consumers !== 'number').map(label);
+  const unknown = queues.filter(({ consumers }) => typeof consumers !== 'number');
   const count = ({ consumers }: Queue) => (consumers === 0 ? 'none' : `${consumers} of ${minConsumers}`);
-  const list = `List the consumers: ${commandToType('list_consumers', [], { vhost })}`;
+  const list = say`List the consumers: ${commandToType('list_consumers', [], { vhost })}`;
   const findings: readonly HealthFinding[] = [
     {
       check: 'consumers',
       level: 'critical',
-      names: few.map(label),
-      message: joinNames(few.map((queue) => `${label(queue)} has ${count(queue)}`)),
-      advice: `Start the applications that consume from these queues. ${list}`,
+      objects: subjects(few),
+      problem: joinNames(few.map((queue) => `${label(queue)} has ${count(queue)}`)),
+      advice: say`Start the applications that consume from these queues. ${list}`,
     },
     {
       check: 'consumers',
       level: 'warning',
-      names: unknown,
-      message: `the server reports no count for ${joinNames(unknown)}`,
-      advice: `The queue is new or down, or the server keeps no statistics. ${list}`,
+      objects: subjects(unknown),
+      problem: `the server reports no count for ${joinNames(unknown.map(label))}`,
+      advice: say`The queue is new or down, or the server keeps no statistics. ${list}`,
     },
   ];
-  return findings.filter(({ names = [] }) => names.length > 0);
+  return findings.filter(({ objects = [] }) => objects.length > 0);
 }
 
 function unlisted(error: CliError, { vhost, names }: NamedQueues): readonly HealthFinding[] {
-  const grant = `The user needs access to the virtual host. An administrator can grant it without any rights: ${commandToType('set_permissions', ['USER', '^$', '^$', '^$'], { vhost, username: 'ADMIN' })}`;
+  const grant = say`The user needs access to the virtual host. An administrator can grant it without any rights: ${commandToType('set_permissions', ['USER', '^$', '^$', '^$'], { vhost, username: 'ADMIN' })}`;
   // 4.3 also answers 404 to a user without access.
   if (error instanceof NotFound)
     return [
       {
         check: 'queues',
         level: 'critical',
-        names: names.map((name) => queueName(vhost, name)),
-        message: `the virtual host ${vhost} does not exist, or the user has no access to it`,
-        advice: `Check -p against this list: ${commandToType('list_vhosts')}\n${grant}`,
+        objects: queuesIn(vhost, names),
+        problem: `the virtual host ${vhost} does not exist, or the user has no access to it`,
+        advice: say`Check -p against this list: ${commandToType('list_vhosts')}\n${grant}`,
       },
     ];
   const advice = error instanceof NotPermitted ? grant : 'Try again, with a longer --timeout if the node is busy.';
   return [
-    { check: 'queues', level: 'warning', message: `cannot list the queues in ${vhost}: ${error.message}`, advice },
+    { check: 'queues', level: 'warning', problem: `cannot list the queues in ${vhost}: ${error.message}`, advice },
   ];
 }

@@ -1,11 +1,11 @@
-import { commandToType } from '../advice.js';
+import { commandToType, lines, say } from '../advice.js';
 import { ApiRefused } from '../api/errors.js';
 import { path } from '../api/management-api.js';
 import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { CheckFailed, NotFound } from '../errors.js';
 import { listPlacements } from '../queues/queue-replicas.js';
-import { type HealthFinding, joinNames, type Outcome, queueNames } from './finding.js';
+import { type HealthFinding, joinNames, type Outcome, queueNames, queueSubjects } from './finding.js';
 import {
   askNodeTool,
   askNodeToolOrThrow,
@@ -30,20 +30,19 @@ export async function checkQuorum(
   if (critical.length === 0) return [];
   const queues = await placements(member.node);
   const structural = underReplicated(critical, queues, members);
-  const tooFew = queueNames(structural);
   const isStructural = new Set(structural);
-  const degraded = queueNames(critical.filter((queue) => !isStructural.has(queue)));
+  const degraded = critical.filter((queue) => !isStructural.has(queue));
   const finding = { check: 'quorum', level: 'warning', node: member.name } as const;
   const found: HealthFinding[] = [];
-  if (tooFew.length > 0) {
-    const message = `queues have too few replicas to stay available without this node: ${joinNames(tooFew)}`;
-    const advice = replicaAdvice(withMembers(structural, queues, members), members).join('\n');
-    found.push({ ...finding, lasting: 'structural', names: tooFew, message, advice });
+  if (structural.length > 0) {
+    const problem = `queues have too few replicas to stay available without this node: ${joinNames(queueNames(structural))}`;
+    const advice = lines(...replicaAdvice(withMembers(structural, queues, members), members));
+    found.push({ ...finding, lasting: 'structural', objects: queueSubjects(structural), problem, advice });
   }
   if (degraded.length > 0) {
-    const message = `queues would lose their majority without this node: ${joinNames(degraded)}`;
-    const advice = `Their other replicas are down or behind: bring those back, and stop no other node until then.\nTo find them: ${commandToType('doctor')}`;
-    found.push({ ...finding, lasting: 'transient', names: degraded, message, advice });
+    const problem = `queues would lose their majority without this node: ${joinNames(queueNames(degraded))}`;
+    const advice = say`Their other replicas are down or behind: bring those back, and stop no other node until then.\nTo find them: ${commandToType('doctor')}`;
+    found.push({ ...finding, lasting: 'transient', objects: queueSubjects(degraded), problem, advice });
   }
   return found;
 }
@@ -172,8 +171,8 @@ export function metadataStoreFinding(name: string, problem: string): HealthFindi
     check: 'metadata-store',
     level: 'critical',
     node: name,
-    message: `the metadata store is unhealthy: ${problem}`,
-    advice: `A majority of its members must be running. List them: ${commandToType('metadata_store_status', [], { node: name })}`,
+    problem: `the metadata store is unhealthy: ${problem}`,
+    advice: say`A majority of its members must be running. List them: ${commandToType('metadata_store_status', [], { node: name })}`,
   };
 }
 

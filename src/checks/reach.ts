@@ -1,4 +1,4 @@
-import { commandOnMachine, commandToType, containerOfNode, startAdvice } from '../advice.js';
+import { commandOnMachine, commandToType, containerOfNode, lines, say, startAdvice, type Text } from '../advice.js';
 import { ApiUnavailable, NoConnectionInTime } from '../api/errors.js';
 import { NotPermitted, TimedOut } from '../errors.js';
 import { type HealthFinding, joinNames, type Outcome, outcome } from './finding.js';
@@ -36,35 +36,33 @@ function findingOf(member: NodeAnswers, nodes: readonly NodeAnswers[], waiting: 
     const others = waiting.length === 0 ? '' : `, and ${joinNames(waiting.map(({ name }) => name))} wait for it`;
     return {
       ...finding,
-      message: `hangs: its port accepts connections but does not answer${others}`,
+      problem: `hangs: its port accepts connections but does not answer${others}`,
       advice: hangingAdvice(member.name),
     };
   }
   if (waitsForPeer(member)) {
     return {
       ...finding,
-      message: `answers, but does not report its view of the cluster: ${reason}`,
+      problem: `answers, but does not report its view of the cluster: ${reason}`,
       advice: 'It is waiting for a hanging peer, or its response is very large: try again with a longer --timeout.',
     };
   }
   if (member.problem instanceof NotPermitted) {
     return {
       ...finding,
-      message: `answers, but refuses access: ${reason}`,
+      problem: `answers, but refuses access: ${reason}`,
       advice: member.problem.hint ?? loginAdvice,
     };
   }
   if (answering(nodes).length === 0) {
     return {
       ...finding,
-      message: `does not answer: ${reason}`,
-      advice: [
-        `Check whether it is running: ${commandToType('doctor', [member.name])}`,
-        ...(member.problem?.hint === undefined ? [] : [member.problem.hint]),
-        ...(nodes.length > 1 && nodes.every(isRefused) && !containerOfNode(member.name)
-          ? [stoppedClusterAdvice()]
-          : []),
-      ].join('\n'),
+      problem: `does not answer: ${reason}`,
+      advice: lines(
+        say`Check whether it is running: ${commandToType('doctor', [member.name])}`,
+        member.problem?.hint,
+        nodes.length > 1 && nodes.every(isRefused) && !containerOfNode(member.name) && stoppedClusterAdvice(),
+      ),
     };
   }
   return runningButUnreachable(member, nodes, reason);
@@ -73,7 +71,7 @@ function findingOf(member: NodeAnswers, nodes: readonly NodeAnswers[], waiting: 
 const isRefused = ({ problem }: NodeAnswers): boolean => problem instanceof ApiUnavailable && problem.why === 'refused';
 
 /** A stopped cluster cannot say which run stopped it. start-cluster reads that on the machines. */
-const stoppedClusterAdvice = (): string => `If all nodes are stopped, start them: ${commandToType('start-cluster')}`;
+const stoppedClusterAdvice = (): Text => say`If all nodes are stopped, start them: ${commandToType('start-cluster')}`;
 
 const loginAdvice = 'Its users differ from those of the other nodes: check that it is in the same cluster.';
 
@@ -92,16 +90,15 @@ function runningButUnreachable(
     return {
       ...finding,
       level: 'warning',
-      message: 'cannot be queried directly: the management plugin is not enabled there',
+      problem: 'cannot be queried directly: the management plugin is not enabled there',
       advice: commandToType('plugins enable', ['rabbitmq_management'], { node: name }),
     };
   }
   const isShut = problem instanceof ApiUnavailable && problem.why === 'refused' && listens;
-  const message = `is running according to its peers, but does not answer: ${reason}`;
   const advice = isShut
-    ? `Its peers report the listener. Either a firewall on its machine blocks the port, or its listeners are suspended: ${commandToType('resume_listeners', [], { node: name })}`
-    : (problem?.hint ?? `Check its log: ${commandToType('log_tail', [], { node: name })}`);
-  return { ...finding, message, advice };
+    ? say`Its peers report the listener. Either a firewall on its machine blocks the port, or its listeners are suspended: ${commandToType('resume_listeners', [], { node: name })}`
+    : (problem?.hint ?? say`Check its log: ${commandToType('log_tail', [], { node: name })}`);
+  return { ...finding, problem: `is running according to its peers, but does not answer: ${reason}`, advice };
 }
 
 /** Returns the protocols of a node's listeners as its peers report them, including suspended listeners. */
@@ -130,10 +127,10 @@ const killArgv = (node: string) => [
 ];
 
 /** Advice for a hanging broker. The other nodes answer again once they consider it down. */
-export const hangingAdvice = (node: string): string =>
-  [
-    `Check whether the machine is busy: ${commandOnMachine(node, containerOfNode(node) ? ['top', '-b', '-n', '1'] : ['top'])}`,
-    `If the broker itself hangs, kill it: ${commandOnMachine(node, killArgv(node))}`,
+export const hangingAdvice = (node: string): Text =>
+  lines(
+    say`Check whether the machine is busy: ${commandOnMachine(node, containerOfNode(node) ? ['top', '-b', '-n', '1'] : ['top'])}`,
+    say`If the broker itself hangs, kill it: ${commandOnMachine(node, killArgv(node))}`,
     startAdvice(node, 'Then start it'),
     'The other nodes answer again once they consider it down (net_ticktime, about a minute).',
-  ].join('\n');
+  );

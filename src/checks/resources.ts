@@ -1,4 +1,4 @@
-import { commandToType, containerOfNode } from '../advice.js';
+import { commandToType, containerOfNode, lines, say, type Text } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
 import type { ThresholdName } from '../config/health-thresholds.js';
@@ -26,7 +26,7 @@ async function checkClusterAlarms(snapshot: Snapshot): Promise<Outcome> {
   );
   return {
     ...reported,
-    found: [...new Map(reported.found.map((finding) => [`${finding.node} ${finding.message}`, finding])).values()],
+    found: [...new Map(reported.found.map((finding) => [`${finding.node} ${finding.problem}`, finding])).values()],
   };
 }
 
@@ -56,27 +56,27 @@ export const alarmFinding = ({ node, resource }: Alarm): HealthFinding => ({
   check: 'alarms',
   level: 'critical',
   node,
-  names: [resource === 'file_descriptors' ? 'file-descriptors' : resource],
+  objects: [{ kind: 'resource', name: resource === 'file_descriptors' ? 'file-descriptors' : resource }],
   ...alarmTexts[resource](node),
 });
 
-const alarmTexts: Readonly<Record<Alarm['resource'], (node: string) => Pick<HealthFinding, 'message' | 'advice'>>> = {
+const alarmTexts: Readonly<Record<Alarm['resource'], (node: string) => Pick<HealthFinding, 'problem' | 'advice'>>> = {
   memory: (node) => ({
-    message: 'has a memory alarm: publishers are blocked in the whole cluster',
-    advice: [
-      `See what uses it: ${commandToType('memory_breakdown', [], { node })}`,
-      `Let consumers catch up, purge queues, or raise the limit: ${commandToType('set_vm_memory_high_watermark', ['FRACTION'], { node })}`,
-    ].join('\n'),
+    problem: 'has a memory alarm: publishers are blocked in the whole cluster',
+    advice: lines(
+      say`See what uses it: ${commandToType('memory_breakdown', [], { node })}`,
+      say`Let consumers catch up, purge queues, or raise the limit: ${commandToType('set_vm_memory_high_watermark', ['FRACTION'], { node })}`,
+    ),
   }),
   disk: (node) => ({
-    message: 'has a disk alarm: publishers are blocked in the whole cluster',
-    advice: [
-      `Free up space on its data disk, or lower the limit: ${commandToType('set_disk_free_limit', ['BYTES'], { node })}`,
+    problem: 'has a disk alarm: publishers are blocked in the whole cluster',
+    advice: lines(
+      say`Free up space on its data disk, or lower the limit: ${commandToType('set_disk_free_limit', ['BYTES'], { node })}`,
       'Do not delete files in its data directory: that damages the queues.',
-    ].join('\n'),
+    ),
   }),
   file_descriptors: (node) => ({
-    message: 'has no file descriptors left: it accepts no new connections',
+    problem: 'has no file descriptors left: it accepts no new connections',
     advice: `Close connections, or raise ${descriptorLimit(node)} and restart the node.`,
   }),
 };
@@ -87,7 +87,7 @@ const descriptorLimit = (node: string): string =>
 /** Alarms, and how far memory, disk and file descriptors of each node are from raising one. */
 export async function checkResources(snapshot: Snapshot): Promise<Outcome> {
   const raised = await checkClusterAlarms(snapshot);
-  const alarmed = new Set(raised.found.map(({ node, names }) => `${node} ${names?.[0]}`));
+  const alarmed = new Set(raised.found.map(({ node, objects }) => `${node} ${objects?.[0]?.name}`));
   const near = measureMembers(snapshot, usage);
   // Omit threshold findings that an alarm already covers.
   const found = near.found.filter(({ node, check }) => !alarmed.has(`${node} ${check}`));
@@ -107,19 +107,19 @@ interface Measure {
   /** Undefined if the row lacks the figure. */
   of(row: ClusterNode): number | undefined;
   readonly keepsFraction?: boolean;
-  message(value: string): string;
-  advice(node: string): string;
+  problem(value: string): string;
+  advice(node: string): Text;
 }
 
 function measureMembers({ nodes, limits }: Snapshot, measures: readonly Measure[]): Outcome {
-  const measure = (node: string, { check, of, keepsFraction, message, advice }: Measure): Outcome => {
+  const measure = (node: string, { check, of, keepsFraction, problem, advice }: Measure): Outcome => {
     const measured = of(rowOf(node, nodes) ?? {});
     if (typeof measured !== 'number') return notChecked([check], whyUnreported(check, node, nodes), node);
     const level = levelOf(check, measured, limits);
     if (level === 'ok') return outcome([]);
     const value = keepsFraction ? measured : Math.round(measured);
-    const text = `${message(formatNumber(value))} (${thresholdText(check, level, limits)})`;
-    return outcome([{ check, level, node, value, message: text, advice: advice(node) }]);
+    const text = `${problem(formatNumber(value))} (${thresholdText(check, level, limits)})`;
+    return outcome([{ check, level, node, value, problem: text, advice: advice(node) }]);
   };
   return mergeOutcomes(membersOf(nodes).flatMap((node) => measures.map((one) => measure(node, one))));
 }
@@ -128,21 +128,21 @@ const usage: readonly Measure[] = [
   {
     check: 'memory',
     of: (row) => percent(row.mem_used, row.mem_limit),
-    message: (value) => `uses ${value} % of its memory limit`,
+    problem: (value) => `uses ${value} % of its memory limit`,
     advice: (node) =>
-      `At 100 % publishers are blocked. See what uses it: ${commandToType('memory_breakdown', [], { node })}`,
+      say`At 100 % publishers are blocked. See what uses it: ${commandToType('memory_breakdown', [], { node })}`,
   },
   {
     check: 'disk',
     of: ({ disk_free: free, disk_free_limit: limit }) =>
       free === undefined || limit === undefined ? undefined : (free - limit) / 1e6,
-    message: (value) => `has ${value} MB of disk left until publishers are blocked`,
+    problem: (value) => `has ${value} MB of disk left until publishers are blocked`,
     advice: () => 'Free up space on its data disk, or move the data to a larger disk.',
   },
   {
     check: 'file-descriptors',
     of: (row) => percent(row.fd_used, row.fd_total),
-    message: (value) => `uses ${value} % of its file descriptors`,
+    problem: (value) => `uses ${value} % of its file descriptors`,
     advice: (node) => `Close unused connections, or raise ${descriptorLimit(node)}.`,
   },
 ];
@@ -150,10 +150,10 @@ const usage: readonly Measure[] = [
 const percent = (used: number | undefined, limit: number | undefined): number | undefined =>
   used === undefined || limit === undefined || limit <= 0 ? undefined : (used / limit) * 100;
 
-const churn = (kind: 'connection' | 'channel', listCommand: string): Measure => ({
+const churn = (kind: 'connection' | 'channel', listCommand: Text): Measure => ({
   check: `${kind}-churn`,
   of: (row) => row[`${kind}_created_details`]?.rate,
   keepsFraction: true,
-  message: (value) => `has ${value} new ${kind}s a second`,
-  advice: () => `Clients should keep their ${kind}s open. List them: ${listCommand}`,
+  problem: (value) => `has ${value} new ${kind}s a second`,
+  advice: () => say`Clients should keep their ${kind}s open. List them: ${listCommand}`,
 });

@@ -8,8 +8,16 @@ import type { Cluster, Node } from '../cluster/cluster.js';
 import { isServerError } from '../cluster/fallback.js';
 import { isAddressOf, nodesBehind } from '../cluster/load-balancer.js';
 import { hostOf } from '../config/addresses.js';
-import { CliError, Interrupted, Unavailable } from '../errors.js';
-import type { CheckName, NotChecked, Thresholds } from './finding.js';
+import { asUnknown, CliError, Interrupted, Unavailable } from '../errors.js';
+import {
+  type CheckName,
+  checkNames,
+  checkNeeds,
+  type Need,
+  type NotChecked,
+  type Obstacle,
+  type Thresholds,
+} from './finding.js';
 import { statisticsOff } from './missing-data.js';
 
 /** One node's own responses, or the error that prevented them. */
@@ -88,14 +96,8 @@ async function askNode(node: Node): Promise<NodeAnswers> {
 }
 
 /** Leaves a failed request to the checks of listeners and of reach, which report it. */
-async function bootOf(node: Node): Promise<Pick<NodeAnswers, 'isBooting'>> {
-  try {
-    return (await hasBooted(node)) === false ? { isBooting: true } : {};
-  } catch (error) {
-    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    return {};
-  }
-}
+const bootOf = async (node: Node): Promise<Pick<NodeAnswers, 'isBooting'>> =>
+  (await hasBooted(node).catch(asUnknown)) === false ? { isBooting: true } : {};
 
 const columns = [
   ...['name', 'type', 'running', 'being_drained', 'partitions', 'uptime', 'enabled_plugins', 'os_pid'],
@@ -206,19 +208,22 @@ function usesListenerPort({ node }: NodeAnswers, answers: readonly NodeAnswers[]
   return answering(answers).some(({ overview }) => overview.listeners?.some(({ port }) => port === used));
 }
 
-/** Checks that only the node itself can answer over HTTP. */
-const ownChecks: readonly CheckName[] = ['listeners', 'quorum', 'metadata-store', 'certificates'];
+const checksWith = (matches: (need: Need) => boolean) => checkNames.filter((check) => matches(checkNeeds[check]));
 
 /** Lists the checks that are missing for members that are down, do not answer, or could not be asked directly. */
 export const notAsked = (nodes: readonly NodeAnswers[]): readonly NotChecked[] =>
   membersOf(nodes).flatMap((node) => {
     const { indirect, overview, view, isBooting } = nodes.find(({ name }) => name === node) ?? {};
-    const lacking = (reason: string, ...more: readonly CheckName[]) =>
-      [...more, ...ownChecks, ...(overview ? [] : ['versions' as const])].map((check) => ({ check, node, reason }));
-    if (isBooting) return lacking('the node has not finished booting', 'clock');
-    if (rowOf(node, nodes) === undefined) return lacking(nodeIsDown, 'vhosts');
-    if (indirect !== undefined) return lacking(indirect, 'reach', 'members', 'clock');
-    return view === undefined ? lacking('the node does not answer', 'members', 'vhosts') : [];
+    const lacking = (reason: string, obstacle: Obstacle) =>
+      [
+        ...checksWith((need) => Array.isArray(need) && need.includes(obstacle)),
+        ...checksWith((need) => need === 'own-answer'),
+        ...checksWith((need) => need === 'overview' && !overview),
+      ].map((check) => ({ check, node, reason }));
+    if (isBooting) return lacking('the node has not finished booting', 'booting');
+    if (rowOf(node, nodes) === undefined) return lacking(nodeIsDown, 'down');
+    if (indirect !== undefined) return lacking(indirect, 'indirect');
+    return view === undefined ? lacking('the node does not answer', 'silent') : [];
   });
 
 export const noView = 'no node reports on the cluster';

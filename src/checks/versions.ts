@@ -1,6 +1,6 @@
-import { commandToType, usesContainers } from '../advice.js';
+import { commandToType, say, usesContainers } from '../advice.js';
 import { compareVersions } from '../versions/capabilities.js';
-import { type HealthFinding, type Outcome, outcome } from './finding.js';
+import { type HealthFinding, type Outcome, outcome, subjectsNamed } from './finding.js';
 import type { Snapshot } from './snapshot.js';
 
 /** Nodes that run different versions of RabbitMQ or of Erlang. */
@@ -38,14 +38,14 @@ function skew(all: readonly Versions[], product: 'rabbitmq' | 'erlang'): readonl
     {
       check: 'versions',
       level: 'warning',
-      names: different,
-      message: `nodes run different versions of ${product === 'rabbitmq' ? 'RabbitMQ' : 'Erlang'}: ${text.join('; ')}`,
+      objects: subjectsNamed('version', different),
+      problem: `nodes run different versions of ${product === 'rabbitmq' ? 'RabbitMQ' : 'Erlang'}: ${text.join('; ')}`,
       advice:
         product === 'rabbitmq'
-          ? `Finish that upgrade soon: ${usesContainers() ? 'give all nodes the same image.' : commandToType('rolling-upgrade', [], { to: newest })}`
+          ? say`Finish that upgrade soon: ${usesContainers() ? 'give all nodes the same image.' : commandToType('rolling-upgrade', [], { to: newest })}`
           : usesContainers()
             ? 'Give all of them the same image.'
-            : `Install the same Erlang on all of them. Then: ${commandToType('rolling-restart')}`,
+            : say`Install the same Erlang on all of them. Then: ${commandToType('rolling-restart')}`,
     },
   ];
 }

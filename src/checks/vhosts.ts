@@ -1,8 +1,8 @@
-import { commandToType } from '../advice.js';
+import { commandToType, lines, say } from '../advice.js';
 import { path } from '../api/management-api.js';
 import { listVhosts, type Vhost } from '../api/vhosts.js';
 import { CheckFailed } from '../errors.js';
-import { type HealthFinding, joinNames, mergeOutcomes, type Outcome } from './finding.js';
+import { type HealthFinding, joinNames, mergeOutcomes, type Outcome, subjectsNamed } from './finding.js';
 import { eachNode, failedServerCheck, firstNode, type NamedNode } from './node-queries.js';
 import { askedDirectly, rowOf, type Snapshot } from './snapshot.js';
 
@@ -31,10 +31,10 @@ export async function checkReportedVhosts(member: NamedNode): Promise<readonly H
 
 /** Queues are down with their virtual host. If all nodes run, the usual advice to start nodes does not apply. */
 export function withVhostsFirst(found: readonly HealthFinding[]): readonly HealthFinding[] {
-  const hasVhostDown = found.some(({ check, names }) => check === 'vhosts' && names !== undefined);
+  const hasVhostDown = found.some(({ check, objects }) => check === 'vhosts' && objects !== undefined);
   if (!hasVhostDown || found.some(({ check }) => check === 'running' || check === 'partitions')) return found;
   const advice = 'First start the virtual hosts that are down, as the finding "vhosts" says, and then check again.';
-  return found.map((finding) => (finding.check === 'leaders' && finding.names ? { ...finding, advice } : finding));
+  return found.map((finding) => (finding.check === 'leaders' && finding.objects ? { ...finding, advice } : finding));
 }
 
 function findingsOf(name: string, down: readonly string[]): readonly HealthFinding[] {
@@ -44,14 +44,14 @@ function findingsOf(name: string, down: readonly string[]): readonly HealthFindi
       check: 'vhosts',
       level: 'critical',
       node: name,
-      names: down,
-      message: `virtual hosts are down: ${joinNames(down)}`,
-      advice: [
-        `To find the cause: ${commandToType('log_tail', [], { node: name })}`,
+      objects: subjectsNamed('vhost', down),
+      problem: `virtual hosts are down: ${joinNames(down)}`,
+      advice: lines(
+        say`To find the cause: ${commandToType('log_tail', [], { node: name })}`,
         ...down
           .slice(0, 5)
-          .map((vhost) => `Start it again: ${commandToType('restart_vhost', [], { node: name, vhost })}`),
-      ].join('\n'),
+          .map((vhost) => say`Start it again: ${commandToType('restart_vhost', [], { node: name, vhost })}`),
+      ),
     },
   ];
 }

@@ -110,7 +110,7 @@ async function factsOf(node: Node, { apiOnly = false, answers }: Sources, balanc
   const runtime = mayAnswer && !isSound ? await askRuntime(node).catch(noAnswer) : undefined;
   const mayBeDead = container !== undefined && view === undefined && runtime === undefined;
   const dead = mayBeDead ? await explainContainer(container).catch(noAnswer) : undefined;
-  if (dead !== undefined) return { ...overHttp, dead, unseen: dead.message };
+  if (dead !== undefined) return { ...overHttp, dead, unseen: dead.problem };
   const mayStray = view !== undefined && !(machine instanceof CliError) && machine.data?.khepri === true;
   const clusterId = mayStray ? await readClusterId(node.api) : undefined;
   return {

@@ -12,6 +12,6 @@ export const diagnoseNode = async (cluster: Cluster, name: string): Promise<Inci
 export async function diagnoseReplicas(node: Node): Promise<Incident | undefined> {
   const [found] = await checkDeadReplicas({ name: node.name, node });
   if (found === undefined) return undefined;
-  const { message, advice } = found;
-  return { node: node.name, cause: 'dead-replicas', message, evidence: [], advice, remedy: 'rebuild-dead' };
+  const { problem, advice } = found;
+  return { node: node.name, cause: 'dead-replicas', problem, evidence: [], advice, remedy: 'rebuild-dead' };
 }

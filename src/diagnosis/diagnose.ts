@@ -1,3 +1,4 @@
+import { lines } from '../advice.js';
 import { isStrayId } from '../checks/cluster-id.js';
 import { goneForGoodAdvice, hasLostMajority } from '../checks/lost-majority.js';
 import { headOf, hostOf, shortHost } from '../config/addresses.js';
@@ -50,7 +51,7 @@ function asLastSurvivor({ node, all }: Scene, incident: Incident | undefined): I
     return incident;
   const members = survivedMembers(node, all);
   if (members === undefined) return incident;
-  return { ...incident, advice: `${incident.advice}\n${goneForGoodAdvice([node.name], members)}` };
+  return { ...incident, advice: lines(incident.advice, goneForGoodAdvice([node.name], members)) };
 }
 
 /** Returns the members if this node is the only one of them that shows usable data. */

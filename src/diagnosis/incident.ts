@@ -1,3 +1,6 @@
+import { lines, type Text } from '../advice.js';
+import type { Finding } from '../checks/finding.js';
+
 /** docs/incidents.md has a section for each. */
 export type Cause =
   | 'paused'
@@ -27,15 +30,12 @@ type PlainCause = (typeof plainCauses)[number];
 export type Remedy = 'start' | 'restart' | 'rejoin' | 'rebuild-all' | 'rebuild-dead' | 'start-cluster';
 
 /** Why a node is not a working member. */
-export interface Incident {
+export interface Incident extends Omit<Finding<string>, 'level'> {
   readonly node: string;
   readonly cause: Cause;
-  /** Text that follows the node's name: `has paused itself`. */
-  readonly message: string;
-  /** The facts behind the message, a sentence each. */
+  /** The facts behind the problem, a sentence each. */
   readonly evidence: readonly string[];
-  /** What to do, in one or more lines. */
-  readonly advice: string;
+  readonly advice: Text;
   /** Absent if a person must act, or if the evidence is unclear. */
   readonly remedy?: Remedy;
   /** A start would fail, start another node, or split the cluster. */
@@ -45,5 +45,5 @@ export interface Incident {
 /** True if a check of the node alone would give the wrong advice. */
 export const concernsCluster = ({ cause }: Incident): boolean => !plainCauses.some((plain) => plain === cause);
 
-/** The evidence and the advice, for the lines below the message. */
-export const explanation = ({ evidence, advice }: Incident): string => [...evidence, advice].join('\n');
+/** The evidence and the advice, for the lines below the problem. */
+export const explanation = ({ evidence, advice }: Incident): Text => lines(...evidence, advice);

@@ -18,7 +18,7 @@ export async function checkBroker(node: Node, route: HttpRoute): Promise<Branch>
     if (route === 'none') return [skipped(name, 'not checked: this needs the HTTP API')];
     const { found, unchecked } = await askEach([{ name: node.name, node }], ask);
     const items = [
-      ...found.map(({ message, advice }) => failure(name, message, advice)),
+      ...found.map(({ problem, advice }) => failure(name, problem, advice)),
       ...unchecked.map(({ error }) => skipped(name, `not checked: ${error.message}`)),
     ];
     return items.length > 0 ? items : [ok(name, passed)];
@@ -40,11 +40,11 @@ export async function checkAlarmThreshold(node: Node, answersHttp: boolean): Pro
   });
   const [[finding], [unknown]] = [found, unchecked];
   if (unknown !== undefined) return skipped('memory-limit', `not checked: ${unknown.error.message}`);
-  if (finding !== undefined) return warning('memory-limit', `the node ${finding.message}`, finding.advice);
+  if (finding !== undefined) return warning('memory-limit', `the node ${finding.problem}`, finding.advice);
   return ok('memory-limit', 'no limit of the kernel is below the memory alarm');
 }
 
 async function findAlarms(member: NamedNode): Promise<readonly HealthFinding[]> {
   const found = (await clusterAlarms(member)).map(alarmFinding);
-  return Promise.all(found.map((one) => withDiskUse({ ...one, message: `${one.node} ${one.message}` }, [member])));
+  return Promise.all(found.map((one) => withDiskUse({ ...one, problem: `${one.node} ${one.problem}` }, [member])));
 }

@@ -1,3 +1,4 @@
+import { say } from '../advice.js';
 import { type Branch, type Diagnosis, failure, type NodeDiagnosis, skipped } from '../checks/diagnosis.js';
 import type { Node } from '../cluster/cluster.js';
 import { diagnoseReplicas } from '../diagnosis/diagnose-node.js';
@@ -13,7 +14,7 @@ export function withIncident(examined: NodeDiagnosis, incident: Incident | undef
     return examined;
   const first: Branch = {
     title: 'its place in the cluster',
-    items: [failure(incident.cause, incident.message, explanation(incident))],
+    items: [failure(incident.cause, incident.problem, explanation(incident))],
   };
   const others = examined.branches.map(({ title, items }) => ({
     title,
@@ -29,7 +30,7 @@ export function withoutCookieCopy({ node, branches }: NodeDiagnosis, givenUp: re
   const advice = `The cookie of ${givenUp.join(' and ')} must differ from that of the members: repair-node --gone has shut out their old data.`;
   const revise = (item: Diagnosis) =>
     givenUp.length > 0 && item.name === 'cookie' && item.level === 'failed'
-      ? { ...item, advice: `${advice}\nAmong the members: ${item.advice}` }
+      ? { ...item, advice: say`${advice}\nAmong the members: ${item.advice ?? ''}` }
       : item;
   return { node, branches: branches.map(({ title, items }) => ({ title, items: items.map(revise) })) };
 }
@@ -37,7 +38,7 @@ export function withoutCookieCopy({ node, branches }: NodeDiagnosis, givenUp: re
 /** Adds a branch if a running node has dead replicas, or cannot say. */
 export async function withReplicas(examined: NodeDiagnosis, node: Node): Promise<NodeDiagnosis> {
   const item = await diagnoseReplicas(node).then(
-    (incident) => incident && failure(incident.cause, incident.message, incident.advice),
+    (incident) => incident && failure(incident.cause, incident.problem, incident.advice),
     (error: unknown) => {
       if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
       return skipped('dead-replicas', `not checked: ${error.message}`);

@@ -1,4 +1,4 @@
-import { commandToType } from '../advice.js';
+import { commandToType, lines, say } from '../advice.js';
 import { listLogFiles, readRefusals } from '../checks/applications/read-refusals.js';
 import { continuesAfter, lastTime, mergeRefusals, type Refusal, refusalsText } from '../checks/applications/refusal.js';
 import { refusalAdvice } from '../checks/applications/refusal-advice.js';
@@ -26,7 +26,7 @@ export function judgeRefusals(node: string, refusals: readonly Refusal[], now: n
   const current = repeated.filter((refusal) => !refusal.mayPass && lastTime(refusal) > now - 30_000);
   const shown = [...new Set([...current, ...repeated])];
   const seconds = Math.max(0, Math.round((now - Math.max(...shown.map(lastTime))) / 1000));
-  const message = `refused repeatedly, last ${seconds} s ago\n${refusalsText(shown)}`;
-  const advice = [...refusalAdvice(shown), `See more: ${commandToType('log_tail', [], { node })}`].join('\n');
-  return (current.length > 0 ? failure : warning)('clients', message, advice);
+  const problem = `refused repeatedly, last ${seconds} s ago\n${refusalsText(shown)}`;
+  const advice = lines(...refusalAdvice(shown), say`See more: ${commandToType('log_tail', [], { node })}`);
+  return (current.length > 0 ? failure : warning)('clients', problem, advice);
 }

@@ -10,7 +10,7 @@ import type { Settings } from '../config/settings.js';
 import { factsUnlessSound } from '../diagnosis/collect-facts.js';
 import { diagnose } from '../diagnosis/diagnose.js';
 import { isGivenUp } from '../diagnosis/given-up.js';
-import { CliError, Interrupted } from '../errors.js';
+import { asUnknown } from '../errors.js';
 import { type Paint, painter, type StreamColours } from '../format/colours.js';
 import { folded } from '../format/prose.js';
 import type { Result } from '../format/result.js';
@@ -55,11 +55,11 @@ const nodeJson = (examined: NodeDiagnosis): object => {
   };
 };
 
-const diagnosisJson = ({ name, level, message, advice }: Diagnosis): object => ({
+const diagnosisJson = ({ name, level, problem, advice }: Diagnosis): object => ({
   name,
   state: level,
-  says: message,
-  advice,
+  says: problem,
+  advice: advice?.toString(),
 });
 
 /**
@@ -163,12 +163,9 @@ const withoutAdvice = (branches: readonly Branch[]): readonly Branch[] =>
 
 /** Returns the nodes of the config file plus, if any node answers, the members. */
 export async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
-  try {
-    return [...new Set([...cluster.nodes.filter(({ name }) => name.includes('@')), ...(await cluster.members())])];
-  } catch (error) {
-    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    return cluster.nodes;
-  }
+  const members = await cluster.members().catch(asUnknown);
+  if (members === undefined) return cluster.nodes;
+  return [...new Set([...cluster.nodes.filter(({ name }) => name.includes('@')), ...members])];
 }
 
 /** Formats each node's tree of checks and its first failure as text. */
@@ -194,13 +191,13 @@ function treeOf(examined: NodeDiagnosis, paint: Paint): string {
   const verdict =
     first === undefined
       ? [passed]
-      : [paint(`  Fix first: ${visible(`${first.label ?? first.name}: ${first.message.split('\n')[0]}`)}`, 'bad')];
+      : [paint(`  Fix first: ${visible(`${first.label ?? first.name}: ${first.problem.split('\n')[0]}`)}`, 'bad')];
   return [visible(examined.node), ...lines, ...verdict].join('\n');
 }
 
-function itemLines({ name, label = name, level, message, advice }: Diagnosis, paint: Paint): readonly string[] {
-  const [first = '', ...more] = message.split('\n');
-  const adviceLines = level === 'failed' || level === 'warning' ? (advice?.split('\n') ?? []) : [];
+function itemLines({ name, label = name, level, problem, advice }: Diagnosis, paint: Paint): readonly string[] {
+  const [first = '', ...more] = problem.split('\n');
+  const adviceLines = level === 'failed' || level === 'warning' ? (advice?.toString().split('\n') ?? []) : [];
   return [
     `    ${paint(marks[level], tones[level])} ${visible(`${label}: ${first}`)}`,
     ...more.map((line) => `        ${visible(line)}`),

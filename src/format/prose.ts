@@ -1,3 +1,5 @@
+import { commandStartIn } from '../advice-text.js';
+
 /** `1 node`, `3 nodes`. */
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
@@ -26,15 +28,11 @@ export function folded(text: string, { columns } = output): string {
 
 /** Splits a line into words. An advised command stays whole: pasted with a line break, its first half would run alone. */
 function unbreakableParts(line: string): readonly string[] {
-  const at = line.search(commandStart);
+  const at = commandStartIn(line);
   if (at === -1) return line.split(' ');
   const words = line.slice(0, at).split(' ');
   return [...words.slice(0, -1), `${words.at(-1)}${line.slice(at)}`];
 }
-
-/** The lines of src/advice.ts, and other text that messages offer for copying. */
-const commandStart =
-  /\brabbitctl (?!is |has |does |can|could |needs )|\b[Oo]n (the machine of \S+|[\w.-]+): |(?<=^|: )(rabbitmq\S+|sudo|ssh\S*|chmod|echo|systemctl|USER) /;
 
 /** Columns that a line takes on a terminal. Colours take none. */
 export const printedWidth = (line: string): number => displayWidth(line.replace(/\x1b\[[\d;]*m/g, ''));

@@ -1,5 +1,6 @@
+import { say } from '../advice.js';
 import { withDeadReplicas } from '../checks/dead-replicas.js';
-import { type CheckName, type HealthFinding, worstOf } from '../checks/finding.js';
+import { type CheckName, type HealthFinding, namesOf, subjectsNamed, worstOf } from '../checks/finding.js';
 import { hangs } from '../checks/reach.js';
 import type { Snapshot } from '../checks/snapshot.js';
 import { askHttp, collectFacts, type HttpAnswer } from '../diagnosis/collect-facts.js';
@@ -62,7 +63,7 @@ export async function withCauses(
   const explanationOf = (name: string | undefined) => explained.find(({ node }) => node === name);
   const others = found.flatMap((finding) => {
     if (!symptoms.includes(finding)) return [finding];
-    const named = finding.check === 'partitions' ? (finding.names ?? []).map(explanationOf) : [];
+    const named = finding.check === 'partitions' ? namesOf(finding.objects ?? []).map(explanationOf) : [];
     const cause = explanationOf(finding.node) ?? (named.includes(undefined) ? undefined : named[0]);
     if (cause === undefined) return [finding];
     // A check that failed must stay in the report, but its own advice may not fit the incident.
@@ -77,14 +78,14 @@ function lostMajority(facts: readonly NodeFacts[], skipped: readonly string[]): 
   const incident = facts.map(({ name }) => diagnose(name, facts)).find((one) => one?.cause === 'lost-majority');
   const check = facts.some(usesKhepri) ? 'metadata-store' : 'quorum';
   if (incident === undefined || skipped.includes(check)) return [];
-  const { node, cause, message } = incident;
-  return [{ check, level: 'critical', node, cause, message, advice: explanation(incident) }];
+  const { node, cause, problem } = incident;
+  return [{ check, level: 'critical', node, cause, problem, advice: explanation(incident) }];
 }
 
 /** A finding of a partition concerns the node that reports it, and the node that it does not see. */
-const subjectsOf = ({ check, node, names = [] }: HealthFinding): readonly string[] => [
+const subjectsOf = ({ check, node, objects = [] }: HealthFinding): readonly string[] => [
   ...(node === undefined ? [] : [node]),
-  ...(check === 'partitions' ? names : []),
+  ...(check === 'partitions' ? namesOf(objects) : []),
 ];
 
 /** Undefined if the node's own findings say more than the diagnosis. */
@@ -95,24 +96,24 @@ function findingOf(
 ): HealthFinding | undefined {
   const [first] = own;
   if (first === undefined) return undefined;
-  const { cause, message, advice } = incident;
+  const { cause, problem, advice } = incident;
   const isPlain = !concernsCluster(incident);
   // A node of the config file that is not a member must be added, too.
   if (isPlain && first.check === 'members')
-    return cause === 'boot-failure' ? { ...first, advice: `It ${message}.\n${first.advice}` } : undefined;
+    return cause === 'boot-failure' ? { ...first, advice: say`It ${problem}.\n${first.advice}` } : undefined;
   if (cause === 'unknown' && first.check !== 'running') return undefined;
   if (cause === 'stopped' && first.node === incident.node) return { ...first, cause, advice };
   const isApart = cause === 'cut-off' || cause === 'partitioned';
-  const names = [...new Set(own.flatMap((finding) => (finding.check === first.check && finding.names) || []))].filter(
-    (name) => !isApart || name !== incident.node,
-  );
+  const names = [
+    ...new Set(own.flatMap((finding) => (finding.check === first.check ? namesOf(finding.objects ?? []) : []))),
+  ].filter((name) => !isApart || name !== incident.node);
   return {
     check: isApart && !skipped.includes('partitions') ? 'partitions' : first.check,
     node: incident.node,
     cause,
-    message,
+    problem,
     level: worstOf(own) === 'critical' ? 'critical' : 'warning',
     advice: explanation(incident),
-    ...(names.length > 0 && { names }),
+    ...(names.length > 0 && { objects: subjectsNamed('node', names) }),
   };
 }

@@ -1,4 +1,4 @@
-import { commandToType } from '../advice.js';
+import { commandToType, lines, say, type Text } from '../advice.js';
 import { listGlobalParameters } from '../api/parameters.js';
 import { asRecord } from '../api/shapes.js';
 import type { HealthFinding } from '../checks/finding.js';
@@ -88,20 +88,23 @@ function closedBy(parameter: string, value: unknown, members: readonly string[])
 }
 
 /** True for the disk alarm that `rolling-upgrade --drain-queues` raises to block the publishers. */
-export const isBlockingAlarm = ({ check, names }: HealthFinding, runs: Runs): boolean =>
-  check === 'alarms' && names?.[0] === 'disk' && 'blocksPublishers' in runs && runs.blocksPublishers;
+export const isBlockingAlarm = ({ check, objects }: HealthFinding, runs: Runs): boolean =>
+  check === 'alarms' && objects?.[0]?.name === 'disk' && 'blocksPublishers' in runs && runs.blocksPublishers;
 
 /** Changes the advice to point at the current run: the user must not start or revive a node that a run stopped or drained. */
 export function withRunAdvice(finding: HealthFinding, runs: Runs): HealthFinding {
   const { run } = runs;
   if (run && isBlockingAlarm(finding, runs))
-    return { ...finding, advice: `${run.command} raises a disk alarm to empty the queues.\n${nextStep(run)}` };
+    return { ...finding, advice: lines(`${run.command} raises a disk alarm to empty the queues.`, ...nextSteps(run)) };
   if (finding.check !== 'running' && finding.check !== 'maintenance') return finding;
   if ('unknown' in runs && runs.unknown === runsHidden)
-    return { ...finding, advice: `First check that no run is working on this node: ${runsHidden}.\n${finding.advice}` };
+    return {
+      ...finding,
+      advice: say`First check that no run is working on this node: ${runsHidden}.\n${finding.advice}`,
+    };
   if (run === undefined || 'isBetweenHops' in runs) return finding;
   if (finding.node !== undefined && waitsFor(run, finding.node)) return finding;
-  return { ...finding, advice: `${runText(run)}\n${nextStep(run)}` };
+  return { ...finding, advice: lines(runText(run), ...nextSteps(run)) };
 }
 
 /** `rolling-restart is working on rabbit@mq2 (stop). It was started by ann on desk (process 4711).` */
@@ -116,16 +119,16 @@ function runText({ command, standing, owner, node, state }: RunUnderWay): string
 }
 
 /** Describes the run for the head of a report, with the way to continue it if it has stopped. */
-export const runLines = (run: RunUnderWay): readonly string[] => [
+export const runLines = (run: RunUnderWay): readonly Text[] => [
   runText(run),
-  ...(run.standing === 'at-work' ? [] : nextStep(run).split('\n')),
+  ...(run.standing === 'at-work' ? [] : nextSteps(run)),
 ];
 
-function nextStep(run: RunUnderWay): string {
+function nextSteps(run: RunUnderWay): readonly Text[] {
   const { command, standing } = run;
-  const status = `Show its progress: ${commandToType(command, ['status'])}`;
-  if (standing === 'at-work') return `Let the run handle this node. ${status}`;
-  return `${status}\nTo continue it: ${commandToType(command, ['resume'], { 'take-over': !isOwnRun(run) })}`;
+  const status = say`Show its progress: ${commandToType(command, ['status'])}`;
+  if (standing === 'at-work') return [say`Let the run handle this node. ${status}`];
+  return [status, say`To continue it: ${commandToType(command, ['resume'], { 'take-over': !isOwnRun(run) })}`];
 }
 
 /** A whole-cluster operation that has the lock of this cluster. */

@@ -1,6 +1,7 @@
 import { commandToType } from '../advice.js';
 import type { FeatureFlag } from '../api/feature-flags.js';
 import { listNodes } from '../api/nodes.js';
+import { messageOf } from '../checks/finding.js';
 import {
   askToolAboutFlags,
   type FlagMember,
@@ -42,7 +43,7 @@ export async function guardFlag(caller: Caller, request: Request, flags?: readon
   // The broker itself refuses any other flag that a running member lacks. Old versions overlook a stopped member.
   const members = viaTool?.members ?? (await listNodes(cluster.api, ['name', 'running'])).map(fromRow);
   if (members.some(({ isDown }) => isDown))
-    throw refusal(`${names.join(', ')} cannot be enabled now: ${flagObstacle(members)}`);
+    throw refusal([`${names.join(', ')} cannot be enabled now: ${flagObstacle(members)}`]);
 }
 
 const wouldEnable = ({ name, optIn }: Request, { name: own, state, stability = 'stable' }: FeatureFlag): boolean =>
@@ -62,17 +63,15 @@ async function guardKhepri(caller: Caller, request: Request, viaTool?: readonly 
   const obstacle = khepriObstacle(members);
   if (obstacle !== undefined) {
     const allowsOthers = request.name === 'all' && flagObstacle(members) === undefined;
-    const others = allowsOthers
-      ? `\nEnable the other flags by name. To list them: ${commandToType('list_feature_flags')}`
-      : '';
-    throw refusal(`khepri_db cannot be enabled now: ${obstacle}${others}`);
+    const others = `Enable the other flags by name. To list them: ${commandToType('list_feature_flags')}`;
+    throw refusal([`khepri_db cannot be enabled now: ${obstacle}`, ...(allowsOthers ? [others] : [])]);
   }
   if (request.allowsRetainedLoss || (viaTool === undefined && !(await mayServeMqtt(cluster.api)))) return;
   const [loss] = await retainedLoss(known);
   if (loss === undefined) return;
   const options = { 'opt-in': request.optIn, 'allow-retained-loss': true };
   const accept = commandToType('enable_feature_flag', [request.name], options);
-  throw new CheckFailed(loss.message, { hint: `No flag was enabled. To accept the loss: ${accept}` });
+  throw new CheckFailed(messageOf(loss), { hint: `No flag was enabled. To accept the loss: ${accept}` });
 }
 
 /** Throws the first node's error if no node tool answers. */
@@ -91,9 +90,8 @@ async function toolNodes({ cluster, settings }: Caller): Promise<readonly Node[]
   return [...new Set([await cluster.answering(), ...(settings.nodeGiven ? [] : cluster.nodes)])];
 }
 
-/** The first line of `text` is the problem, and the rest its remedy. */
-function refusal(text: string): CheckFailed {
-  const [message = '', ...remedy] = text.split('\n');
+/** The first line is the problem, and the rest its remedy. */
+function refusal([message = '', ...remedy]: readonly string[]): CheckFailed {
   return new CheckFailed(message, {
     hint: [...remedy, 'No flag was enabled. Run this command again afterwards.'].join('\n'),
   });
@@ -108,5 +106,5 @@ async function guardOldQueues(caller: Caller, name: string, flags?: readonly Fea
   }
   const { obstacle, unchecked } = await judgeRiskyFlag(await toolNodes(caller));
   if (unchecked !== undefined) note(`Warning: ${unchecked}`);
-  if (obstacle !== undefined) throw refusal(obstacle);
+  if (obstacle !== undefined) throw refusal(String(obstacle).split('\n'));
 }

@@ -1,6 +1,6 @@
-import { commandToType } from '../advice.js';
+import { commandToType, lines, say, type Text } from '../advice.js';
 import { listVhostLimits } from '../api/limits.js';
-import { type HealthFinding, type Outcome, outcome } from '../checks/finding.js';
+import { type HealthFinding, type Outcome, outcome, subjectsNamed } from '../checks/finding.js';
 import { firstNode } from '../checks/node-queries.js';
 import type { Snapshot } from '../checks/snapshot.js';
 import { type ClosedVhost, isBlockingAlarm, isOwnRun, type Runs, type RunUnderWay } from './current-run.js';
@@ -33,12 +33,12 @@ export function checkConnectionLimits(snapshot: Snapshot, found: Promise<Runs>):
     return closed.map(({ vhost = '', value }) => ({
       check: 'lock-out',
       level: 'warning',
-      names: [vhost],
-      message: `the virtual host ${vhost} refuses every new connection, because its max-connections is 0`,
-      advice: [
-        `If a migration has emptied it, keep it closed, or delete it with all that remains in it: ${commandToType('delete_vhost', [vhost])}`,
-        `Otherwise, to open it: ${commandToType('set_vhost_limits', [JSON.stringify({ ...value, 'max-connections': -1 })], { vhost })}`,
-      ].join('\n'),
+      objects: [{ kind: 'vhost', name: vhost }],
+      problem: `the virtual host ${vhost} refuses every new connection, because its max-connections is 0`,
+      advice: lines(
+        say`If a migration has emptied it, keep it closed, or delete it with all that remains in it: ${commandToType('delete_vhost', [vhost])}`,
+        say`Otherwise, to open it: ${commandToType('set_vhost_limits', [JSON.stringify({ ...value, 'max-connections': -1 })], { vhost })}`,
+      ),
     }));
   });
 }
@@ -47,7 +47,7 @@ export function checkConnectionLimits(snapshot: Snapshot, found: Promise<Runs>):
 export function withMigrationAdvice(finding: HealthFinding, runs: Runs): HealthFinding {
   if (finding.check !== 'leaders' || !('closed' in runs) || runs.closed.length === 0) return finding;
   const repair = 'If all nodes run, resume or abort the migration: both repair the queues that it has declared.';
-  return { ...finding, advice: `${repair}\n${finding.advice}` };
+  return { ...finding, advice: lines(repair, finding.advice) };
 }
 
 function closedVhostFindings(
@@ -56,13 +56,14 @@ function closedVhostFindings(
 ): readonly HealthFinding[] {
   if (run?.standing === 'at-work') return [];
   const effect = `keeps all clients out of the virtual host ${name}`;
-  if (run !== undefined) return [{ ...stoppedRunFinding(run, effect, aborting), names: [name] }];
+  const objects = subjectsNamed('vhost', [name]);
+  if (run !== undefined) return [{ ...stoppedRunFinding(run, effect, aborting), objects }];
   return [
     {
       check: 'lock-out',
       level: 'critical',
-      names: [name],
-      message: `migrate-queues has lost its lock and ${effect}`,
+      objects,
+      problem: `migrate-queues has lost its lock and ${effect}`,
       advice: endings(
         aborting ? undefined : commandToType('migrate-queues run', [], { vhost: source }),
         commandToType('migrate-queues abort', [], { vhost: source }),
@@ -76,7 +77,7 @@ function stoppedRunFinding(run: RunUnderWay, effect: string, aborting = false): 
   return {
     check: 'lock-out',
     level: 'critical',
-    message: `${command} ${standing === 'paused' ? 'is paused' : 'sends no heartbeat'} and ${effect}`,
+    problem: `${command} ${standing === 'paused' ? 'is paused' : 'sends no heartbeat'} and ${effect}`,
     advice: endings(
       aborting ? undefined : commandToType(command, ['resume'], { 'take-over': !isOwnRun(run) }),
       commandToType(command, ['abort'], { 'take-over': !isOwnRun(run) }),
@@ -85,5 +86,5 @@ function stoppedRunFinding(run: RunUnderWay, effect: string, aborting = false): 
 }
 
 /** An abort that has begun cannot be resumed. */
-const endings = (resume: string | undefined, abort: string): string =>
-  `${resume === undefined ? '' : `To continue it: ${resume}\n`}To abort it: ${abort}`;
+const endings = (resume: Text | undefined, abort: Text): Text =>
+  lines(resume && say`To continue it: ${resume}`, say`To abort it: ${abort}`);

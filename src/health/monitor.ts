@@ -1,4 +1,4 @@
-import { commandToType } from '../advice.js';
+import { commandToType, say } from '../advice.js';
 import { type Level, levels, outcome } from '../checks/finding.js';
 import type { Clock } from '../clock.js';
 import type { Cluster } from '../cluster/cluster.js';
@@ -87,15 +87,17 @@ async function* states(cluster: Cluster, options: MonitorOptions): AsyncGenerato
 }
 
 /** A login that stops working must raise an alert instead of ending the monitor. */
-function failedCheck({ name }: Cluster, { message, hint }: CliError, skipped: readonly string[]): HealthReport {
-  const advice = hint ?? `Find the cause: ${commandToType('doctor')}`;
+function failedCheck({ name }: Cluster, error: CliError, skipped: readonly string[]): HealthReport {
+  const advice = error.hint ?? say`Find the cause: ${commandToType('doctor')}`;
   return healthReport({
     cluster: name,
     nodes: [],
     first: undefined,
     skipped: skipped.filter((check) => check !== 'reach'),
     run: undefined,
-    outcome: outcome([{ check: 'reach', level: 'critical', message: `cannot check the cluster: ${message}`, advice }]),
+    outcome: outcome([
+      { check: 'reach', level: 'critical', problem: `cannot check the cluster: ${error.message}`, advice },
+    ]),
   });
 }
 

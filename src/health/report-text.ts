@@ -19,7 +19,10 @@ export function reportText(report: HealthReport, colour: boolean): string {
   const paint = painter(colour);
   const { passed, notChecked } = report;
   const sections = [
-    [heading(report, paint), ...(report.run === undefined ? [] : runLines(report.run).map((line) => visible(line)))],
+    [
+      heading(report, paint),
+      ...(report.run === undefined ? [] : runLines(report.run).map((line) => visible(String(line)))),
+    ],
     ...findingSections(report, paint),
     noteLines(report),
     passed.length === 0
@@ -39,29 +42,25 @@ export const findingsText = (report: HealthReport, colour: boolean): string =>
   findingSections(report, painter(colour)).flat().join('\n');
 
 function findingSections({ findings }: HealthReport, paint: Paint): readonly (readonly string[])[] {
-  const groupsAt = (level: HealthFinding['level']) => {
+  return (['critical', 'warning'] as const).map((level) => {
     const found = findings.filter((finding) => finding.level === level);
-    return groupByMessage(found, groupKey).map((group) => ({
-      ...group,
-      advice: found
-        .filter((other) => groupKey(other).join() === groupKey(group.said).join())
-        .map(({ advice }) => advice),
-    }));
-  };
-  return (['critical', 'warning'] as const).map((level) => groupsAt(level).flatMap((group) => lines(group, paint)));
+    return groupByMessage(found, groupKey).flatMap((group) => groupLines(group, found, paint));
+  });
 }
 
 function noteLines({ notes = [] }: HealthReport): readonly string[] {
-  const lines = notes.flatMap(({ check, message, advice }) => [`  · ${check}: ${message}`, `      ${advice}`]);
+  const lines = notes.flatMap(({ check, problem, advice }) => [`  · ${check}: ${problem}`, `      ${advice}`]);
   return lines.length === 0 ? [] : ['notes', ...lines.map(visible)];
 }
 
 function undetectableLines(report: HealthReport, paint: Paint): readonly string[] {
-  const names = undetectableFeatures(report).join(', ');
-  if (names === '') return [];
+  const names = undetectableFeatures(report);
+  if (names.length === 0) return [];
   return [
-    paragraph(`The broker cannot tell whether these deprecated features are in use: ${names}`),
-    ...(names.includes('classic_queue_mirroring') ? ['RabbitMQ 4 has no mirrored queues.', migrationAdvice()] : []),
+    paragraph(`The broker cannot tell whether these deprecated features are in use: ${names.join(', ')}`),
+    ...(names.includes('classic_queue_mirroring')
+      ? ['RabbitMQ 4 has no mirrored queues.', String(migrationAdvice())]
+      : []),
   ].map((line) => paint(line, 'faint'));
 }
 
@@ -80,18 +79,16 @@ function heading({ cluster, level, nodes, findings, notChecked }: HealthReport, 
 export const tones = { ok: 'good', warning: 'active', critical: 'bad' } as const;
 
 /** Grouping key: identical findings are printed once for all their nodes. */
-export const groupKey = ({ check, message }: HealthFinding): readonly string[] => [check, message];
+export const groupKey = ({ check, problem }: HealthFinding): readonly string[] => [check, problem];
 
-interface FindingGroup extends Grouped<HealthFinding> {
-  /** One entry per node, because the suggested commands name the node. */
-  readonly advice: readonly string[];
-}
-
-function lines({ said: { check, level, message }, nodes, advice }: FindingGroup, paint: Paint): readonly string[] {
+function groupLines({ said, nodes }: Grouped<HealthFinding>, found: readonly HealthFinding[], paint: Paint): string[] {
+  const { check, level, problem } = said;
   const mark = paint(level === 'critical' ? '✗' : '!', tones[level]);
-  const todo = new Set(advice.flatMap((text) => text.split('\n')));
+  // The advice differs by node, because its commands name the node.
+  const same = found.filter((other) => other.check === check && other.problem === problem);
+  const todo = new Set(same.flatMap(({ advice }) => String(advice).split('\n')));
   return [
-    `  ${mark} ${visible(subject(check, nodes))}: ${visible(message)}`,
+    `  ${mark} ${visible(subject(check, nodes))}: ${visible(problem)}`,
     ...[...todo].map((line) => `      ${visible(line)}`),
   ];
 }
@@ -125,8 +122,8 @@ export function nagiosLine(report: HealthReport, limits: Thresholds): string {
 }
 
 /** A lock-out has one remedy, so the alert carries it. */
-const nagiosFinding = ({ check, node, message, advice }: HealthFinding): string =>
-  `${node === undefined ? '' : `${node} `}${message}${check === 'lock-out' ? ` (${advice.split('\n')[0]})` : ''}`;
+const nagiosFinding = ({ check, node, problem, advice }: HealthFinding): string =>
+  `${node === undefined ? '' : `${node} `}${problem}${check === 'lock-out' ? ` (${String(advice).split('\n')[0]})` : ''}`;
 
 /** Gives the first reasons only, because Nagios cuts a long line, and the performance data with it. */
 function nagiosNotChecked(notChecked: readonly NotChecked[]): string {

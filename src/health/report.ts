@@ -4,10 +4,11 @@ import {
   type HealthFinding,
   type Level,
   type NotChecked,
+  namesOf,
   type Outcome,
   worstOf,
 } from '../checks/finding.js';
-import type { HealthNote } from '../checks/policy-ties.js';
+import { type HealthNote, noteNames } from '../checks/policy-ties.js';
 import { type AnsweringNode, noView } from '../checks/snapshot.js';
 import { hideInReport } from '../hide-secrets.js';
 import { unreportedFeatures } from '../versions/version-requirements.js';
@@ -74,10 +75,10 @@ export function healthReport({
   const findings = hideInReport(found.filter(counts)).toSorted((a, b) => rank[a.level] - rank[b.level]);
   const left = hideInReport(notChecked.filter(counts));
   // An alarm stands in for the finding of the check that it names.
-  const alarmed = found.flatMap(({ check, names = [] }) => (check === 'alarms' ? names : []));
+  const alarmed = found.flatMap(({ check, objects = [] }) => (check === 'alarms' ? namesOf(objects) : []));
   const known = new Set([...[...findings, ...left].map(({ check }) => check), ...alarmed]);
   const rest = checkNames.filter((check) => !known.has(check) && !skipped.includes(check));
-  const lacksQueues = found.some(({ check, names }) => check === 'leaders' && names !== undefined);
+  const lacksQueues = found.some(({ check, objects }) => check === 'leaders' && objects !== undefined);
   return {
     cluster,
     level: worstOf(findings),
@@ -116,46 +117,54 @@ export function reportJson(report: HealthReport): object {
     level,
     run: run === undefined ? null : { ...run, node: run.node ?? null, state: run.state ?? null },
     nodes: nodes.map(nodeJson),
-    totals: Object.fromEntries(Object.entries(totals).map(([name, value]) => [name, value ?? null])),
+    totals: withNulls(totals),
     findings: findings.map(findingJson),
     passed,
     not_checked: notChecked.map(notCheckedJson),
     undetectable_features: undetectableFeatures(report),
-    notes: report.notes ?? null,
+    notes: report.notes?.map(noteJson) ?? null,
   };
 }
 
-export const findingJson = ({ check, level, node, message, advice, cause, value, names }: HealthFinding) => ({
+export const findingJson = ({ check, level, node, problem, advice, cause, value, objects }: HealthFinding) => ({
   check,
   level,
   node: node ?? null,
-  message,
-  advice,
+  message: problem,
+  advice: String(advice),
   ...(cause !== undefined && { cause }),
   ...(value !== undefined && { value }),
-  ...(names !== undefined && { names }),
+  ...(objects !== undefined && { names: namesOf(objects) }),
 });
+
+export const noteJson = ({ check, problem: message, advice, objects }: HealthNote) =>
+  objects === undefined
+    ? { check, message, advice: String(advice), names: [] }
+    : { check, names: noteNames(objects), message, advice: String(advice) };
 
 export const notCheckedJson = ({ check, node, reason }: NotChecked) => ({ check, node: node ?? null, reason });
 
 /** The deprecated features that clients may use although the check `deprecated-features` did not find them. */
 export function undetectableFeatures({ nodes, passed, findings }: HealthReport): readonly string[] {
-  const found = findings.filter(({ check }) => check === 'deprecated-features').flatMap(({ names = [] }) => names);
+  const found = findings
+    .filter(({ check }) => check === 'deprecated-features')
+    .flatMap(({ objects = [] }) => namesOf(objects));
   if (found.length === 0 && !passed.includes('deprecated-features')) return [];
   const features = nodes.flatMap(({ version }) => (version === undefined ? [] : unreportedFeatures(version)));
   return [...new Set(features)].filter((name) => !found.includes(name));
 }
 
+const withNulls = (all: object) => Object.fromEntries(Object.entries(all).map(([key, value]) => [key, value ?? null]));
+
 function nodeJson({ name, running, answers, version, erlang, memory, disk, fileDescriptors }: NodeHealth): object {
-  const known = (use: object) => Object.fromEntries(Object.entries(use).map(([key, value]) => [key, value ?? null]));
   return {
     name,
     running,
     answers,
     version: version ?? null,
     erlang: erlang ?? null,
-    memory: known(memory),
-    disk: known(disk),
-    file_descriptors: known(fileDescriptors),
+    memory: withNulls(memory),
+    disk: withNulls(disk),
+    file_descriptors: withNulls(fileDescriptors),
   };
 }

@@ -1,4 +1,4 @@
-import { groupByMessage, type HealthFinding, joinNames, type Level } from '../checks/finding.js';
+import { groupByMessage, type HealthFinding, joinNames, type Level, namesOf } from '../checks/finding.js';
 import { painter } from '../format/colours.js';
 import { clockTime, duration, localTime } from '../format/time-text.js';
 import { visible } from '../format/visible.js';
@@ -45,12 +45,12 @@ export function nextState(before: HealthState | undefined, sample: WatchRecord, 
 }
 
 /** Omits measured values, which differ in every check. Names count only for the queues that the user named. */
-const identity = ({ check, level, node, names = [] }: HealthFinding): string =>
-  JSON.stringify([check, level, node, check === 'queues' || check === 'consumers' ? names.toSorted() : []]);
+const identity = ({ check, level, node, objects = [] }: HealthFinding): string =>
+  JSON.stringify([check, level, node, check === 'queues' || check === 'consumers' ? namesOf(objects).toSorted() : []]);
 
 function summaryOf({ findings, run }: HealthReport): string {
   const parts = groupByMessage(findings, groupKey).map(
-    ({ said, nodes }) => `${subject(said.check, nodes)}: ${said.message}`,
+    ({ said, nodes }) => `${subject(said.check, nodes)}: ${said.problem}`,
   );
   const more = parts.length > 5 ? [`${parts.length - 5} more`] : [];
   const operation = run === undefined ? [] : [`${run.command} holds the cluster`];

@@ -1,3 +1,4 @@
+import { commandHere } from '../advice.js';
 import { CliError, ConfigError, type ErrorFacts, Interrupted, NotPermitted, Unavailable } from '../errors.js';
 import type { ResolvedHost } from './ssh-config.js';
 
@@ -73,7 +74,7 @@ export function explainConnectError(error: unknown, host: ResolvedHost): CliErro
       ? new NotPermitted(...tooManyKeys(host, error as Error))
       : fail(`${address} closed the connection: ${message}`, 'See the sshd log on the host for details.');
   }
-  return fail(`no SSH connection to ${address}: ${message}`, `Try: ssh -v ${host.alias}`);
+  return fail(`no SSH connection to ${address}: ${message}`, `Try: ${commandHere(['ssh', '-v', host.alias])}`);
 }
 
 /** Error for no response within the connect deadline. */
@@ -145,7 +146,7 @@ export function loginRefused(
     return new ConfigError(
       `${host.alias}: the key ${locked.join(', ')} is encrypted, and there is no terminal to ask for its passphrase`,
       {
-        hint: `Add it to the agent first: ssh-add ${locked[0]}`,
+        hint: `Add it to the agent first: ${commandHere(['ssh-add', ...locked.slice(0, 1)])}`,
       },
     );
   }
@@ -157,7 +158,7 @@ export function loginRefused(
         : 'No key was tried: ~/.ssh/config disables key authentication (PubkeyAuthentication, PreferredAuthentications).',
     ...(skipped.length > 0 ? [`Skipped: ${skipped.join('; ')}`] : []),
     ...(accepted.length > 0 ? [`The server accepts: ${accepted.join(', ')}`] : []),
-    `Specify a key (ssh.identity, or IdentityFile in ~/.ssh/config) or another user (ssh.user). Try: ssh ${host.alias}`,
+    `Specify a key (ssh.identity, or IdentityFile in ~/.ssh/config) or another user (ssh.user). Try: ${commandHere(['ssh', host.alias])}`,
   ];
   return new NotPermitted(`${host.alias}: ${host.hostname} refused the login as ${host.user}`, {
     hint: hint.join('\n'),

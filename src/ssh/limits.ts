@@ -1,3 +1,4 @@
+import { commandHere } from '../advice.js';
 import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import type { ExecOptions } from './host.js';
@@ -143,7 +144,8 @@ const hangingShellHint = (hostName: string): string =>
   `A startup file of the login shell (such as ~/.bashrc) seems to hang. ${trySshHint(hostName)}`;
 
 /** Suggests an ssh call that shows what the login shell does before a command. */
-export const trySshHint = (hostName: string): string => `Try: ssh ${hostName.replace(/:(\d+)$/, ' -p $1')} true`;
+export const trySshHint = (hostName: string): string =>
+  `Try: ${commandHere(['ssh', ...hostName.replace(/:(\d+)$/, ' -p $1').split(' '), 'true'])}`;
 
 /** A deadline that pauses during user input. */
 export class PausableDeadline {

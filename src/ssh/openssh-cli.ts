@@ -1,3 +1,4 @@
+import { commandHere } from '../advice.js';
 import { type CliError, NotPermitted, Unavailable, WrongHostKey } from '../errors.js';
 import { specifyKeyHint } from './connect-failures.js';
 import type { SshSettings } from './host.js';
@@ -88,14 +89,14 @@ export const sshFailureCode = 255;
 /** Turns the stderr of a failed ssh login into an error. `canPrompt` is true if ssh could prompt for a passphrase. */
 export function explainOpenSsh(host: string, stderr: string, canPrompt: boolean): CliError {
   const message = stderr.trim();
-  const facts = { hint: `${message}\nTry: ssh -v ${host}` };
+  const facts = { hint: `${message}\nTry: ${commandHere(['ssh', '-v', host])}` };
   if (/IDENTIFICATION HAS CHANGED|Host key for .* has changed/i.test(message))
     return new WrongHostKey(`THE HOST KEY OF ${host} HAS CHANGED: nothing was sent`, facts);
   if (/REVOKED|revoked by file/.test(message))
     return new WrongHostKey(`the host key of ${host} is revoked: nothing was sent`, facts);
   if (/Host key verification failed|host key is known for/i.test(message)) {
     return new NotPermitted(`the host key of ${host} is not known`, {
-      hint: `${message}\nAccept it with --accept-new-host-keys, or once with: ssh ${host}`,
+      hint: `${message}\nAccept it with --accept-new-host-keys, or once with: ${commandHere(['ssh', host])}`,
     });
   }
   const refused = /Permission denied(?: \(([^)]*)\))?/.exec(message);

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { hostname as localHostname } from 'node:os';
 import { promisify } from 'node:util';
 import { accountHome, accountId, accountName } from '../account.js';
+import { commandHere } from '../advice.js';
 import { ConfigError, Interrupted } from '../errors.js';
 import type { SshSettings } from './host.js';
 
@@ -127,7 +128,7 @@ async function readSshConfig(settings: SshSettings, signal?: AbortSignal): Promi
     if (stderr?.includes('No user exists for uid')) return optionsWithoutAccount(settings);
     if (signal?.aborted) throw new Interrupted(`the login to ${settings.host} was aborted`, { cause: error });
     throw new ConfigError(`ssh cannot read its configuration for ${settings.host}`, {
-      hint: stderr?.trim() || `Try: ssh -G ${settings.host}`,
+      hint: stderr?.trim() || `Try: ${commandHere(['ssh', '-G', settings.host])}`,
       cause: error,
     });
   }

@@ -1,3 +1,4 @@
+import { toCopy } from '../advice.js';
 import { type CliError, MissingProgram, NotPermitted } from '../errors.js';
 import { type Container, containerText } from './container.js';
 import type { ExecOptions, Host, Output } from './host.js';
@@ -87,7 +88,7 @@ function sudoError(host: string, errorLine: string, program: string, alternative
   return new NotPermitted(
     `sudo on ${host} ${needsPassword ? 'requires a password to run' : 'does not allow'} ${program}`,
     {
-      hint: `${reason}\nAllow it in /etc/sudoers.d on the host: USER ALL=(ALL) NOPASSWD: ALL\nOr log in as root (ssh.user).${alternative}`,
+      hint: `${reason}\nAllow it in /etc/sudoers.d on the host: ${toCopy('USER ALL=(ALL) NOPASSWD: ALL')}\nOr log in as root (ssh.user).${alternative}`,
     },
   );
 }

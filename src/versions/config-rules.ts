@@ -1,66 +1,20 @@
-import { seriesOf } from './capabilities.js';
-import { schemaRules } from './config-keys.js';
-import { type ConfigRule, type Setting, settingsOf } from './config-settings.js';
+import type { ConfigRule } from './config-settings.js';
 import { entersSpan, type VersionSpan } from './upgrade-path.js';
 
-export interface ConfigFinding {
-  readonly level: 'blocker' | 'warning';
-  readonly message: string;
-  readonly source: string;
-}
-
-/**
- * Finds settings in rabbitmq.conf and advanced.config that are a problem for the target but not for the current
- * version. Never reports their values.
- */
-export function configFindings(
-  files: Readonly<Record<Setting['file'], string>>,
-  from: string,
-  to: string,
-  plugins: readonly string[] = [],
-): readonly ConfigFinding[] {
-  const settings = settingsOf(files);
-  const isNewInTarget = (span: VersionSpan): boolean => entersSpan(span, from, to);
-  const set = [...schemaRules, ...configRules]
-    .filter(isNewInTarget)
-    .flatMap(({ key, when, level, problem, source }) =>
-      settings
-        .filter(({ name, value }) => key.test(name) && (when === undefined || when(value, to)))
-        .map((setting) => ({ level, message: `${settingLabel(setting)} ${problem} (${source})`, source })),
-    );
-  const unset = configDefaults
-    .filter(isNewInTarget)
-    .filter(({ plugin }) => plugin === undefined || plugins.includes(plugin))
-    .filter(({ key }) => !settings.some(({ name }) => key.test(name)))
-    .map(({ problem, source }) => ({ level: 'warning' as const, message: `${problem} (${source})`, source }));
-  const limitsMqtt = isNewInTarget({ since: '4.1.0' }) && plugins.some((name) => mqttPlugins.includes(name));
-  return [...set, ...(limitsMqtt ? mqttSizeFindings(settings) : []), ...unset];
-}
-
-const settingLabel = ({ name, file }: Setting): string => (file === 'rabbitmq.conf' ? name : `${name} in ${file}`);
-
-const mqttPlugins = ['rabbitmq_mqtt', 'rabbitmq_web_mqtt', 'rabbitmq_web_mqtt_examples'];
-
-/** The MQTT plugin asserts at boot that its packets fit into a message. Both limits are 16 MiB by default. */
-function mqttSizeFindings(settings: readonly Setting[]): readonly ConfigFinding[] {
-  // advanced.config is read last.
-  const size = (key: RegExp) =>
-    Number(settings.findLast(({ name }) => key.test(name))?.value.replaceAll('_', '') ?? 16_777_216);
-  const excess = size(/^(rabbitmq_)?mqtt\.max_packet_size_authenticated$/) - size(/^(rabbit\.)?max_message_size$/);
-  if (excess <= 0) return [];
-  const isKnown = !Number.isNaN(excess);
-  const source = 'rabbit_mqtt.erl of v4.1.0';
-  const message = `mqtt.max_packet_size_authenticated ${isKnown ? 'is' : 'may be'} greater than max_message_size (both are 16 MiB by default), and the broker does not boot with that: set it to max_message_size or less (${source})`;
-  return [{ level: isKnown ? 'blocker' : 'warning', message, source }];
+/** What a version changes. `advice` follows `problem` after `separator`, by default a colon. */
+export interface ConfigChange extends Pick<ConfigRule, 'level' | 'problem' | 'source'> {
+  readonly advice?: string;
+  readonly separator?: string;
 }
 
 /** Changes that the schemas do not show. A removed setting in advanced.config is ignored, and does not stop the boot. */
-const configRules: readonly ConfigRule[] = [
+export const configRules: readonly (ConfigRule & ConfigChange)[] = [
   {
     since: '3.13.0',
     key: /^rabbitmq_mqtt\.subscription_ttl$/,
     level: 'warning',
-    problem: 'has no effect any more: use max_session_expiry_interval_seconds, in seconds',
+    problem: 'has no effect any more',
+    advice: 'use max_session_expiry_interval_seconds, in seconds',
     source: 'release notes 3.13.0',
   },
   {
@@ -114,15 +68,13 @@ const configRules: readonly ConfigRule[] = [
 ];
 
 /** A changed default. Applies only if the key is not set. */
-export interface ConfigDefault extends VersionSpan {
+interface ConfigDefault extends VersionSpan, Omit<ConfigChange, 'level'> {
   /** The plugin that must be enabled for the default to matter. */
   readonly plugin?: string;
   readonly key: RegExp;
-  readonly problem: string;
-  readonly source: string;
 }
 
-const configDefaults: readonly ConfigDefault[] = [
+export const configDefaults: readonly ConfigDefault[] = [
   {
     since: '4.0.0',
     key: /^(rabbit\.)?max_message_size$/,
@@ -135,8 +87,10 @@ const configDefaults: readonly ConfigDefault[] = [
     againSince: '4.3.3',
     plugin: 'rabbitmq_auth_backend_oauth2',
     key: /^(auth_oauth2|rabbitmq_auth_backend_oauth2)\.require_exp$/,
-    problem:
-      'OAuth 2 tokens without the claim exp will be refused. To accept them, add {rabbitmq_auth_backend_oauth2, [{require_exp, false}]} to advanced.config. Set auth_oauth2.require_exp = false only after the upgrade: the running version does not boot with it',
+    problem: 'OAuth 2 tokens without the claim exp will be refused',
+    separator: '. ',
+    advice:
+      'To accept them, add {rabbitmq_auth_backend_oauth2, [{require_exp, false}]} to advanced.config. Set auth_oauth2.require_exp = false only after the upgrade: the running version does not boot with it',
     source: 'rabbit_auth_backend_oauth2.erl of v4.2.9',
   },
 ];
@@ -154,45 +108,14 @@ function isBelow(value: string, limit: number): boolean {
 export const pluginsOf = (enabledPlugins: string): readonly string[] =>
   [...enabledPlugins.replaceAll(/%.*/g, '').matchAll(/'([^']+)'|\w+/g)].map(([name, quoted]) => quoted ?? name);
 
-/** Finds enabled plugins that the target treats differently or that must be installed for it manually. */
-export function pluginFindings(plugins: readonly string[], from: string, to: string): readonly ConfigFinding[] {
-  const crosses = (since: string): boolean => entersSpan({ since }, from, to);
-  const applicable = pluginChangesBetween(from, to).filter(({ plugin }) => plugins.includes(plugin));
-  const changed = applicable.map(({ plugin, level, problem, source }) => pluginFinding(level, plugin, problem, source));
-  if (seriesOf(from) === seriesOf(to)) return changed;
-  const thirdParty = plugins
-    .filter((plugin) => !shipped.has(plugin) && !applicable.some((change) => change.plugin === plugin))
-    .map((plugin) => {
-      const problem = `does not ship with RabbitMQ: without a build for ${seriesOf(to)} the broker starts without it or does not boot`;
-      if (!crosses('4.3.0')) return pluginFinding('warning', plugin, problem, 'docs/upgrade, docs/plugins');
-      const source = 'docs/upgrade, docs/plugins, release notes 4.3.0';
-      return pluginFinding('warning', plugin, `${problem}, and a plugin that uses Mnesia does not work`, source);
-    });
-  return [...changed, ...thirdParty];
-}
-
 export const pluginChangesBetween = (from: string, to: string): readonly PluginChange[] =>
   changes.filter((change) => entersSpan(change, from, to));
 
-const pluginFinding = (
-  level: ConfigFinding['level'],
-  plugin: string,
-  problem: string,
-  source: string,
-): ConfigFinding => ({
-  level,
-  message: `plugin ${plugin} ${problem} (${source})`,
-  source,
-});
-
-interface PluginChange {
+interface PluginChange extends ConfigChange {
   readonly plugin: string;
   readonly since: string;
   /** The plugin does nothing from this version on, so a node may come back without it. */
   readonly ends?: true;
-  readonly level: ConfigFinding['level'];
-  readonly problem: string;
-  readonly source: string;
 }
 
 const changes: readonly PluginChange[] = [
@@ -202,8 +125,9 @@ const changes: readonly PluginChange[] = [
     level: 'warning',
     source: 'release notes 4.0.1, 4.3.0',
     ends: true,
-    problem:
-      'has no effect any more: AMQP 1.0 is part of the broker. Once rabbitmq_4.0.0 is enabled, restart every node before 4.3',
+    problem: 'has no effect any more: AMQP 1.0 is part of the broker',
+    separator: '. ',
+    advice: 'Once rabbitmq_4.0.0 is enabled, restart every node before 4.3',
   },
   {
     plugin: 'rabbitmq_amqp1_0',
@@ -219,7 +143,9 @@ const changes: readonly PluginChange[] = [
     since: '4.3.0',
     level: 'blocker',
     ends: true,
-    problem: 'keeps its messages in Mnesia, which was removed. Let them reach their queues, then disable the plugin',
+    problem: 'keeps its messages in Mnesia, which was removed',
+    separator: '. ',
+    advice: 'Let them reach their queues, then disable the plugin',
     source: 'release notes 4.3.0, server#11304',
   },
   {
@@ -227,14 +153,16 @@ const changes: readonly PluginChange[] = [
     since: '4.1.0',
     level: 'warning',
     source: 'release notes 4.1.0',
-    problem: 'lacks the defaults that logins with Entra and Auth0 relied on: configure them',
+    problem: 'lacks the defaults that logins with Entra and Auth0 relied on',
+    advice: 'configure them',
   },
   {
     plugin: 'rabbitmq_prometheus',
     since: '4.2.0',
     level: 'warning',
     source: 'release notes 4.2.0',
-    problem: 'renames or drops Raft metrics: update dashboards and alerts',
+    problem: 'renames or drops Raft metrics',
+    advice: 'update dashboards and alerts',
   },
   {
     plugin: 'rabbitmq_mqtt',
@@ -249,7 +177,7 @@ const changes: readonly PluginChange[] = [
  * Plugins shipped in RabbitMQ's packages, and their dependencies. Source: plugins.mk and deps/ of the tags v3.12.14 to
  * v4.3.5.
  */
-const shipped: ReadonlySet<string> = new Set([
+export const shippedPlugins: ReadonlySet<string> = new Set([
   ...['rabbitmq_amqp1_0', 'rabbitmq_amqp_client', 'amqp10_client', 'amqp_client', 'oauth2_client'],
   ...['rabbitmq_auth_backend_cache', 'rabbitmq_auth_backend_http', 'rabbitmq_auth_backend_internal_loopback'],
   ...['rabbitmq_auth_backend_ldap', 'rabbitmq_auth_backend_oauth2', 'rabbitmq_auth_mechanism_ssl'],

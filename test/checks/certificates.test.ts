@@ -34,7 +34,7 @@ async function check(ports: readonly number[], { answers = {}, apiPort = ports[0
   const nodes = [{ name, node, view: [], overview: { listeners } }];
   const { found, notChecked } = await checkCertificates({ nodes, limits: usualLimits } as unknown as Snapshot);
   return [
-    ...found.map(({ level, message }) => `${level}: ${message}`),
+    ...found.map(({ level, problem }) => `${level}: ${problem}`),
     ...notChecked.map(({ reason }) => `unchecked: ${reason}`),
   ].join('\n');
 }

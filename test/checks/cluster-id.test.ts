@@ -40,7 +40,7 @@ it.each([
     nodes.map(({ name }) => name),
   );
   expect([
-    ...found.map(({ node = 'cluster', message }) => `${node}: ${message}`),
+    ...found.map(({ node = 'cluster', problem }) => `${node}: ${problem}`),
     ...notChecked.map(({ node, reason }) => `${node}: ${reason}`),
   ]).toEqual(expected.map((line) => expect.stringMatching(line)));
 });

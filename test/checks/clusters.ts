@@ -129,7 +129,7 @@ export async function healthOf(
 /** `critical running rabbit@mq3: is down`. */
 export const findingLines = (report: HealthReport): readonly string[] => report.findings.map(line);
 
-const line = ({ level, check, node, message }: HealthFinding): string =>
-  `${level} ${[check, node].filter(Boolean).join(' ')}: ${message}`;
+const line = ({ level, check, node, problem }: HealthFinding): string =>
+  `${level} ${[check, node].filter(Boolean).join(' ')}: ${problem}`;
 
 export const notFound = new NotFound('Not Found');

@@ -89,7 +89,9 @@ ${start} PLAIN login refused: user 'ops' - invalid credentials\n`;
 
 describe('the reason why a container does not run', () => {
   const explain = (prefix: string, answers: Readonly<Record<string, string | object>>) =>
-    explainContainer(engine(prefix, answers).container);
+    explainContainer(engine(prefix, answers).container).then(
+      (dead) => dead && { ...dead, advice: String(dead.advice) },
+    );
   const unplaced = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'Insufficient memory.' };
   const init = { name: 'prepare', state: { terminated: { exitCode: 2 } } };
 
@@ -103,7 +105,7 @@ describe('the reason why a container does not run', () => {
     ['Error from server (NotFound): pods "mq-0" not found', 'missing', /does not exist/],
   ])('of a pod: %#', async (answer, phase, message) => {
     const dead = await explain(kubectl, { 'get pod': answer, logs: failedBoot });
-    expect(dead).toMatchObject({ phase, message: expect.stringMatching(message) });
+    expect(dead).toMatchObject({ phase, problem: expect.stringMatching(message) });
     expect(dead?.advice).not.toMatch(/start-node|delete pod|SSH|sudo|systemd/);
   });
 

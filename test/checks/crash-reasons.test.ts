@@ -78,7 +78,7 @@ test('names TimeoutStartSec until another start has ended', () => {
 test('warns of a boot that comes close to the limit', () => {
   const times = { InactiveExitTimestampMonotonic: '1000000', ActiveEnterTimestampMonotonic: '81000000' };
   const warningAt = (limit: string) => slowBootWarning(parseBootTime({ ...times, TimeoutStartUSec: limit }));
-  expect(warningAt('1min 30s')).toMatch(/took 80 s.* allows 90 s/);
+  expect(String(warningAt('1min 30s'))).toMatch(/took 80 s.* allows 90 s/);
   expect(['10min', 'infinity'].map(warningAt)).toEqual([undefined, undefined]);
 });
 

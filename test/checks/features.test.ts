@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { checkDeprecatedFeatures } from '../../src/checks/features.js';
+import { namesOf } from '../../src/checks/finding.js';
 import { CheckFailed } from '../../src/errors.js';
 import { member } from './preflight/surveys.js';
 
@@ -13,12 +14,15 @@ function check(queues: unknown) {
 
 test('adds the features of queues to those that the broker reports', async () => {
   const { found } = await check([{ name: 'orders', vhost: '/', arguments: { 'x-queue-master-locator': 'random' } }]);
-  expect(found.map(({ names }) => names)).toEqual([['transient_nonexcl_queues'], ['queue_master_locator']]);
+  expect(found.map(({ objects = [] }) => namesOf(objects))).toEqual([
+    ['transient_nonexcl_queues'],
+    ['queue_master_locator'],
+  ]);
 });
 
 test('keeps the reported features if the queues cannot be listed', async () => {
   expect(await check(new CheckFailed('no list'))).toMatchObject({
-    found: [{ names: ['transient_nonexcl_queues'] }],
+    found: [{ objects: [{ name: 'transient_nonexcl_queues' }] }],
     notChecked: [{ reason: 'no list' }],
   });
 });

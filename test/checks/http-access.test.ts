@@ -25,7 +25,7 @@ async function findingLines(url: string, { tunnel = false } = {}) {
   const settings = { api: { tunnel: { value: tunnel }, proxy: { value: undefined } } };
   const { items } = await checkHttpAccess({ api } as unknown as Node, settings as never);
   await api.close();
-  return items.map(({ level, name, message }) => `${level} ${name}: ${message}`);
+  return items.map(({ level, name, problem }) => `${level} ${name}: ${problem}`);
 }
 
 const overview = { node: 'rabbit@mq1', rabbitmq_version: '4.0.5' };

@@ -19,7 +19,7 @@ function findingLines({
   const machine = { items: [], facts: { ...healthy, ...facts }, probe: { ...active, ...probe }, ...more };
   return checkMachine('rabbit@mq3', machine)
     .items.filter(({ level }) => level !== 'ok')
-    .map(({ level, name, message }) => `${level} ${name}: ${message}`);
+    .map(({ level, name, problem }) => `${level} ${name}: ${problem}`);
 }
 
 test('passes a healthy machine', () => {

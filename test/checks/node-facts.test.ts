@@ -97,7 +97,7 @@ test.each([
   };
   const report = await healthOf([{ answers }]);
   expect(report.findings).toMatchObject([
-    { check: 'certificates', level, node: three[0], message: expect.stringMatching(words) },
+    { check: 'certificates', level, node: three[0], problem: expect.stringMatching(words) },
   ]);
 });
 

@@ -90,7 +90,7 @@ test('health advises the remedy, and the flags only afterwards', async () => {
   const { node, state, version } = broker({ missing: 'rabbit@mq3' });
   const nodes = [{ name: node.name, node, overview: { rabbitmq_version: version }, view: [] }];
   const advice = async () =>
-    (await checkFeatureFlags({ nodes, apiOnly: false } as unknown as Snapshot)).found[0]?.advice;
+    String((await checkFeatureFlags({ nodes, apiOnly: false } as unknown as Snapshot)).found[0]?.advice);
   expect(await advice()).toMatch(/would ruin.*rabbitctl repair-node rabbit@mq3$/s);
   expect(await advice()).not.toMatch(/enable_feature_flag|eval/);
   state.isOld = false;

@@ -17,7 +17,7 @@ const looked = (name: string, stdout: string, facts: Partial<InspectedFacts> = {
 
 const other = looked('rabbit@mq2', '');
 const findingLines = async (one: ReturnType<typeof looked>, others = [other]) =>
-  (await checkPeerConnections(one, others)).items.map(({ level, name, message }) => `${level} ${name}: ${message}`);
+  (await checkPeerConnections(one, others)).items.map(({ level, name, problem }) => `${level} ${name}: ${problem}`);
 
 test('names resolve, ports answer, cookies are the same', async () => {
   expect(await findingLines(looked('rabbit@mq1', 'address 10.0.0.2\n'))).toEqual([

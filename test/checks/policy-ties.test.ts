@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { findPolicyTies } from '../../src/checks/policy-ties.js';
 import { NotPermitted } from '../../src/errors.js';
+import { noteJson } from '../../src/health/report.js';
 import { fakeApi, type Seen } from '../commands/fakes.js';
 
 const policy = (name: string, more: object = {}) => ({
@@ -8,13 +9,13 @@ const policy = (name: string, more: object = {}) => ({
   ...more,
 });
 
-function tiesOf(policies: unknown, operatorPolicies: readonly object[] = [], seen: Seen[] = []) {
+async function tiesOf(policies: unknown, operatorPolicies: readonly object[] = [], seen: Seen[] = []) {
   const answers = {
     ...{ 'GET policies': policies, 'GET operator-policies': operatorPolicies },
     'GET queues': ['a1', 'b'].map((name) => ({ vhost: '/', name, type: 'classic' })),
     'GET exchanges': ['', 'a2'].map((name) => ({ vhost: '/', name })),
   };
-  return findPolicyTies(fakeApi(answers, seen), '4.2.5');
+  return (await findPolicyTies(fakeApi(answers, seen), '4.2.5')).map(noteJson);
 }
 
 it('names the policies and all their common objects once', async () => {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
 import { NotPermitted } from '../../src/errors.js';
+import { findingJson } from '../../src/health/report.js';
 import { failed, findingLines, healthOf } from './clusters.js';
 
 const queue = (name: string, more: object) => ({
@@ -33,7 +34,7 @@ test('adds the leader check of 4.1 without duplicates', async () => {
   ];
   const answers = { [path]: failed({ queues }), 'GET queues': [queue('a', { state: 'down' })] };
   const report = await healthOf([{ answers }]);
-  expect(report.findings).toMatchObject([{ check: 'leaders', names: ['a', 'b'] }]);
+  expect(report.findings.map(findingJson)).toMatchObject([{ check: 'leaders', names: ['a', 'b'] }]);
 });
 
 test('lists the longest queue first and takes the level from it', async () => {
@@ -45,7 +46,7 @@ test('lists the longest queue first and takes the level from it', async () => {
   expect(findingLines(report)).toEqual([
     'warning queue-length: queues have more than 1,000 messages: b (12,034), a (1,001)',
   ]);
-  expect(report.findings[0]).toMatchObject({ value: 12_034, names: ['b', 'a'] });
+  expect(report.findings.map(findingJson)[0]).toMatchObject({ value: 12_034, names: ['b', 'a'] });
 });
 
 test('reports unacknowledged messages', async () => {

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import type { Text } from '../../src/advice.js';
 import { splitCommandLine } from '../../src/cli/bridge.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { upgradeCommand } from '../../src/cluster/runs/command-line.js';
@@ -35,8 +36,8 @@ async function optionsOf(argv: readonly string[]) {
   return upgradeOptionsOf(flags as UpgradeFlags);
 }
 
-async function typedAgain(line: string) {
-  const [words = []] = commandLinesIn(line);
+async function typedAgain(line: Text) {
+  const [words = []] = commandLinesIn(String(line));
   return optionsOf(splitCommandLine(words, table).argv);
 }
 
@@ -56,13 +57,16 @@ it('the advised upgrade keeps every valid combination of options', async () => {
   await fc.assert(property, seeded(100));
 });
 
-it('adds no option that was not given', async () => {
-  expect(upgradeCommand(await optionsOf(['--to=4.3.6']), { put: 'a.conf' }, ['plan'])).toBe(
+it('adds no option that was not given, and no consent', async () => {
+  const options = { ...(await optionsOf(['--to=4.3.6'])), yes: true } as const;
+  expect(String(upgradeCommand(options, { put: 'a.conf' }, ['plan']))).toBe(
     'rabbitctl rolling-upgrade --to 4.3.6 --put a.conf plan',
   );
 });
 
 it('does not repeat the arguments of a hook', async () => {
   const options = await optionsOf(['--to=4.3.6', '--hook-before=/opt/notify s3cret']);
-  expect(upgradeCommand(options, { put: 'a b.conf', nodes: false })).toBe("repeat your command with --put 'a b.conf'");
+  expect(String(upgradeCommand(options, { put: 'a b.conf', nodes: false }))).toBe(
+    "repeat your command with --put 'a b.conf'",
+  );
 });

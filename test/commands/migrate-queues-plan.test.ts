@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Queue } from '../../src/api/queues.js';
 import { withSettingsFile } from '../../src/checks/preflight/advised-settings.js';
+import { toStored } from '../../src/checks/preflight/verdict.js';
 import plan from '../../src/commands/migrate-queues/plan.js';
 import { Unavailable } from '../../src/errors.js';
 import { planFromSurvey } from '../../src/operations/migrate-queues/plan/migration-plan.js';
@@ -142,7 +143,9 @@ it.each([
   ['warning', []],
 ])('does not pass the plugins of a node without statistics: %s', (level, settings) => {
   const { verdicts } = planned({}, { nodes: [{ name: node.name }], settings });
-  expect(verdicts.filter(({ message }) => message.includes('rabbitmq_shovel'))).toMatchObject([{ level }]);
+  expect(verdicts.map(toStored).filter(({ message }) => message.includes('rabbitmq_shovel'))).toMatchObject([
+    { level },
+  ]);
 });
 
 it('refuses --skip-federation in place, and needs no federation plugin with it', () => {
@@ -158,7 +161,7 @@ it('reports an unknown backlog as unknown, and passes no check that needs it', (
   expect(found.vhosts).toMatchObject([{ messages: null, bytes: null, diskBytes: null, queues: [{ messages: null }] }]);
   expect(migrationText(found)).toContain('orders (mirrored, an unknown number of messages, size unknown)');
   for (const check of ['disk', 'memory', 'limits'])
-    expect(found.verdicts.filter((verdict) => verdict.check === check)).toMatchObject([
+    expect(found.verdicts.map(toStored).filter((verdict) => verdict.check === check)).toMatchObject([
       { message: expect.stringContaining('not checked') },
     ]);
 });
@@ -192,7 +195,9 @@ it.each<[string, boolean, Record<string, RoutingExchange>, Queue['arguments']?]>
     routes: new Map(Object.entries({ in: bound('topic', 'order.*', 'orders'), ...exchanges })),
   };
   const routing = (selection: Selection) =>
-    planned(vhost, {}, selection).verdicts.filter(({ check }) => check === 'routing');
+    planned(vhost, {}, selection)
+      .verdicts.map(toStored)
+      .filter(({ check }) => check === 'routing');
   const naming = (level: string) => ({ level, message: expect.stringContaining(': orders') });
   expect(routing({ into: 'new' })).toMatchObject([...(blocks ? [naming('blocker')] : []), naming('warning')]);
   expect([...routing({ into: 'new', 'skip-federation': true }), ...routing({})]).toMatchObject([
@@ -205,7 +210,7 @@ it('warns first of clients that will be refused, with the commands', () => {
   const settings = [{ node: 'rabbit@mq1', relaxedCheck: false }];
   const globalPrefetch = { logged: ['rabbit@mq1'], unread: [] };
   const { verdicts } = planned({}, { nodes: [node], settings, globalPrefetch }, { policy: 'ha' });
-  const [prefetch, untyped] = withSettingsFile(verdicts);
+  const [prefetch, untyped] = withSettingsFile(verdicts).map(toStored);
   expect(prefetch?.message).toMatch(
     /error 540.*global_qos = false' > (\S+)\n.*redeclaration = true' >> \1\n.*rolling-restart --put \1$/s,
   );
@@ -217,7 +222,7 @@ const manyQueues = (count: number) =>
 const blockersOf = (...given: Parameters<typeof planned>) =>
   planned(...given)
     .verdicts.filter(({ level }) => level === 'blocker')
-    .map(({ message }) => message);
+    .map((verdict) => toStored(verdict).message);
 
 it('the text of a large plan has totals and the longest queues', () => {
   const { survey, vhosts } = planned({ queues: manyQueues(25) }, { version: '4.0.5' });

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { damagedDataIn } from '../../src/diagnosis/damaged-data.js';
-import { diagnose } from '../../src/diagnosis/diagnose.js';
+import { diagnose as diagnoseWithCommands } from '../../src/diagnosis/diagnose.js';
 import type { DataFacts, NodeFacts } from '../../src/diagnosis/facts.js';
 
 const [mq1, mq2, mq3] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
@@ -10,6 +10,11 @@ const [mq1, mq2, mq3] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
 /** The facts of a real incident, recorded by test/hosts/advice/incidents.ts. */
 const recorded = (name: string): readonly NodeFacts[] =>
   JSON.parse(readFileSync(join(import.meta.dirname, `../fixtures/incidents/${name}.json`), 'utf8'));
+
+function diagnose(name: string, facts: readonly NodeFacts[]) {
+  const incident = diagnoseWithCommands(name, facts);
+  return incident && { ...incident, advice: String(incident.advice) };
+}
 
 const summary = (facts: readonly NodeFacts[]) =>
   facts
@@ -172,7 +177,7 @@ it('has no side to restart if one node sees both others', () => {
 it('prints no restart if there are three sides', () => {
   const facts = [mq1, mq2, mq3].map((name) => viewOf(name, [name], [mq1, mq2, mq3]));
   expect(diagnose(mq2, facts)).toMatchObject({
-    message: `is partitioned from ${mq1} and ${mq3}, and no side has a majority`,
+    problem: `is partitioned from ${mq1} and ${mq3}, and no side has a majority`,
     advice: expect.not.stringContaining('stop-node'),
   });
 });

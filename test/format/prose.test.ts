@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { afterEach, expect, test } from 'vitest';
-import { commandOnMachine, commandToType } from '../../src/advice.js';
+import { commandHere, commandOnMachine, commandToType } from '../../src/advice.js';
 import { folded, foldFor, paragraph, printedWidth } from '../../src/format/prose.js';
 import { between, listOf, seeded } from '../properties.js';
 
@@ -28,6 +28,11 @@ test.each([
   commandToType('delete_queue', ['two  spaces'], { vhost: 'shop', 'if-empty': true }),
   commandOnMachine('rabbit@mq1', ['systemctl', 'status', 'rabbitmq-server']),
   commandOnMachine('mq1', ['apt-get', 'install', 'rabbitmq-server']),
+  commandHere(['kubectl', 'describe', 'pod', 'mq-0']),
 ])('never breaks %s', (command) => {
   expect(folded(`  Try this: ${command}`, { columns: 20 })).toBe(`  Try this:\n    ${command}`);
+});
+
+test('folds a sentence that only begins like a command', () => {
+  expect(folded('rabbitctl will connect to it again', { columns: 22 })).toBe('rabbitctl will connect\n  to it again');
 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { runLines } from '../../src/health/current-run.js';
+import { findingJson } from '../../src/health/report.js';
 import { failed, healthOf, three } from '../checks/clusters.js';
 
 const lock = (more: object) => ({
@@ -26,7 +27,7 @@ test.each([
   ['beside a restart', [lock({ kind: 'restart' }), migration()], /run -p shop/],
   ['beside another migration', [lock({}), plan({ migration: { vhost: 'b' } }), migration()], /run -p shop/],
 ])('a migration that is %s is critical', async (_, stored, advice) => {
-  expect((await healthWith(stored)).findings).toMatchObject([
+  expect((await healthWith(stored)).findings.map(findingJson)).toMatchObject([
     { check: 'lock-out', level: 'critical', names: ['shop'], advice: expect.stringMatching(advice) },
   ]);
 });
@@ -75,6 +76,6 @@ test('names a virtual host whose limit refuses every connection, unless a migrat
   ];
   const { findings } = await healthWith([lock({}), migration()], { 'GET vhost-limits': limits });
   const advice = expect.stringContaining('{"max-connections":-1,"max-queues":9}');
-  expect(findings).toMatchObject([{ check: 'lock-out', level: 'warning', names: ['old'], advice }]);
+  expect(findings.map(findingJson)).toMatchObject([{ check: 'lock-out', level: 'warning', names: ['old'], advice }]);
   expect(findings[0]?.advice).toMatch(/keep it closed.* delete_vhost old\n/);
 });

@@ -1,4 +1,4 @@
-import type { Verdict } from '../../src/checks/preflight/verdict.js';
+import type { StoredVerdict } from '../../src/checks/preflight/verdict.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { publishAll } from '../traffic/messages-kept.js';
@@ -33,11 +33,11 @@ export function verdictsIn({
 }: {
   readonly stdout: string;
   readonly stderr: string;
-}): readonly Verdict[] {
-  const { verdicts } = JSON.parse(stdout || '{}') as { verdicts?: Verdict[] };
+}): readonly StoredVerdict[] {
+  const { verdicts } = JSON.parse(stdout || '{}') as { verdicts?: StoredVerdict[] };
   if (verdicts === undefined) throw new Error(`no plan: ${stdout}${stderr}`);
   return verdicts;
 }
 
-export const messagesOf = (verdicts: readonly Verdict[], check: string): string =>
+export const messagesOf = (verdicts: readonly StoredVerdict[], check: string): string =>
   verdicts.flatMap((verdict) => (verdict.check === check ? [verdict.message] : [])).join('\n');

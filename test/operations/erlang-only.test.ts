@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { erlang } from '../../src/checks/preflight/erlang.js';
 import { flags } from '../../src/checks/preflight/features.js';
+import { toStored } from '../../src/checks/preflight/verdict.js';
 import { initialProgress } from '../../src/checks/survey/survey.js';
 import { createClusterSpec } from '../../src/operations/create-cluster/spec.js';
 import { rollingUpgradeChecks } from '../../src/operations/rolling-upgrade/checks.js';
@@ -46,8 +47,8 @@ test('warns if the hosts get different versions', async () => {
 });
 
 test.each([rollingUpgradeChecks, allAtOnceChecks])('never starts another RabbitMQ: %#', async ({ versions }) => {
-  expect(await versions?.(three({ ...having(old), version: '4.0.4' }), optionsOf())).toMatchObject([
-    { level: 'blocker', message: expect.stringMatching(/--to 4.0.5 --erlang 27 plan$/) },
+  expect((await versions?.(three({ ...having(old), version: '4.0.4' }), optionsOf()))?.map(toStored)).toMatchObject([
+    { level: 'blocker', message: expect.stringMatching(/--to 4.0.5 --erlang 27 --feature-flags leave plan$/) },
   ]);
 });
 

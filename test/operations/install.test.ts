@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { messageOf } from '../../src/checks/finding.js';
 import { addNodeSpec } from '../../src/operations/add-node/spec.js';
 import { createClusterSpec } from '../../src/operations/create-cluster/spec.js';
 import { type Configured, planConfiguration } from '../../src/runs/install/configuration.js';
@@ -100,7 +101,7 @@ describe('the configuration of a joining node', () => {
     );
     return {
       actions: actions.map(({ action, path }) => `${action} ${path}`),
-      findings: findings.map(({ level, message }) => `${level} ${message}`).join('\n'),
+      findings: findings.map((finding) => `${finding.level} ${messageOf(finding)}`).join('\n'),
     };
   }
 
@@ -191,6 +192,6 @@ it('refuses an administrator whose name the node tool would read as an option', 
   const node = { login, api: { url: 'http://mq1:15672' } };
   const member = { name: 'rabbit@mq1', node } as unknown as Parameters<typeof loginFindings>[0];
   expect(await loginFindings(member, new Map())).toContainEqual(
-    expect.objectContaining({ level: 'blocker', message: expect.stringContaining('-ops as an option') }),
+    expect.objectContaining({ level: 'blocker', problem: expect.stringContaining('-ops as an option') }),
   );
 });

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { toStored } from '../../src/checks/preflight/verdict.js';
 import { abortInPlace } from '../../src/operations/migrate-queues/abort-in-place.js';
 import { lockOut } from '../../src/operations/migrate-queues/access.js';
 import { reopenVhost } from '../../src/operations/migrate-queues/finish.js';
@@ -90,7 +91,7 @@ it('the plan of finish warns about delayed-message exchanges', async () => {
   ];
   const given = [clusterOf(scene), { members: [] }, { overrides: [], migration: { vhost: 'shop', end: 'finish' } }];
   const { verdicts } = await planRun(...(given as unknown as Parameters<typeof planRun>));
-  expect(verdicts).toContainEqual({
+  expect(verdicts.map(toStored)).toContainEqual({
     check: 'exchanges',
     level: 'warning',
     message: expect.stringMatching(/delayed-message.*: later$/),
@@ -109,7 +110,9 @@ it.each([
   scene.answers.parameters = [{ component, name: 'theirs', vhost: 'other', value }];
   const given = [clusterOf(scene), { members: [] }, { overrides: [], migration: { vhost: 'shop', end: 'finish' } }];
   const { verdicts } = await planRun(...(given as unknown as Parameters<typeof planRun>));
-  expect(verdicts.some(({ level, message }) => level === 'blocker' && message.endsWith(': theirs'))).toBe(blocks);
+  expect(verdicts.map(toStored).some(({ level, message }) => level === 'blocker' && message.endsWith(': theirs'))).toBe(
+    blocks,
+  );
 });
 
 it.each([

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { toStored } from '../../src/checks/preflight/verdict.js';
 import { Unavailable } from '../../src/errors.js';
 import { moveMessages } from '../../src/operations/move-messages/procedure.js';
 import { killMoveAtEveryRequest } from './move-kills.js';
@@ -8,7 +9,7 @@ async function planned(change: (scene: MoveScene) => unknown = () => {}, limit?:
   const scene = new MoveScene();
   change(scene);
   const { plan, verdicts } = await scene.plan({ limit });
-  return { scene, plan, verdicts, run: () => moveMessages.run(scene.engine(plan)) };
+  return { scene, plan, verdicts: verdicts.map(toStored), run: () => moveMessages.run(scene.engine(plan)) };
 }
 
 describe('the plan', () => {

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { messageOf } from '../../src/checks/finding.js';
 import type { QueueCopies } from '../../src/checks/survey/queue-copies.js';
 import { parseDataContents, queuesNotAmong, queuesOnlyInData } from '../../src/operations/repair-node/node-data.js';
 import { rejoinObstacles, replicasToRestore } from '../../src/operations/repair-node/plan.js';
@@ -110,7 +111,7 @@ it('gives a node with moved parts a command that sets all its data aside, and th
   const shell = (text: string) => spawnSync('sh', ['-ec', text], { cwd: place, encoding: 'utf8' });
   shell('mkdir -p base/r@a q/r@a q/r@b; touch base/r@a-feature_flags q/r@a/1.wal');
   const data = parseDataContents(`directory ${place}/base/r@a\nmoved ${place}/q\nentries ${place}/q/r@a\n`);
-  const message = rejoinObstacles(data, 'r@a', false)[0]?.message ?? '';
+  const message = rejoinObstacles(data, 'r@a', false).map(messageOf)[0] ?? '';
   expect(message).toMatch(/add-node .*r@a$/);
   expect(shell(/machine of r@a: (.*)/.exec(message)?.[1] ?? 'false').status).toBe(0);
   expect(shell('ls -d */r@*; ls q/rabbitctl-*/r@a').stdout).toBe('q/r@b\n1.wal\n');

@@ -1,5 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { messageOf } from '../../src/checks/finding.js';
+import { toStored } from '../../src/checks/preflight/verdict.js';
 import { Unavailable } from '../../src/errors.js';
 import { nextStep } from '../../src/operations/rolling-upgrade/choose-target.js';
 import { definitionSteps, parseReport } from '../../src/runs/trial/agent.js';
@@ -85,7 +87,7 @@ describe('the verdict', () => {
     { console: 'advanced.config: 1: unterminated string starting with "hush}]}]."' },
     { console: 'bad hush', events: [['file', '/a.conf', 'default_pass = $(PW)']], environment: { PW: 'a:hush' } },
   ])('hides a secret that no setting spells out: %#', (record) => {
-    const message = judgeTrial({ ...failed, ...record }).findings[0]?.message;
+    const message = judgeTrial({ ...failed, ...record }).findings.map(messageOf)[0];
     expect(message).toContain('***');
     expect(message).not.toContain('hush');
   });
@@ -100,8 +102,8 @@ describe('the verdict', () => {
       environment: { RABBITMQ_ERLANG_COOKIE: 'hush3' },
       console: 'BOOT FAILED "hush1" hush2 hush3 amqp://u:hush4@h #{<<"password_hash">> => <<"hush5">>}',
     });
-    expect(findings[0]?.message).toContain('BOOT FAILED "***"');
-    expect(findings[0]?.message).not.toContain('hush');
+    expect(findings.map(messageOf)[0]).toContain('BOOT FAILED "***"');
+    expect(findings.map(messageOf)[0]).not.toContain('hush');
   });
 });
 
@@ -117,7 +119,7 @@ describe('a failure of the trial itself', () => {
       ...{ signal, cluster: { api: lost }, members: [{ name: 'n', node: { host: lost }, packages: { name: 'apt' } }] },
       plan: { options: { timeouts: {}, overrides: [] }, nodes: [{ name: 'n', candidate: '4.0.9-1' }] },
     } as never);
-    expect(verdicts.map(({ level, message }) => `${level}: ${message}`)).toEqual([
+    expect(verdicts.map(toStored).map(({ level, message }) => `${level}: ${message}`)).toEqual([
       'warning: not tried: the definitions could not be checked: connection lost',
       'warning: not tried: the boot could not be checked: connection lost',
     ]);
@@ -134,8 +136,13 @@ describe('a failure of the trial itself', () => {
     const events = ['booted 4.3.6 29', 'refused 0 0 no'];
     const report = events.map((event) => `${event.split(' ').map(btoa).join(' ')}\n`).join('');
     expect((await tryWith({ limit, console: '', report })).findings).toEqual([
-      { level: 'blocker', message: expect.stringContaining('refuses 1 object'), names: ['policy "ha"'] },
-      { level: 'warning', message: expect.stringContaining('not tried: the rest of the definitions') },
+      {
+        level: 'blocker',
+        problem: expect.stringContaining('refuses 1 object'),
+        advice: 'Change or delete each object, and update the applications that declare it.',
+        objects: [{ kind: 'definition', name: 'policy "ha"' }],
+      },
+      { level: 'warning', problem: expect.stringContaining('not tried: the rest of the definitions') },
     ]);
   });
 
@@ -144,7 +151,7 @@ describe('a failure of the trial itself', () => {
     ['2', 'memory limit of 651 MiB'],
     ['3', 'less than 1 GiB of memory available for each broker'],
   ])('shares the memory with the trials of %s other brokers', async (neighbours, words) => {
-    expect((await tryWith({ limit: 'memory' }, { neighbours })).findings[0]?.message).toContain(words);
+    expect((await tryWith({ limit: 'memory' }, { neighbours })).findings.map(messageOf)[0]).toContain(words);
   });
 
   it.each([
@@ -152,10 +159,9 @@ describe('a failure of the trial itself', () => {
     [{ limit: '', console: 'Starting broker...Killed\n' }, 'was killed'],
     [{ limit: '', console: 'BOOT FAILED /dev/shm/key.pem' }, 'cannot see the mount /dev/shm'],
   ])('is not tried: %j', async (sections, words) => {
-    expect(await tryWith(sections)).toEqual({
-      boots: undefined,
-      findings: [{ level: 'warning', message: expect.stringContaining(words) }],
-    });
+    const { boots, findings } = await tryWith(sections);
+    expect(boots).toBeUndefined();
+    expect(findings.map((one) => [one.level, messageOf(one)])).toEqual([['warning', expect.stringContaining(words)]]);
   });
 });
 

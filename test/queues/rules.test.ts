@@ -35,7 +35,9 @@ it.each([
 
 it('warns of a federation policy only if it wins for the entrance', () => {
   const federation = { name: 'sites', pattern: '^shop', definition: { 'federation-upstream-set': 'all' } };
-  expect(federatedEntrances([federation], ['shop.a', 'shop.b'])).toEqual([expect.stringContaining('policy sites')]);
+  expect(federatedEntrances([federation], ['shop.a', 'shop.b'])).toMatchObject([
+    { problem: expect.stringContaining('policy sites') },
+  ]);
   expect(federatedEntrances([{ ...federation, 'apply-to': 'queues' }], ['shop.a'])).toEqual([]);
   expect(federatedEntrances([federation, { pattern: entrancePattern, priority: 1 }], ['shop.a'])).toEqual([]);
 });

@@ -107,6 +107,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'file-error.ts': ['errors.ts'],
   'text-input.ts': ['errors.ts'],
   'text-lines.ts': ['errors.ts'],
+  'advice-text.ts': ['ssh/quote.ts'],
   'advice.ts': ['ssh/quote.ts', 'ssh/container.ts'],
 };
 
@@ -114,6 +115,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
 const forAll = [
   'account.ts',
   'advice.ts',
+  'advice-text.ts',
   'first-few.ts',
   'hide-secrets.ts',
   'on-abort.ts',

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { Verdict } from '../../src/checks/preflight/verdict.js';
+import type { StoredVerdict } from '../../src/checks/preflight/verdict.js';
 import type { Plan } from '../../src/runs/records/plan.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { shellOn } from './trial-node.js';
@@ -9,8 +9,8 @@ import { toldBy, type UpgradeOperator } from './upgrade-operator.js';
 export async function planOf(operator: UpgradeOperator, command: string, ...options: readonly string[]) {
   const { stdout, stderr } = await operator.run(command, 'plan', ...options);
   if (stdout === '') throw new Error(stderr);
-  const plan = JSON.parse(stdout) as Plan & { verdicts: Verdict[] };
-  const said = (wanted: Verdict['level']) =>
+  const plan = JSON.parse(stdout) as Plan & { verdicts: StoredVerdict[] };
+  const said = (wanted: StoredVerdict['level']) =>
     plan.verdicts.flatMap(({ level, message }) => (level === wanted ? message : [])).join('\n');
   return { ...plan, said };
 }

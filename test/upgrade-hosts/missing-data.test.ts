@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Verdict } from '../../src/checks/preflight/verdict.js';
+import type { StoredVerdict } from '../../src/checks/preflight/verdict.js';
 import { shardName } from '../../src/queues/shards.js';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import { Operator } from '../hosts/operator.js';
@@ -82,7 +82,7 @@ withLab('trixie', 'operations with missing or old data', (lab) => {
   ): void {
     test.each(Object.keys(plans) as Name[])('%s', async (name) => {
       const { stdout, stderr } = await operator.runAs({ env }, ...plans[name](), '--json');
-      const { verdicts = [] } = JSON.parse(stdout || '{}') as { verdicts?: Verdict[] };
+      const { verdicts = [] } = JSON.parse(stdout || '{}') as { verdicts?: StoredVerdict[] };
       expect(verdicts.filter(({ check, level }) => level === 'ok' && unknowable.includes(check))).toEqual([]);
       expect(stdout).not.toMatch(/classic, 0 messages|undefined|NaN/);
       expect(stdout + stderr).toContain(texts[name]);

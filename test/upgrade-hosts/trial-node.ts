@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import type { Verdict } from '../../src/checks/preflight/verdict.js';
+import type { StoredVerdict } from '../../src/checks/preflight/verdict.js';
 import type { Operator } from '../hosts/operator.js';
 import { installMissing } from '../lab/debian-packages.js';
 import type { Lab } from '../lab/lab.js';
@@ -18,11 +18,15 @@ export async function offerLaterRelease(lab: Lab): Promise<string> {
 }
 
 /** Runs `plan --trial`, and returns the verdicts of the trial. */
-export async function planTrial(operator: Operator, to: string, ...options: readonly string[]): Promise<Verdict[]> {
+export async function planTrial(
+  operator: Operator,
+  to: string,
+  ...options: readonly string[]
+): Promise<StoredVerdict[]> {
   const child = operator.start('rolling-upgrade', 'plan', '--trial', '--json', '--to', to, ...options);
   const [stdout, stderr] = await Promise.all([child.stdout.toArray(), child.stderr.toArray()]);
   if (stdout.length === 0) throw new Error(stderr.join(''));
-  const { verdicts } = JSON.parse(Buffer.concat(stdout).toString()) as { verdicts: Verdict[] };
+  const { verdicts } = JSON.parse(Buffer.concat(stdout).toString()) as { verdicts: StoredVerdict[] };
   return verdicts.filter(({ check }) => check === 'trial');
 }
 

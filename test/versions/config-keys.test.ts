@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { messageOf } from '../../src/checks/finding.js';
+import { configFindings } from '../../src/checks/upgrade/config.js';
 import { fileRules } from '../../src/versions/config-keys.js';
-import { configFindings } from '../../src/versions/config-rules.js';
 
 /** The differences between the schemas of consecutive series: key, older version, first changed version, change. */
 const changes: [string, string, string, string][] = JSON.parse(
@@ -24,7 +25,7 @@ it.each(changes)('%s, %s → %s: %s', (pattern, from, since, change) => {
     return;
   }
   const found = judge(`${key} = ${refusedValues[key] ?? 'abc:hunter2'}`, from, since);
-  expect(found).toMatchObject([
+  expect(found.map((one) => ({ ...one, message: messageOf(one) }))).toMatchObject([
     { level: change === 'tagged' ? 'warning' : 'blocker', message: expect.stringContaining(key) },
   ]);
   expect(JSON.stringify(found)).not.toContain('hunter2');

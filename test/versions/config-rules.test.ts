@@ -1,5 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { configFindings } from '../../src/versions/config-rules.js';
+import { messageOf } from '../../src/checks/finding.js';
+import * as config from '../../src/checks/upgrade/config.js';
+
+const configFindings = (...given: Parameters<typeof config.configFindings>) =>
+  config.configFindings(...given).map((one) => ({ level: one.level, message: messageOf(one) }));
 
 /** The file sets max_message_size, so that only the tested setting is found. */
 const ofConf = (text: string, from: string, to: string) =>
@@ -32,7 +36,7 @@ describe('rabbitmq.conf', () => {
   ])('%s, %s → %s: %s', (line, from, to, level) => {
     const key = line.split(' ')[0] ?? '';
     expect(ofConf(line, from, to)).toEqual([
-      { level, message: expect.stringContaining(`${key} `), source: expect.stringMatching(/release notes|schemas/) },
+      { level, message: expect.stringMatching(`^${key} .*\\(.*(release notes|schemas).*\\)$`) },
     ]);
     expect(ofConf(`# ${line}`, from, to)).toEqual([]);
     expect(ofConf(line, to, to)).toEqual([]);

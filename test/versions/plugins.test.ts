@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
-import { pluginFindings, pluginsOf } from '../../src/versions/config-rules.js';
+import { messageOf } from '../../src/checks/finding.js';
+import { pluginFindings } from '../../src/checks/upgrade/config.js';
+import { pluginsOf } from '../../src/versions/config-rules.js';
 
 it.each([
   ['[rabbitmq_management,rabbitmq_mqtt].\n', ['rabbitmq_management', 'rabbitmq_mqtt']],
@@ -22,8 +24,9 @@ it.each([
   ['my_plugin', '4.0.5', '4.1.0', ['warning', /without a build for 4\.1/]],
   ['my_plugin', '4.2.10', '4.3.5', ['warning', /without a build for 4\.3.*Mnesia/]],
 ] as const)('%s, %s → %s: %j', (plugin, from, to, [level, message]) => {
-  expect(pluginFindings(['rabbitmq_management', plugin], from, to)).toEqual([
-    { level, message: expect.stringMatching(message), source: expect.any(String) },
+  const found = pluginFindings(['rabbitmq_management', plugin], from, to);
+  expect(found.map((one) => [one.level, one.rule, messageOf(one)])).toEqual([
+    [level, plugin === 'rabbitmq_amqp1_0' ? 'amqp10-plugin' : undefined, expect.stringMatching(message)],
   ]);
 });
 

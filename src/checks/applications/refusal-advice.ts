@@ -1,19 +1,24 @@
-import { commandToType, settingCommands } from '../../advice.js';
+import { commandToType, say, settingCommands, type Text } from '../../advice.js';
 import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
 import type { Refusal } from './refusal.js';
 
 /** Returns the known remedies for the first refusals. */
-export const refusalAdvice = (refusals: readonly Refusal[]): readonly string[] => [
-  ...new Set(refusals.slice(0, 5).flatMap(remediesFor)),
+export const refusalAdvice = (refusals: readonly Refusal[]): readonly Text[] => [
+  ...new Map(
+    refusals
+      .slice(0, 5)
+      .flatMap(remediesFor)
+      .map((remedy) => [String(remedy), remedy]),
+  ).values(),
 ];
 
-function remediesFor({ cause, user, vhost = '/' }: Refusal): readonly string[] {
+function remediesFor({ cause, user, vhost = '/' }: Refusal): readonly Text[] {
   if (/arg 'x-queue-type'.*current is.*'quorum'/.test(cause))
     return [
-      `If the clients declare no type, and all durable queues of ${vhost} are quorum queues: ${setDefaultQueueType(vhost, 'quorum')}`,
+      say`If the clients declare no type, and all durable queues of ${vhost} are quorum queues: ${setDefaultQueueType(vhost, 'quorum')}`,
       putSetting(relaxedCheckSetting, 'true', 'Otherwise'),
       ...(cause.includes('received none')
-        ? [`That setting also needs a default type: ${setDefaultQueueType(vhost, 'classic')}`]
+        ? [say`That setting also needs a default type: ${setDefaultQueueType(vhost, 'classic')}`]
         : []),
     ];
   if (cause.includes('does not support global qos'))
@@ -25,12 +30,12 @@ function remediesFor({ cause, user, vhost = '/' }: Refusal): readonly string[] {
   const feature = /Feature `(\w+)` is deprecated/.exec(cause)?.[1];
   if (feature !== undefined) return [putSetting(`deprecated_features.permit.${feature}`, 'true', 'To permit it')];
   if (user !== undefined && /access to .* refused for user '[^:]*$/.test(cause))
-    return [`Check the permissions: ${commandToType('list_user_permissions', [user])}`];
+    return [say`Check the permissions: ${commandToType('list_user_permissions', [user])}`];
   return [];
 }
 
-export const setDefaultQueueType = (vhost: string, type: string): string =>
+export const setDefaultQueueType = (vhost: string, type: string): Text =>
   commandToType('update_vhost_metadata', [vhost], { 'default-queue-type': type });
 
-const putSetting = (key: string, value: string, purpose: string): string =>
-  `${purpose}, change this setting when no run is open:\n${settingCommands(key, value)}`;
+const putSetting = (key: string, value: string, purpose: string): Text =>
+  say`${purpose}, change this setting when no run is open:\n${settingCommands(key, value)}`;

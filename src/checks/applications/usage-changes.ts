@@ -1,7 +1,7 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, lines, say } from '../../advice.js';
 import { lastingIdentity } from '../../queues/link-queues.js';
 import { joinNames, queueName } from '../finding.js';
-import { notChecked, type RunFinding } from '../preflight/verdict.js';
+import { notChecked, type RunFinding, warning } from '../preflight/verdict.js';
 import { setDefaultQueueType } from './refusal-advice.js';
 import type { Usage } from './usage.js';
 
@@ -17,8 +17,8 @@ function consumerWarnings(before: Usage, now: Usage): readonly RunFinding[] {
   const missing = missingConsumers(before, now);
   if (missing.length === 0) return [];
   const list = commandToType('list_queues', ['name', 'consumers'], { 'all-vhosts': true });
-  const message = `consumers have not come back to ${joinNames(missing)}\nCheck their applications. To count them again: ${list}`;
-  return [{ level: 'warning', message }];
+  const advice = say`Check their applications. To count them again: ${list}`;
+  return [warning(`consumers have not come back to ${joinNames(missing)}`, '\n', advice)];
 }
 
 /** Names the queues that are known to have fewer consumers than before: `orders in shop (0 of 2)`. */
@@ -50,10 +50,10 @@ function queueTypeWarnings({ defaultQueueTypes: before }: Usage, { defaultQueueT
   const changed = Object.entries(before).filter(([vhost, type]) => Object.hasOwn(now, vhost) && now[vhost] !== type);
   if (changed.length === 0) return [];
   const names = changed.map(([vhost, type]) => `${vhost} (from ${type} to ${now[vhost]})`);
-  const lines = [
-    `the default queue type has changed in ${joinNames(names)}, so clients that declare an existing queue without a type may get error 406`,
-    ...changed.slice(0, 5).map(([vhost, type]) => `To set it back: ${setDefaultQueueType(vhost, type)}`),
+  const problem = `the default queue type has changed in ${joinNames(names)}, so clients that declare an existing queue without a type may get error 406`;
+  const advice = lines(
+    ...changed.slice(0, 5).map(([vhost, type]) => say`To set it back: ${setDefaultQueueType(vhost, type)}`),
     'If the nodes load definitions at boot, set metadata.default_queue_type there too, or the next restart changes it again.',
-  ];
-  return [{ level: 'warning', message: lines.join('\n') }];
+  );
+  return [warning(problem, '\n', advice)];
 }

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
-import { commandHere, commandToType, settingFileName } from '../../advice.js';
-import type { Verdict } from './verdict.js';
+import { commandHere, commandToType, lines, say, settingFileName, type Text } from '../../advice.js';
+import { quoteWord } from '../../ssh/quote.js';
+import { type Verdict, withAdvice } from './verdict.js';
 
 export interface Rollout {
   /** Returns the line that installs a local file on the nodes. Default: a rolling restart. */
-  readonly command?: (file: string) => string;
+  readonly command?: (file: string) => Text;
   /** The file of `--put`. A run installs only one, so it also gets the new settings. */
   readonly put?: string | undefined;
 }
@@ -12,27 +13,27 @@ export interface Rollout {
 /** Gathers the settings that verdicts advise into one file. Its commands follow the last blocker among them, or else the first warning. */
 export function withSettingsFile(verdicts: readonly Verdict[], { command, put }: Rollout = {}): readonly Verdict[] {
   const advising = verdicts.filter(({ settings }) => settings !== undefined);
-  const lines = [...new Set(advising.flatMap(({ settings = [] }) => settings))].toSorted();
+  const all = [...new Set(advising.flatMap(({ settings = [] }) => settings))].toSorted();
   const last = advising.findLast(({ level }) => level === 'blocker') ?? advising[0];
   if (last === undefined) return verdicts;
   const adds = put?.endsWith('.conf') === true;
-  const file = adds ? put : fileFor(lines);
+  const file = adds ? put : fileFor(all);
   // The last line of the operator's file may lack its end.
-  const writes = [...(adds ? [''] : []), ...lines].map(
-    (line, index) => `${commandHere(['echo', line])} ${adds || index > 0 ? '>>' : '>'} ${commandHere([file])}`,
+  const writes = [...(adds ? [''] : []), ...all].map(
+    (line, index) => say`  ${commandHere(['echo', line])} ${adds || index > 0 ? '>>' : '>'} ${quoteWord(file)}`,
   );
   const install = (put === undefined || adds ? command?.(file) : undefined) ?? restartWith(file);
-  const title = lines.length === 1 ? 'To set it:' : `One file has the ${lines.length} settings that this plan advises:`;
-  const message = [last.message, title, ...[...writes, install].map((line) => `  ${line}`)].join('\n');
-  return verdicts.map((verdict) => (verdict === last ? { ...verdict, message } : verdict));
+  const title = all.length === 1 ? 'To set it:' : `One file has the ${all.length} settings that this plan advises:`;
+  const advised = withAdvice(last, lines(title, ...writes, say`  ${install}`));
+  return verdicts.map((verdict) => (verdict === last ? advised : verdict));
 }
 
-export const restartWith = (file: string, syncMirrors = false): string =>
+export const restartWith = (file: string, syncMirrors = false): Text =>
   commandToType('rolling-restart', [], { put: file, 'sync-mirrors': syncMirrors });
 
 /** Other settings get another name, so that their file does not replace this one on the nodes. */
-function fileFor(lines: readonly string[]): string {
-  const [first = ''] = lines;
-  if (lines.length === 1) return settingFileName(first.replace(/ =.*/, ''));
-  return `90-${createHash('sha256').update(lines.join('\n')).digest('hex').slice(0, 6)}.conf`;
+function fileFor(settings: readonly string[]): string {
+  const [first = ''] = settings;
+  if (settings.length === 1) return settingFileName(first.replace(/ =.*/, ''));
+  return `90-${createHash('sha256').update(settings.join('\n')).digest('hex').slice(0, 6)}.conf`;
 }

@@ -1,15 +1,15 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, say } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
 import { CheckFailed } from '../../errors.js';
 import { type CountedQueue, type CountRequest, countMessages } from '../../queues/message-counts.js';
 import { runAsRoot } from '../../ssh/sudo.js';
-import { joinNames, queueName } from '../finding.js';
+import { joinNames, queueName, queueNames, queueSubjects } from '../finding.js';
 import { hasStaleMirror } from '../mirrors.js';
 import type { MemberSurvey } from '../survey/survey.js';
 import { disk } from './capacity.js';
 import { ownInstallation, reach } from './reach.js';
-import { answeringMembers, type Check, eachMember, type RunFinding, toVerdicts } from './verdict.js';
+import { answeringMembers, blocker, type Check, eachMember, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Returns the members on a node's machine. The first one installs the packages and keeps the copy of the data. */
 export function onMachineOf(name: string, members: readonly MemberSurvey[]): readonly MemberSurvey[] {
@@ -44,7 +44,7 @@ export const reachAndInstall: Check = async (survey, options) => {
     if (code !== 0)
       throw new CheckFailed(`the process of ${name} cannot be inspected`, { node: name, hint: stderr.trim() });
     const obstacle = stdout.trim();
-    return obstacle === '' ? [] : [{ level: 'blocker', node: name, message: `${obstacle}. ${ownInstallation}` }];
+    return obstacle === '' ? [] : [{ ...blocker(obstacle, '. ', ownInstallation), node: name }];
   });
   return [...(await reach(survey, options)), ...toVerdicts('reach', found, '', false)];
 };
@@ -60,15 +60,12 @@ export const promotion: Check = ({ queues = [] }) => {
   const atRisk = queues
     .filter((queue) => asRecord(queue.effective_policy_definition)['ha-promote-on-shutdown'] === 'always')
     .filter(hasStaleMirror);
-  const found = atRisk.slice(0, 5).map(
-    ({ vhost, name = '' }): RunFinding => ({
-      level: 'blocker',
-      message: `${queueName(vhost, name)} would lose messages: its policy promotes an unsynchronised mirror when the leader stops. Synchronise it: ${commandToType('sync_queue', [name], { vhost })}`,
-    }),
-  );
-  const names = atRisk.map(({ vhost, name }) => queueName(vhost, name));
-  if (names.length > 5)
-    found.push({ level: 'blocker', message: `the same applies to ${joinNames(names.slice(5))}`, names });
+  const found = atRisk.slice(0, 5).map(({ vhost, name = '' }) => {
+    const problem = `${queueName(vhost, name)} would lose messages: its policy promotes an unsynchronised mirror when the leader stops`;
+    return blocker(problem, '. ', say`Synchronise it: ${commandToType('sync_queue', [name], { vhost })}`);
+  });
+  const others = `the same applies to ${joinNames(queueNames(atRisk.slice(5)))}`;
+  if (atRisk.length > 5) found.push({ ...blocker(others), objects: queueSubjects(atRisk) });
   return toVerdicts('mirrors', found, '', false);
 };
 
@@ -88,14 +85,13 @@ export const queuesWithLengths = (queues: readonly CountedQueue[]): string =>
 export const canDrainQueues: Check = async ({ members, queues }, options) => {
   const [via] = answeringMembers(members);
   if (options.drainQueues !== true || via === undefined) return [];
+  const noLimit = 'its disk_free_limit is unknown, and --drain-queues needs it to block publishers';
   const found = answeringMembers(members)
     .filter(({ disk }) => typeof disk?.freeLimit !== 'number')
     .map(
       ({ name }): RunFinding => ({
-        level: 'blocker',
+        ...blocker(noLimit, '. ', 'Stop the publishers yourself, and omit that option'),
         node: name,
-        message:
-          'its disk_free_limit is unknown, and --drain-queues needs it to block publishers. Stop the publishers yourself, and omit that option',
       }),
     );
   const filled = await filledQueues(via.member.node.api, { node: via.member.node });
@@ -103,13 +99,13 @@ export const canDrainQueues: Check = async ({ members, queues }, options) => {
     ({ messages, consumers }) => typeof messages !== 'number' || typeof consumers !== 'number',
   );
   if (unknown.length > 0) {
-    const message = `--drain-queues needs the number of messages and consumers, and these queues did not report it to the node tool: ${queuesWithLengths(unknown)}. Try again when they run, or omit that option`;
-    found.push({ level: 'blocker', unchecked: true, message });
+    const problem = `--drain-queues needs the number of messages and consumers, and these queues did not report it to the node tool: ${queuesWithLengths(unknown)}`;
+    found.push({ ...blocker(problem, '. ', 'Try again when they run, or omit that option'), unchecked: true });
   }
   const unread = filled.filter((queue) => queue.consumers === 0 && !unknown.includes(queue));
   if (unread.length > 0) {
-    const message = `these queues have messages and no consumer, so they will not become empty: ${queuesWithLengths(unread)}. Start their consumers`;
-    found.push({ level: 'blocker', message, override: 'queued-messages' });
+    const problem = `these queues have messages and no consumer, so they will not become empty: ${queuesWithLengths(unread)}`;
+    found.push({ ...blocker(problem, '. ', 'Start their consumers'), override: 'queued-messages' });
   }
   return toVerdicts('drain-queues', found, 'every queue with messages has a consumer', queues !== undefined);
 };

@@ -2,7 +2,7 @@
 // policies, and the node does not start if it refuses one object.
 
 import { posix } from 'node:path';
-import { commandHere, commandToType } from '../../advice.js';
+import { commandHere, commandToType, lines, say, type Text } from '../../advice.js';
 import { type Fields, objectKinds } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
@@ -10,6 +10,7 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isCorrected } from '../../definitions/boot/correct.js';
 import { kindSpecs, listOf } from '../../definitions/document.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
+import { quoteWords } from '../../ssh/quote.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { settingsOf } from '../../versions/config-settings.js';
 import { findRefusals, type Refusal } from '../../versions/refusals/refusals.js';
@@ -24,7 +25,15 @@ import {
 } from '../survey/boot-definitions.js';
 import { pendingMembers, type Survey, sourceVersion, targetVersion } from '../survey/survey.js';
 import { isPermitted } from './features.js';
-import { answeringMembers, notChecked, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
+import {
+  answeringMembers,
+  blocker,
+  notChecked,
+  type RunFinding,
+  toVerdicts,
+  type Verdict,
+  withAdvice,
+} from './verdict.js';
 
 /**
  * Checks that the nodes can boot with their definitions, and that these keep the default queue types. `planned` has the
@@ -82,7 +91,7 @@ export function bootVerdicts({ files, unread }: BootSurvey, next: NextBoot): rea
     ...files.flatMap((file, index) =>
       judgeFile(file, `corrected-${files.length > 1 ? `${index + 1}-` : ''}${posix.basename(file.path)}`, next),
     ),
-    ...unread.map(({ node, reason }) => notChecked(`${reason}\n${byHand}`, node)),
+    ...unread.map(({ node, reason }) => withAdvice(notChecked(reason, node), byHand)),
   ];
   return toVerdicts(
     'boot-definitions',
@@ -93,13 +102,14 @@ export function bootVerdicts({ files, unread }: BootSurvey, next: NextBoot): rea
 
 function judgeFile(file: SharedBootFile, copy: string, next: NextBoot): readonly RunFinding[] {
   const { path, document, nodes } = file;
-  const blockers = (message: string) =>
-    nodes.map(({ name }): RunFinding => ({ level: 'blocker', override: 'boot-definitions', node: name, message }));
+  const blockers = (finding: RunFinding) =>
+    nodes.map(({ name }): RunFinding => ({ ...finding, override: 'boot-definitions', node: name }));
   if (document === undefined) {
-    const message = `each start imports ${path}, which is not valid JSON. Correct or remove it`;
+    const problem = `each start imports ${path}, which is not valid JSON`;
+    const advice = 'Correct or remove it';
     return hasFeature(next.to ?? next.from, 'strict_json_at_boot')
-      ? blockers(message)
-      : nodes.map(({ name }) => notChecked(message, name));
+      ? blockers(blocker(problem, '. ', advice))
+      : nodes.map(({ name }) => ({ ...notChecked(problem, name), separator: '. ', advice }));
   }
   const changes = changedTypes(document, nodes, next);
   const refusals = newRefusals(document, next);
@@ -110,16 +120,19 @@ function judgeFile(file: SharedBootFile, copy: string, next: NextBoot): readonly
   ];
   const types = new Map([...next.planned, ...changes.map(({ vhost, needed }) => [vhost, needed] as const)]);
   const isEarly = changes.some(({ booted }) => booted === 'quorum');
-  const lines = [
-    `each start imports ${path}, which would ${effects.join(', and ')}`,
-    ...refusals.map((one) => `${joinNames(one.objects)}: ${one.problem}.${isCorrected(one) ? '' : ` ${one.remedy}`}`),
+  const corrects = changes.length > 0 || refusals.some(isCorrected);
+  const advice = lines(
+    ...refusals.map(
+      (one) => say`${joinNames(one.objects)}: ${one.problem}.${isCorrected(one) ? '' : say` ${one.remedy}`}`,
+    ),
     ...changes.map(
       ({ vhost, needed, booted }) =>
         `virtual host ${vhost}: the file sets the default queue type to ${booted}, and ${next.planned.has(vhost) ? 'the migration needs' : 'it is'} ${needed}.`,
     ),
-    ...(changes.length > 0 || refusals.some(isCorrected) ? correctionLines(file, copy, types, next.to, isEarly) : []),
-  ];
-  return blockers(lines.join('\n'));
+    corrects && correctionLines(file, copy, types, next.to, isEarly),
+  );
+  const found = blocker(`each start imports ${path}, which would ${effects.join(', and ')}`, '\n', advice);
+  return blockers(corrects ? { ...found, rule: 'boot-file' } : found);
 }
 
 function changedTypes(
@@ -181,7 +194,7 @@ function correctionLines(
   types: ReadonlyMap<string, string>,
   to: string | undefined,
   isEarly: boolean,
-): readonly string[] {
+): Text {
   const write = commandToType('export_definitions', [copy], {
     node: nodes[0]?.name,
     'boot-file': path,
@@ -197,16 +210,16 @@ function correctionLines(
     if (!/^\w[\w.@:-]*$/.test(host.name))
       return `On the machine of ${name}, save ${path} as ${saved}, and replace it with ${copy}.`;
     const destination = /^[^:]+:\d+$/.test(host.name) ? `ssh://${host.name}` : host.name;
-    const save = commandHere(['sudo', 'cp', '-p', '--backup=numbered', path, saved]);
-    const remote = `${save} && ${commandHere(['sudo', 'tee', path])} >/dev/null`;
-    return `${commandHere(['ssh', destination, remote])} < ${commandHere([copy])}`;
+    const save = quoteWords(['sudo', 'cp', '-p', '--backup=numbered', path, saved]);
+    const remote = `${save} && ${quoteWords(['sudo', 'tee', path])} >/dev/null`;
+    return say`${commandHere(['ssh', destination, remote])} < ${quoteWords([copy])}`;
   };
-  return [
+  return lines(
     isEarly
       ? `If you installed this file for a migration that has not run yet, put ${saved} back. Otherwise write a corrected copy:`
       : 'Write a corrected copy:',
-    `  ${write}`,
+    say`  ${write}`,
     'Install it last, after any restart that this plan advises, because each start of a node applies it. Also update its source.',
-    ...nodes.map((node) => `  ${install(node)}`),
-  ];
+    ...nodes.map((node) => say`  ${install(node)}`),
+  );
 }

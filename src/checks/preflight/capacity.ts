@@ -1,12 +1,20 @@
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { commandToType } from '../../advice.js';
+import { commandToType, type Text } from '../../advice.js';
 import type { ClusterNode } from '../../api/nodes.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { megabytes } from '../../quantities.js';
 import { hasFeature, seriesOf } from '../../versions/capabilities.js';
 import { customDataBase, type MemberSurvey, pendingMembers, targetVersion } from '../survey/survey.js';
-import { type Check, missingDataBlockers, notChecked, type RunFinding, toVerdicts } from './verdict.js';
+import {
+  blocker,
+  type Check,
+  missingDataBlockers,
+  notChecked,
+  type RunFinding,
+  toVerdicts,
+  warning,
+} from './verdict.js';
 
 /** Checks that the other nodes have enough memory and file descriptors to take over one node's load. */
 export const capacity: Check = ({ members }) => {
@@ -45,21 +53,22 @@ function overloadFindings(nodes: readonly Usage[], resource: string): readonly R
   const left = limits.reduce((sum, limit) => sum + limit, 0) - Math.max(...limits);
   const percent = Math.round((total / left) * 100);
   if (percent <= 80) return [];
-  const message = `with one node down the others would use ${percent} % of their ${resource}. Reduce the load, or raise their limits`;
-  return [percent > 100 ? { level: 'blocker', message, override: 'low-capacity' } : { level: 'warning', message }];
+  const problem = `with one node down the others would use ${percent} % of their ${resource}`;
+  const found = warning(problem, '. ', 'Reduce the load, or raise their limits');
+  return [percent > 100 ? { ...found, level: 'blocker', override: 'low-capacity' } : found];
 }
 
 /** Warns about small or even-sized clusters, where losing a node costs more. */
 export const shape: Check = ({ members }) => {
   const size = members.length;
   if (size >= 3 && size % 2 === 1) return toVerdicts('shape', [], `${size} nodes`);
-  const message =
+  const problem =
     size === 1
       ? 'a single node: it cannot be upgraded or restarted without an interruption'
       : size === 2
         ? 'two nodes: parts of RabbitMQ that need a majority (Khepri, streams) stop while one is down'
         : `${size} nodes: an even number tolerates no more failures than ${size - 1}`;
-  return toVerdicts('shape', [{ level: 'warning', message, lasting: 'structural' }], '');
+  return toVerdicts('shape', [{ level: 'warning', problem, lasting: 'structural' }], '');
 };
 
 /** Checks that the node can be drained. This needs another node, 3.8.8 or later, and a feature flag before 3.11. */
@@ -68,22 +77,18 @@ export const maintenance: Check = (survey, { nodes = [] }) => {
   const found = members
     .filter(({ name }) => nodes.includes(name))
     .flatMap(({ name, overview }): readonly RunFinding[] => {
-      const blocker = (message: string): RunFinding => ({
-        level: 'blocker',
-        node: name,
-        message,
-        lasting: 'structural',
-      });
-      if (members.length === 1)
-        return [blocker('is the only node: no other node can take over its clients and leaders')];
+      const cannot = (problem: string, advice?: Text): readonly RunFinding[] => [
+        { ...blocker(problem, ': ', advice), node: name, lasting: 'structural' },
+      ];
+      if (members.length === 1) return cannot('is the only node: no other node can take over its clients and leaders');
       const version = overview?.rabbitmq_version;
       if (version === undefined) return [notChecked('its version is unknown', name)];
       if (hasFeature(version, 'maintenance_mode_without_flag')) return [];
-      if (!hasFeature(version, 'maintenance_mode')) return [blocker(`RabbitMQ ${version} has no maintenance mode`)];
+      if (!hasFeature(version, 'maintenance_mode')) return cannot(`RabbitMQ ${version} has no maintenance mode`);
       if (flags === undefined) return missingDataBlockers(survey, 'flags');
       if (flags.some((flag) => flag.name === 'maintenance_mode_status' && flag.state === 'enabled')) return [];
       const turnOn = commandToType('enable_feature_flag', ['maintenance_mode_status']);
-      return [blocker(`the feature flag maintenance_mode_status is off, but draining needs it: ${turnOn}`)];
+      return cannot('the feature flag maintenance_mode_status is off, but draining needs it', turnOn);
     });
   return toVerdicts('maintenance', found, 'the node can be drained');
 };
@@ -111,8 +116,8 @@ const packageBytes = 300e6;
 
 function roomForPackages({ name, disk, candidate }: MemberSurvey): readonly RunFinding[] {
   if (disk === undefined || candidate === undefined || disk.freeForPackages >= packageBytes) return [];
-  const message = `${megabytes(disk.freeForPackages, Math.floor)} are free for packages, ${megabytes(packageBytes)} are needed: free up space in /usr and /var`;
-  return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
+  const problem = `${megabytes(disk.freeForPackages, Math.floor)} are free for packages, ${megabytes(packageBytes)} are needed`;
+  return [{ ...blocker(problem, ': ', 'free up space in /usr and /var'), node: name, override: 'small-disk' }];
 }
 
 /** A node that changes release series keeps a copy of its data for rollback (data-copy.ts). */
@@ -128,8 +133,10 @@ function roomForCopy(
   if (free - data > freeLimit)
     return disk.freeLimit === undefined ? [notChecked('its disk_free_limit is unknown', name)] : [];
   const blocks = `. With less than ${megabytes(freeLimit)} free (disk_free_limit) RabbitMQ blocks publishers on every node`;
-  const message = `its data takes ${megabytes(data)}, the upgrade keeps a copy on the same disk, and only ${megabytes(free, Math.floor)} are free: free up space${free > data ? blocks : ''}`;
-  return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
+  const problem = `its data takes ${megabytes(data)}, the upgrade keeps a copy on the same disk, and only ${megabytes(free, Math.floor)} are free`;
+  return [
+    { ...blocker(problem, ': ', `free up space${free > data ? blocks : ''}`), node: name, override: 'small-disk' },
+  ];
 }
 
 /** Rollback copies follow a moved data directory. Cold backups follow RABBITMQ_MNESIA_BASE and moved parts. */
@@ -143,14 +150,14 @@ function dataElsewhere(
   const where =
     'its data is not directly in /var/lib/rabbitmq/mnesia, but behind a symlink, on a separate disk, or elsewhere';
   if (coldBackup && !disk.hasMovedParts && customDataBase(member) === undefined) {
-    const message = `${where}: --cold-backup would not include it. Back it up another way and omit that option`;
-    return [{ level: 'blocker', node: name, message }];
+    const problem = `${where}: --cold-backup would not include it`;
+    return [{ ...blocker(problem, '. ', 'Back it up another way and omit that option'), node: name }];
   }
   if (disk.moved !== undefined) return [];
   if (packages === 'command' || !isOtherSeries(overview?.rabbitmq_version ?? installed?.rabbitmq, to)) return [];
   const directory = member.view?.find((node) => node.name === name)?.db_dir ?? 'its data';
-  const message = `the upgrade cannot keep a copy beside ${directory}, so a failed start cannot be rolled back. A copy needs all data of the machine in that directory, without links or mount points, and a parent directory that the user rabbitmq can write to. Make your own backup first`;
-  return [{ level: 'blocker', node: name, message, override: 'no-way-back' }];
+  const problem = `the upgrade cannot keep a copy beside ${directory}, so a failed start cannot be rolled back. A copy needs all data of the machine in that directory, without links or mount points, and a parent directory that the user rabbitmq can write to`;
+  return [{ ...blocker(problem, '. ', 'Make your own backup first'), node: name, override: 'no-way-back' }];
 }
 
 const isOtherSeries = (from: string | undefined, to: string | undefined): boolean =>
@@ -164,18 +171,12 @@ async function backupRoom(
   if (backupDir === undefined || !coldBackup) return [];
   const uncounted = turns
     .filter(({ disk }) => disk !== undefined && disk.data === undefined)
-    .map(
-      ({ name }): RunFinding => ({
-        level: 'warning',
-        node: name,
-        message: 'the size of its data could not be determined',
-      }),
-    );
+    .map(({ name }) => ({ ...warning('the size of its data could not be determined'), node: name }));
   const data = turns.reduce((sum, { disk }) => sum + (disk?.data ?? 0), 0);
   const free = await freeAt(backupDir);
   if (free >= data) return uncounted;
-  const message = `${backupDir} has ${megabytes(free, Math.floor)} free, and the data directories are ${megabytes(data)}: choose another --backup-dir`;
-  return [...uncounted, { level: 'blocker', message, override: 'small-disk' }];
+  const problem = `${backupDir} has ${megabytes(free, Math.floor)} free, and the data directories are ${megabytes(data)}`;
+  return [...uncounted, { ...blocker(problem, ': ', 'choose another --backup-dir'), override: 'small-disk' }];
 }
 
 /** Returns the free bytes at a directory, which need not exist yet. */

@@ -1,4 +1,4 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, lines, say, type Text } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { asUnknown } from '../../errors.js';
@@ -6,7 +6,7 @@ import { messagesText } from '../../queues/message-counts.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import { compareClusterIds } from '../cluster-id.js';
 import { checkDeadReplicas, withDeadReplicas } from '../dead-replicas.js';
-import { type HealthFinding, joinNames, queueName, queueNames } from '../finding.js';
+import { type HealthFinding, joinNames, namesOf, queueName, queueNames, queueSubjects } from '../finding.js';
 import { goneForGoodAdvice, hasLostMajority, lostMajorityMessage } from '../lost-majority.js';
 import { checkMaintenance, compareViews, type Disagreement, disagreementFinding } from '../membership.js';
 import { mirrorCritical, syncCommands, syncsAutomatically } from '../mirrors.js';
@@ -29,6 +29,7 @@ import { viewFrom } from '../views.js';
 import {
   answeringMembers,
   asBlocker,
+  blocker,
   type Check,
   eachMember,
   type MemberFindings,
@@ -37,6 +38,7 @@ import {
   notChecked,
   type RunFinding,
   toVerdicts,
+  warning,
 } from './verdict.js';
 
 /** Checks that every node reports the same members, all running, none partitioned or drained. */
@@ -67,14 +69,11 @@ async function describeDisagreements(found: readonly Disagreement[], survey: Sur
   const running = views.filter((view) => view.running).map(({ name }) => name);
   if (!hasLostMajority(running, members, needsMajority(survey))) return usual;
   return [
-    ...found.map(
-      ({ node }): RunFinding => ({
-        level: 'blocker',
-        node,
-        message: `is down\nStart it: ${commandToType('start-node', [node])}`,
-      }),
-    ),
-    { level: 'blocker', message: `${lostMajorityMessage(running, members)}\n${goneForGoodAdvice(running, members)}` },
+    ...found.map(({ node }) => ({
+      ...blocker('is down', '\n', say`Start it: ${commandToType('start-node', [node])}`),
+      node,
+    })),
+    blocker(lostMajorityMessage(running, members), '\n', goneForGoodAdvice(running, members)),
   ];
 }
 
@@ -95,7 +94,7 @@ export const alarms: Check = async ({ members }) => {
   // An alarm blocks the whole cluster, so the verdict belongs to no node.
   const found = raised
     .map(alarmFinding)
-    .map(({ node, ...alarm }) => transientBlocker({ ...alarm, message: `${node} ${alarm.message}` }));
+    .map(({ node, ...alarm }) => transientBlocker({ ...alarm, problem: `${node} ${alarm.problem}` }));
   return toVerdicts('alarms', found, 'no alarm');
 };
 
@@ -112,9 +111,9 @@ export const leaders: Check = async (survey) => {
   const [via] = answeringMembers(survey.members);
   const unelected = (via && (await withoutElectedLeader(via.member))) ?? [];
   const leaderless = (survey.queues ?? []).filter((queue) => isLeaderless(queue) || lacksMajority(queue));
-  const without = new Set(queueNames([...leaderless, ...unelected]));
+  const without = [...leaderless, ...unelected];
   const found =
-    without.size === 0 ? missingDataBlockers(survey, 'queues') : [transientBlocker(leaderlessFinding([...without]))];
+    without.length === 0 ? missingDataBlockers(survey, 'queues') : [transientBlocker(leaderlessFinding(without))];
   return toVerdicts('leaders', found, 'every queue has a leader');
 };
 
@@ -135,8 +134,8 @@ export const initialSync: Check = async (survey) => {
     // The node's check also fails for a dead replica, which no waiting brings back.
     const dead = (await checkDeadReplicas(member).catch(asUnknown)) ?? [];
     if (dead.length > 0) return dead.map(asBlocker);
-    const message = 'new replicas of quorum queues are still synchronising: wait until they finish';
-    return [{ level: 'blocker', node: name, message, lasting: 'transient' }];
+    const waiting = blocker('new replicas of quorum queues are still synchronising', ': ', 'wait until they finish');
+    return [{ ...waiting, node: name, lasting: 'transient' }];
   });
   return toVerdicts('initial-sync', found, 'no replica is in its initial sync', all);
 };
@@ -215,18 +214,18 @@ export const unreplicated: Check = (survey, options) => {
   const alone = queues.filter(isUnreplicated);
   const khepri =
     hasKhepri(survey) || options.khepri ? ', and with Khepri, clients cannot declare them again until it is back' : '';
-  const found = pendingMembers(survey, options).flatMap(({ name }) => {
-    const warning = (durable: boolean, text: string): readonly RunFinding[] => {
-      const names = queueNames(alone.filter((queue) => queue.node === name && queue.durable === durable));
-      return names.length === 0
-        ? []
-        : [{ level: 'warning', node: name, message: `${text}: ${joinNames(names)}`, names }];
-    };
-    return [
-      ...warning(true, 'classic queues without a replica are unavailable while this node restarts'),
-      ...warning(false, `non-durable queues and their messages are lost when this node restarts${khepri}`),
-    ];
-  });
+  const effect = (durable: boolean, node: string) =>
+    durable
+      ? `classic queues without a replica are unavailable while ${node} restarts`
+      : `non-durable queues and their messages are lost when ${node} restarts${khepri}`;
+  const found = pendingMembers(survey, options).flatMap(({ name }) =>
+    [true, false].flatMap((durable): readonly RunFinding[] => {
+      const objects = queueSubjects(alone.filter((queue) => queue.node === name && queue.durable === durable));
+      if (objects.length === 0) return [];
+      const problem = `${effect(durable, 'this node')}: ${joinNames(namesOf(objects))}`;
+      return [{ level: 'warning', node: name, problem, summary: effect(durable, 'their node'), objects }];
+    }),
+  );
   return toVerdicts('unreplicated', found, '');
 };
 
@@ -238,25 +237,21 @@ export const mirrors: Check = async (survey, options) => {
     const queues = await mirrorCritical(member);
     if (queues.length === 0) return [];
     const found = `mirrored queues have no synchronised mirror elsewhere: ${joinNames(queueNames(queues))}`;
-    if (options.syncMirrors === true && queues.every((queue) => hasMirrors(queue, survey))) {
-      return [
-        { level: 'warning', node: name, message: `${found}. The run synchronises them before it stops the node` },
-      ];
-    }
-    const message = [found, ...mirrorAdvice(queues, survey)].join('\n');
-    return [{ level: 'blocker', node: name, message, lasting: 'transient' }];
+    if (options.syncMirrors === true && queues.every((queue) => hasMirrors(queue, survey)))
+      return [{ ...warning(`${found}. The run synchronises them before it stops the node`), node: name }];
+    return [{ ...blocker(found, '\n', mirrorAdvice(queues, survey)), node: name, lasting: 'transient' }];
   });
   return toVerdicts('mirrors', found, 'every mirrored queue has a synchronised mirror', all);
 };
 
 /** Only a queue that has a mirror can be synchronised. */
-function mirrorAdvice(queues: readonly CriticalQueue[], survey: Survey): readonly string[] {
+function mirrorAdvice(queues: readonly CriticalQueue[], survey: Survey): Text {
   const mirrored = queues.filter((queue) => survey.queues === undefined || hasMirrors(queue, survey));
-  return [
-    ...(mirrored.length === 0 ? [] : ['To synchronise their mirrors:']),
+  return lines(
+    mirrored.length > 0 && 'To synchronise their mirrors:',
     ...syncCommands(mirrored),
-    ...(mirrored.length === queues.length ? [] : ['To give a queue a mirror, set a policy with ha-mode.']),
-  ];
+    mirrored.length < queues.length && 'To give a queue a mirror, set a policy with ha-mode.',
+  );
 }
 
 const hasMirrors = ({ name, vhost }: CriticalQueue, { queues = [] }: Survey): boolean =>
@@ -280,12 +275,22 @@ export const mirrorSync: Check = (survey, options) => {
     emptied.map(({ vhost, name, messages }) => `${queueName(vhost, name)} (${messagesText(messages)})`),
   );
   const limit = options.timeouts['await-catchup'] ?? defaultTimeouts['await-catchup'];
-  const message =
+  const found =
     options.syncMirrors === true
-      ? `the run synchronises the mirrors of these queues, and each queue is blocked meanwhile, a large one for minutes or hours: ${names}`
-      : `mirrors are empty after a restart, and these queues do not synchronise them automatically (ha-sync-mode is manual): ${names}. The run waits until consumers have taken these messages, and pauses after ${limit} s. With --sync-mirrors the run synchronises them; each queue is blocked meanwhile, a large one for minutes or hours`;
-  const found: readonly RunFinding[] = emptied.length === 0 ? [] : [{ level: 'warning', message }];
-  return toVerdicts('mirror-sync', found, 'no mirrors have to be synchronised by hand', survey.queues !== undefined);
+      ? warning(
+          `the run synchronises the mirrors of these queues, and each queue is blocked meanwhile, a large one for minutes or hours: ${names}`,
+        )
+      : warning(
+          `mirrors are empty after a restart, and these queues do not synchronise them automatically (ha-sync-mode is manual): ${names}. The run waits until consumers have taken these messages, and pauses after ${limit} s`,
+          '. ',
+          'With --sync-mirrors the run synchronises them; each queue is blocked meanwhile, a large one for minutes or hours',
+        );
+  return toVerdicts(
+    'mirror-sync',
+    emptied.length === 0 ? [] : [found],
+    'no mirrors have to be synchronised by hand',
+    survey.queues !== undefined,
+  );
 };
 
 /** True if the run restarts all replicas, or all except one: at some point only the leader has the messages. */
@@ -304,12 +309,11 @@ export const redundancy =
     const without = queuesWithoutSpare(copiesIn(queues ?? []), change);
     const fine = 'every quorum queue and stream can lose a replica afterwards';
     if (without.length === 0) return toVerdicts('redundancy', [], fine, queues !== undefined);
-    const message = `queues cannot lose another replica afterwards: ${joinNames(without.map(queueTitle))}`;
-    const found: RunFinding = {
-      level: 'warning',
-      node,
-      message: [message, ...replicaAdvice(without, change.after)].join('\n'),
-      names: without.map(queueTitle),
-    };
-    return toVerdicts('redundancy', [found], fine);
+    const problem = `queues cannot lose another replica afterwards: ${joinNames(without.map(queueTitle))}`;
+    const advice = lines(...replicaAdvice(without, change.after));
+    return toVerdicts(
+      'redundancy',
+      [{ level: 'warning', node, problem, advice, objects: queueSubjects(without) }],
+      fine,
+    );
   };

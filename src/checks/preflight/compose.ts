@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { commandOnEngine } from '../../advice.js';
+import { commandOnEngine, lines, say } from '../../advice.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError, Interrupted } from '../../errors.js';
 import { askEngine, type ContainerFacts, inspectContainer } from '../../machines/broker/container-broker.js';
@@ -9,10 +9,10 @@ import { type ComposeConfig, ComposeProject } from '../../machines/packages/comp
 import { versionInTag, versionVariable } from '../../machines/packages/image-tag.js';
 import type { Container } from '../../ssh/container.js';
 import { pluginsOf } from '../../versions/config-rules.js';
-import { errorWithHint, joinNames } from '../finding.js';
+import { joinNames, messageOf } from '../finding.js';
 import { readNodePlugins } from '../survey/node-plugins.js';
 import { type MemberSurvey, pendingMembers } from '../survey/survey.js';
-import { type Check, notChecked, type RunFinding, toVerdicts } from './verdict.js';
+import { blocker, type Check, errorBlocker, notChecked, type RunFinding, toVerdicts, warning } from './verdict.js';
 
 /** Checks that Compose would give each container the new image, and take nothing away from it. */
 export const compose: Check = async (survey, options) => {
@@ -25,7 +25,7 @@ export const compose: Check = async (survey, options) => {
       if (!container || !surveyed.candidate || !surveyed.installed) return [];
       const findings = await findingsOf(container, surveyed, surveyed.candidate).catch((error: unknown) => {
         if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-        return [blocker(errorWithHint(error))];
+        return [errorBlocker(error)];
       });
       return findings.map((finding) => ({ ...finding, node: surveyed.name }));
     }),
@@ -33,9 +33,6 @@ export const compose: Check = async (survey, options) => {
   const seenAll = turns.every(({ candidate, installed }) => candidate && installed);
   return toVerdicts('compose', found.flat(), 'Compose changes only the image of each container', seenAll);
 };
-
-const blocker = (message: string): RunFinding => ({ level: 'blocker', message });
-const warning = (message: string): RunFinding => ({ level: 'warning', message });
 
 async function findingsOf(
   container: Container,
@@ -57,37 +54,48 @@ async function findingsOf(
   const [old, image = ''] = [before, after].map(({ services }) => services[service]?.image);
   if (versionInTag(image) !== target || (image === old && current !== target)) {
     const line = `image: ${facts.Config.Image.replace(/(:(latest|[\d.]*)-?([^:/@]*))?(@.*)?$/, (_, _tag, _version, rest) => `:\${${versionVariable}}${rest ? `-${rest}` : ''}`)}`;
-    return [
-      blocker(
-        `${versionVariable} does not set the tag of its image. Write "${line}" in ${files}, and ${versionVariable}=${current} in ${envFile}`,
-      ),
-    ];
+    const advice = `Write "${line}" in ${files}, and ${versionVariable}=${current} in ${envFile}`;
+    return [blocker(`${versionVariable} does not set the tag of its image`, '. ', advice)];
   }
   const lost = lostVariables(facts, JSON.parse(imageEnv) ?? [], before.services[service]?.environment ?? {});
-  const ifMeant = `If you want that change, apply it first, to one node at a time: ${project.commandToType('up', '-d', '--no-deps', service)}`;
+  const ifMeant = say`If you want that change, apply it first, to one node at a time: ${project.commandToType('up', '-d', '--no-deps', service)}`;
   const directory = view?.find((node) => node.name === name)?.db_dir ?? usualDirectory;
   const problems = [
     isOverridden &&
-      `your shell exports ${versionVariable}, which overrides ${envFile}: a later docker compose up would go back to that version. Unset it, also in the shell's profile`,
-    !isWritable && `${envFile} is not writable, and the run must set ${versionVariable} there. Log in as its owner`,
+      blocker(
+        `your shell exports ${versionVariable}, which overrides ${envFile}: a later docker compose up would go back to that version`,
+        '. ',
+        "Unset it, also in the shell's profile",
+      ),
+    !isWritable &&
+      blocker(`${envFile} is not writable, and the run must set ${versionVariable} there`, '. ', 'Log in as its owner'),
     old !== facts.Config.Image &&
       versionInTag(facts.Config.Image) !== undefined &&
-      `its container has the image ${facts.Config.Image}, but the project gives ${old} for that version. Correct ${files}.\n${ifMeant}`,
+      blocker(
+        `its container has the image ${facts.Config.Image}, but the project gives ${old} for that version`,
+        '. ',
+        lines(`Correct ${files}.`, ifMeant),
+      ),
     lost.length > 0 &&
-      `a new container would lose or change ${joinNames(lost)}. If a value came from a shell, put it into ${envFile}.\n${ifMeant}`,
+      blocker(
+        `a new container would lose or change ${joinNames(lost)}`,
+        '. ',
+        lines(`If a value came from a shell, put it into ${envFile}.`, ifMeant),
+      ),
     await wayBackProblem(container, facts, installed?.version ?? ''),
     hostNameProblem(facts, after, project),
     volumeProblem(facts, after, project, directory),
     await networkProblem(container, facts, after, project),
-  ].flatMap((message) => (message ? [blocker(message)] : []));
+  ].flatMap((problem) => problem || []);
   if (problems.length > 0) return problems;
   const isPulled = await hasImage(container, image, target);
   // Until the run has pulled the new image, the old one stands for it.
   const next = { container, facts, project, config: after, image: isPulled ? image : facts.Image };
-  const changed = `its service differs from its container, and the new container gets those changes too. Check ${files}, and put the variables that came from a shell into ${envFile}`;
+  const changed = 'its service differs from its container, and the new container gets those changes too';
+  const check = `Check ${files}, and put the variables that came from a shell into ${envFile}`;
   return [
     ...(overview === undefined ? [] : await pluginFindings(member, next)),
-    ...(hash === project.hash ? [] : [warning(changed)]),
+    ...(hash === project.hash ? [] : [warning(changed, '. ', check)]),
     ...(isPulled
       ? []
       : [warning(`${image} is not on ${container.machine.name}: the run pulls and checks it before it stops a node`)]),
@@ -111,8 +119,10 @@ async function pluginFindings(member: Member, next: NextContainer): Promise<read
   if (given === 'unknown') return [notChecked(`the project gives a new container its own ${file}`)];
   const lacking = plugins.filter((plugin) => !given.includes(plugin));
   if (lacking.length === 0) return [];
-  const message = `a new container would not have ${lacking.join(', ')}. Write "RABBITMQ_ENABLED_PLUGINS: ${plugins.join(',')}" into the environment of ${service} in ${files.join(' and ')}`;
-  return [{ level: 'blocker', override: 'lost-plugins', message }];
+  const advice = `Write "RABBITMQ_ENABLED_PLUGINS: ${plugins.join(',')}" into the environment of ${service} in ${files.join(' and ')}`;
+  return [
+    { ...blocker(`a new container would not have ${lacking.join(', ')}`, '. ', advice), override: 'lost-plugins' },
+  ];
 }
 
 async function pluginsOfNext({ container, facts, project, config, image }: NextContainer, file: string) {
@@ -135,7 +145,7 @@ async function networkProblem(
   { NetworkSettings }: ContainerFacts,
   config: ComposeConfig,
   { service, files }: ComposeProject,
-): Promise<string | undefined> {
+): Promise<RunFinding | undefined> {
   const { networks = {}, network_mode: mode } = config.services[service] ?? {};
   const next = Object.keys(networks).map((key) => config.networks?.[key]);
   const remedy = `Undo that change in ${files.join(' and ')}. A network can change only while all nodes are stopped`;
@@ -144,13 +154,21 @@ async function networkProblem(
   )) {
     const network = next.find((one) => one?.name === name);
     if (network === undefined)
-      return `a new container would not be on the network ${name}, and may not reach its peers. Give ${service} that network in ${files.join(' and ')}`;
+      return blocker(
+        `a new container would not be on the network ${name}, and may not reach its peers`,
+        '. ',
+        `Give ${service} that network in ${files.join(' and ')}`,
+      );
     if (network.external) continue;
     const inspect = [...engineOf(container), 'network', 'inspect', '--format', '{{json .Labels}}', name];
     const hash = JSON.parse(await askEngine(container, inspect))?.['com.docker.compose.config-hash'];
     // Compose keeps a network without this label, which it has set since 2.31.
     if (hash && hash !== networkHash(network))
-      return `the definition of the network ${name} has changed, and Compose would disconnect the container. ${remedy}`;
+      return blocker(
+        `the definition of the network ${name} has changed, and Compose would disconnect the container`,
+        '. ',
+        remedy,
+      );
   }
   return undefined;
 }
@@ -179,7 +197,7 @@ export async function assertKeepsData({ name, node }: Member, version: string): 
     hostNameProblem(facts, config, project) ??
     directories.map((directory) => volumeProblem(facts, config, project, directory)).find(Boolean) ??
     (await networkProblem(container, facts, config, project));
-  if (problem) throw new CheckFailed(`${name} cannot be recreated: ${problem}`, { node: name });
+  if (problem) throw new CheckFailed(`${name} cannot be recreated: ${messageOf(problem)}`, { node: name });
 }
 
 /** A pull moves a tag such as `4-management`, and an abort would then not bring the old version back. */
@@ -188,7 +206,8 @@ function wayBackProblem(container: Container, { Config, Image }: ContainerFacts,
     () => undefined,
     (error: unknown) => {
       if (!(error instanceof CheckFailed)) throw error;
-      return `${error.message}, so an abort could not go back. Give the tag back to its image: ${commandOnEngine(container, ['tag', Image, Config.Image])}`;
+      const advice = say`Give the tag back to its image: ${commandOnEngine(container, ['tag', Image, Config.Image])}`;
+      return blocker(`${error.message}, so an abort could not go back`, '. ', advice);
     },
   );
 }
@@ -214,7 +233,8 @@ function lostVariables(
 function hostNameProblem({ Config }: ContainerFacts, config: ComposeConfig, { service, files }: ComposeProject) {
   const { hostname, environment } = config.services[service] ?? {};
   if (hostname === Config.Hostname || (!hostname && environment?.RABBITMQ_NODENAME?.includes('@'))) return undefined;
-  return `a new container would get another host name, and start as an empty node. Write "hostname: ${Config.Hostname}" for ${service} in ${files.join(' and ')}`;
+  const advice = `Write "hostname: ${Config.Hostname}" for ${service} in ${files.join(' and ')}`;
+  return blocker('a new container would get another host name, and start as an empty node', '. ', advice);
 }
 
 function volumeProblem({ Mounts }: ContainerFacts, config: ComposeConfig, project: ComposeProject, directory: string) {
@@ -225,7 +245,11 @@ function volumeProblem({ Mounts }: ContainerFacts, config: ComposeConfig, projec
   const now = holder(Mounts ?? [], ({ Destination }) => Destination);
   const next = holder(config.services[project.service]?.volumes ?? [], ({ target }) => target);
   if (now?.Type !== 'volume' && now?.Type !== 'bind')
-    return `its data in ${directory} is on no volume, so a new container would start empty. Replace it by a node that has one`;
+    return blocker(
+      `its data in ${directory} is on no volume, so a new container would start empty`,
+      '. ',
+      'Replace it by a node that has one',
+    );
   const source = now.Type === 'volume' ? (now.Name ?? '') : now.Source;
   const nextSource = next?.type === 'volume' ? config.volumes?.[next.source ?? '']?.name : next?.source;
   // Compose hands an anonymous volume on to the new container, unless the project mounts something else there.
@@ -233,5 +257,6 @@ function volumeProblem({ Mounts }: ContainerFacts, config: ComposeConfig, projec
     /^[0-9a-f]{64}$/.test(source) &&
     (next === undefined || next.target.length < now.Destination.length || (next.type === 'volume' && !next.source));
   if (isHandedOn || (nextSource === source && next?.target === now.Destination)) return undefined;
-  return `its data is on ${source}, which a new container would not have at ${now.Destination}. Correct the volumes of ${project.service} in ${project.files.join(' and ')}`;
+  const advice = `Correct the volumes of ${project.service} in ${project.files.join(' and ')}`;
+  return blocker(`its data is on ${source}, which a new container would not have at ${now.Destination}`, '. ', advice);
 }

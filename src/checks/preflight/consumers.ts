@@ -1,5 +1,5 @@
 import { asUnknown } from '../../errors.js';
-import { joinNames, queueName } from '../finding.js';
+import { joinNames, queueName, type Subject } from '../finding.js';
 import {
   clientText,
   consumerTexts,
@@ -30,7 +30,8 @@ export const consumersOf =
       ? 'The run leaves their connections open.'
       : `If they do not come back, the run closes their connections, so that they reconnect (--keep-connections leaves them open).${unnamed}`;
     const end = options.overrides.includes('lost-consumers') ? '' : ' It pauses if a queue stays without a consumer.';
-    const message = `the stop of a node cancels the consumers of its classic queues: ${joinNames(consumerTexts(exposed))}\n${remedy}${end}`;
+    const problem = `the stop of a node cancels the consumers of its classic queues: ${joinNames(consumerTexts(exposed))}`;
     const names = [...new Set(exposed.map((one) => `${queueName(one.vhost, one.queue)}: ${clientText(one)}`))];
-    return toVerdicts('consumers', [{ level: 'warning', message, names }], '');
+    const objects = names.map((name): Subject => ({ kind: 'client', name }));
+    return toVerdicts('consumers', [{ level: 'warning', problem, advice: `${remedy}${end}`, objects }], '');
   };

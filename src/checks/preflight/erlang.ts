@@ -5,7 +5,7 @@ import { compareVersions } from '../../versions/capabilities.js';
 import { lastKnownPatchBefore } from '../../versions/upgrade-path.js';
 import { erlangRange, isErlangSupported, unmetErlangMinimum } from '../../versions/version-requirements.js';
 import { type MemberSurvey, pendingMembers, sourceVersion, targetVersion } from '../survey/survey.js';
-import { type Check, type RunFinding, toVerdicts } from './verdict.js';
+import { blocker, type Check, type RunFinding, toVerdicts, warning } from './verdict.js';
 
 /**
  * Checks the Erlang version that will run the broker: installed by the run, or already on disk but not yet started.
@@ -24,13 +24,11 @@ export const erlang: Check = (survey, options) => {
   found.push(
     ...turns.flatMap((member) => tooOld(member, to, options) ?? (isKnown ? erlangFinding(member, to, options) : [])),
   );
-  if (!isKnown) {
-    found.push({ level: 'warning', message: `rabbitctl does not know which Erlang versions RabbitMQ ${to} supports` });
-  }
+  if (!isKnown) found.push(warning(`rabbitctl does not know which Erlang versions RabbitMQ ${to} supports`));
   const afterwards = versionsOn(survey.members);
   if (afterwards.length > 1 && options.nodes === undefined && turns.some((member) => member.erlang)) {
-    const message = `the nodes will run different versions of Erlang: ${afterwards.join(' and ')}. Give all hosts the same repositories, and specify the version with --erlang`;
-    found.push({ level: 'warning', message });
+    const problem = `the nodes will run different versions of Erlang: ${afterwards.join(' and ')}`;
+    found.push(warning(problem, '. ', 'Give all hosts the same repositories, and specify the version with --erlang'));
   }
   return toVerdicts('erlang', found, `Erlang ${versionsOn(turns).join(' and ')} is supported by ${to}`);
 };
@@ -46,8 +44,9 @@ function unusedPackage(member: MemberSurvey): readonly RunFinding[] {
   const [startedAt, installedAt] = [member.probe?.startedAt, member.installed?.erlangInstalledAt];
   if (!member.erlang || !running || !packaged || isRunning(packaged, member)) return [];
   if (startedAt === undefined || installedAt === undefined || startedAt <= installedAt) return [];
-  const message = `runs Erlang ${running}, not ${packaged} from its package, so a new package would not change its Erlang. Correct the PATH of its service, or use --packages command`;
-  return [{ level: 'blocker', node: member.name, message, override: 'unsupported-erlang' }];
+  const problem = `runs Erlang ${running}, not ${packaged} from its package, so a new package would not change its Erlang`;
+  const advice = 'Correct the PATH of its service, or use --packages command';
+  return [{ ...blocker(problem, '. ', advice), node: member.name, override: 'unsupported-erlang' }];
 }
 
 /** Checks the Erlang of a new cluster. */
@@ -58,12 +57,10 @@ export function newClusterErlang(
 ): readonly RunFinding[] {
   if (version === undefined) return [];
   const minimum = unmetErlangMinimum(rabbitmq, version);
-  if (minimum !== undefined) {
-    return [{ level: 'blocker', message: `${tooOldText(rabbitmq, version, minimum)}. ${remedy(options)}` }];
-  }
+  if (minimum !== undefined) return [blocker(tooOldText(rabbitmq, version, minimum), '. ', remedy(options))];
   if (isErlangSupported(rabbitmq, version) !== false) return [];
-  const message = `RabbitMQ ${rabbitmq} supports Erlang ${supportedText(rabbitmq)}, not ${version}. ${remedy(options)}`;
-  return [{ level: 'warning', message }];
+  const problem = `RabbitMQ ${rabbitmq} supports Erlang ${supportedText(rabbitmq)}, not ${version}`;
+  return [warning(problem, '. ', remedy(options))];
 }
 
 const tooOldText = (rabbitmq: string, version: string | undefined, minimum: string): string =>
@@ -87,25 +84,26 @@ function tooOld(member: MemberSurvey, to: string, options: RunOptions): RunFindi
   const version = nextErlang(member) ?? running;
   const minimum = version === undefined ? undefined : unmetErlangMinimum(to, version);
   if (minimum === undefined) return undefined;
-  const blocker = (advice: string): RunFinding => ({
-    level: 'blocker',
+  const withRemedy = (advice: string) => ({
+    ...blocker(tooOldText(to, version, minimum), '. ', advice),
     node: member.name,
-    message: `${tooOldText(to, version, minimum)}. ${advice}`,
   });
   const override = 'unsupported-erlang';
   if (isUpgrade(kind) && packages === 'command') {
-    return { ...blocker('Continue only if your install command also upgrades Erlang'), override };
+    return { ...withRemedy('Continue only if your install command also upgrades Erlang'), override };
   }
   if (packagedErlang(member) === undefined && running !== undefined && unmetErlangMinimum(to, running) === undefined) {
     return {
-      ...blocker(`The node runs ${running}: reinstall that version, unless the node does not use the Erlang package`),
+      ...withRemedy(
+        `The node runs ${running}: reinstall that version, unless the node does not use the Erlang package`,
+      ),
       override,
     };
   }
   if (member.installed !== undefined && nextErlang(member) === undefined) {
-    return blocker('Its Erlang does not come from a package: upgrade both with --packages command');
+    return withRemedy('Its Erlang does not come from a package: upgrade both with --packages command');
   }
-  return blocker(remedy(options));
+  return withRemedy(remedy(options));
 }
 
 function erlangFinding(member: MemberSurvey, to: string, options: RunOptions): readonly RunFinding[] {
@@ -120,22 +118,18 @@ function erlangFinding(member: MemberSurvey, to: string, options: RunOptions): r
       known === undefined
         ? 'earlier patches support it only for new clusters'
         : `the last known patch, ${known}, supports ${supported}`;
-    const message = `rabbitctl does not know whether RabbitMQ ${to} supports Erlang ${version}: ${detail}. See https://www.rabbitmq.com/docs/which-erlang`;
-    return [{ level: 'warning', node: member.name, message }];
+    const problem = `rabbitctl does not know whether RabbitMQ ${to} supports Erlang ${version}: ${detail}`;
+    return [{ ...warning(problem, '. ', 'See https://www.rabbitmq.com/docs/which-erlang'), node: member.name }];
   }
   if (isSupported) return [];
-  const message = `RabbitMQ ${to} supports Erlang ${supported}, not ${version}`;
-  if (coming === undefined || isRunning(coming, member)) {
-    return [{ level: 'warning', node: member.name, message: `${message}, which is already running` }];
-  }
-  return [
-    {
-      level: 'blocker',
-      node: member.name,
-      override: 'unsupported-erlang',
-      message: `${message}, which ${packagedErlang(member) === undefined ? 'is installed and takes effect at the next start. Reinstall the running version' : `the upgrade would install. ${remedy(options)}`}`,
-    },
-  ];
+  const problem = `RabbitMQ ${to} supports Erlang ${supported}, not ${version}, which`;
+  if (coming === undefined || isRunning(coming, member))
+    return [{ ...warning(`${problem} is already running`), node: member.name }];
+  const found =
+    packagedErlang(member) === undefined
+      ? blocker(`${problem} is installed and takes effect at the next start`, '. ', 'Reinstall the running version')
+      : blocker(`${problem} the upgrade would install`, '. ', remedy(options));
+  return [{ ...found, node: member.name, override: 'unsupported-erlang' }];
 }
 
 const runningErlang = ({ overview }: MemberSurvey): string | undefined => overview?.erlang_version;

@@ -1,66 +1,72 @@
-import { commandToType, migrationAdvice } from '../../advice.js';
-import type { FeatureFlag } from '../../api/feature-flags.js';
+import { commandToType, lines, migrationAdvice, say, type Text } from '../../advice.js';
+import { inSeveralHops, upgradeCommand } from '../../cluster/runs/command-line.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import { isErlangOnly } from '../../cluster/runs/run-options.js';
+import { isErlangOnly, type RunOptions } from '../../cluster/runs/run-options.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.js';
 import { comparePackageVersions } from '../../machines/packages/package-manager.js';
 import { lastWithMirrors } from '../../versions/capabilities.js';
 import { permitKey, permitOf, settingsOf } from '../../versions/config-settings.js';
-import { entersSpan } from '../../versions/upgrade-path.js';
-import { deniedSince, flagsRequiredBefore, isDenied, unreportedFeatures } from '../../versions/version-requirements.js';
+import { deniedSince, isDenied, unreportedFeatures } from '../../versions/version-requirements.js';
 import {
   checkStableFlags,
   enableFlagsText,
+  featureOf,
   featuresInDefinitions,
   loggedFeatures,
   reportedFeatures,
 } from '../features.js';
-import { errorWithHint, type HealthFinding, joinNames, queueName } from '../finding.js';
-import type { FlagMember } from '../flag-guard.js';
+import { type HealthFinding, joinNames, queueName } from '../finding.js';
 import { askEach } from '../node-queries.js';
-import { type FlagRisk, judgeRiskyFlag, mayHaveOldQueues } from '../old-queues.js';
-import { type MemberSurvey, pendingMembers, type Survey, sourceVersion, targetVersion } from '../survey/survey.js';
-import { oldAddressClients, oldAddressesText } from './clients.js';
-import { flagMembersOf } from './khepri.js';
+import { judgeRiskyFlag, mayHaveOldQueues } from '../old-queues.js';
 import {
-  answeringMembers,
-  asBlocker,
-  type Check,
-  missingDataBlockers,
-  type RunFinding,
-  toVerdicts,
-} from './verdict.js';
+  type MemberSurvey,
+  pendingMembers,
+  runningVersions,
+  type Survey,
+  sourceVersion,
+  targetVersion,
+} from '../survey/survey.js';
+import { oldAddressClients, oldAddressesText } from '../upgrade/clients.js';
+import { isKhepri, judgeFlags, khepriOffText } from '../upgrade/cluster.js';
+import { becomesDenied, levelOfUse, prefetchText } from '../upgrade/deprecations.js';
+import { finding, overridable } from '../upgrade/findings.js';
+import { flagMembersOf } from './khepri.js';
+import { answeringMembers, type Check, missingDataBlockers, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Checks that all stable feature flags, and those that the target version requires, are enabled. */
 export const flags: Check = async (survey, options) => {
-  const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
+  const from = sourceVersion(survey);
   if (from === undefined) return [];
-  const required = to === undefined ? [] : flagsRequiredBefore(from, to);
-  // A flag that is still changing, or that a member lacks, is not on either.
-  const off = (survey.flags ?? [])
-    .filter(({ name = '', state }) => state !== 'enabled' && (state !== 'unavailable' || required.includes(name)))
-    .map((flag) => ({ ...flag, state: 'disabled' }));
-  const missing = off.filter(({ name }) => required.includes(name ?? ''));
-  const khepri = missing.filter(({ name }) => name === 'khepri_db');
-  const needed = missing.filter((flag) => !khepri.includes(flag));
-  const optional = off.filter((flag) => !missing.includes(flag));
+  const to = targetVersion(survey, options) ?? from;
+  const isUpgrading = isUpgrade(options.kind) && pendingMembers(survey, options).length > 0;
+  const upgrades = isUpgrading && !isErlangOnly(options);
+  const judged = judgeFlags(survey.flags ?? [], { from, to }, runningVersions(survey), upgrades);
+  const off = judged.map((flag) => ({ ...flag, state: 'disabled' }));
+  const khepri = off.filter((flag) => flag.isRequired && isKhepri(flag));
+  const needed = off.filter((flag) => flag.isRequired && !isKhepri(flag));
+  const optional = off.filter(({ isRequired }) => !isRequired);
   const tools = answeringMembers(survey.members).map(({ member }) => member.node);
   const risk = mayHaveOldQueues(off, from) ? await judgeRiskyFlag(tools) : {};
   const members = flagMembersOf(survey);
-  const notOn = (some: readonly FeatureFlag[]) => checkStableFlags(some, members, risk).map(asBlocker);
-  const isUpgrading = isUpgrade(options.kind) && pendingMembers(survey, options).length > 0;
-  const stable = notOn(optional.filter(({ name }) => name !== 'khepri_db'));
-  // A target that does not require khepri_db supports Mnesia.
-  const onMnesia = isUpgrading && options.khepri ? [] : notOn(optional.filter(({ name }) => name === 'khepri_db'));
-  const found: RunFinding[] = [
-    ...missingDataBlockers(survey, 'flags'),
-    ...(khepri.length === 0 ? [] : [khepriOff(to ?? '', enableFlagsText(khepri, members))]),
-    ...(needed.length === 0 ? [] : [requiredOff(to ?? '', needed, members, risk)]),
-    ...stable.map(({ message }) => (isUpgrading && !isErlangOnly(options) ? blocker(message) : warning(message))),
-    ...onMnesia.map(({ message }) => warning(message)),
-  ];
-  const exception = notOn(optional).length > 0 ? ', except khepri_db' : '';
-  return toVerdicts('flags', found, `every stable feature flag is on${exception}`);
+  const found = [...missingDataBlockers(survey, 'flags')];
+  if (khepri.length > 0) found.push(khepriOff(to, enableFlagsText(khepri, members)));
+  if (needed[0] !== undefined) {
+    const problem = `${to} requires feature flags that are off: ${needed.map(({ name }) => name).join(', ')}`;
+    const required = finding(needed[0].level, problem, enableFlagsText(needed, members, risk));
+    // A broker may enable a required flag as it boots, so no option overrides this while a queue would be ruined.
+    found.push(risk.obstacle === undefined ? overridable(required, 'flags-off') : required);
+  }
+  const onMnesia = isUpgrading && options.khepri ? [] : optional.filter(isKhepri);
+  for (const some of [optional.filter((flag) => !isKhepri(flag)), onMnesia]) {
+    const [stable] = checkStableFlags(some, members, risk);
+    if (stable && some[0])
+      found.push(overridable(finding(some[0].level, stable.problem, stable.advice, '\n'), 'flags-off'));
+  }
+  return toVerdicts(
+    'flags',
+    found,
+    `every stable feature flag is on${optional.length > 0 ? ', except khepri_db' : ''}`,
+  );
 };
 
 /**
@@ -68,25 +74,9 @@ export const flags: Check = async (survey, options) => {
  * metadata to Khepri, deletes the Mnesia tables on all nodes, then fails. After its rollback, Mnesia may recreate the
  * tables empty, losing all users and queues.
  */
-const khepriOff = (to: string, turnOnText: string): RunFinding => ({
-  level: 'blocker',
-  message: `${to} keeps metadata only in Khepri, and khepri_db is off: the first upgraded node would migrate the metadata of all nodes, and a rollback may lose it. ${turnOnText}`,
-});
-
-const blocker = (message: string): RunFinding => ({ level: 'blocker', override: 'flags-off', message });
-
-const warning = (message: string): RunFinding => ({ level: 'warning', message });
-
-/** A broker may enable a required flag as it boots, so no option overrides this while a queue would be ruined. */
-function requiredOff(
-  to: string,
-  flags: readonly FeatureFlag[],
-  members: readonly FlagMember[],
-  risk: FlagRisk,
-): RunFinding {
-  const names = flags.flatMap(({ name }) => name ?? []).join(', ');
-  const message = `${to} requires feature flags that are off: ${names}. ${enableFlagsText(flags, members, risk)}`;
-  return risk.obstacle === undefined ? blocker(message) : { level: 'blocker', message };
+function khepriOff(to: string, advice: Text): RunFinding {
+  const danger = 'the first upgraded node would migrate the metadata of all nodes, and a rollback may lose it';
+  return finding('blocker', `${khepriOffText(to)}: ${danger}`, advice);
 }
 
 /** From 3.13: features in use that the target denies, unless every node permits them. */
@@ -98,17 +88,16 @@ export const deprecatedFeatures: Check = async (survey, options) => {
   const all = (await reportedFeatures(via.member)) ?? (isForecast ? [] : undefined);
   if (all === undefined) return [];
   const counts = (name: string | undefined) => !isForecast || name !== 'classic_queue_mirroring';
-  const reported = all.filter(({ names }) => counts(names?.[0]));
+  const reported = all.filter((one) => counts(featureOf(one)));
   const unreported = unreportedFeatures(from);
   // The check `ram-nodes` finds RAM nodes.
   const hidden = [...new Set([...unreported, ...unreportedFeatures(to)])].filter((name) => {
-    const denial = deniedSince[name];
-    if (denial === undefined || name === 'ram_node_type' || !entersSpan(denial, from, to)) return false;
+    if (name === 'ram_node_type' || !becomesDenied(name, { from, to })) return false;
     if (name === 'global_qos' && allNodesSet(name, false, survey)) return false;
-    return counts(name) && !isPermitted(name, survey) && !reported.some(({ names }) => names?.includes(name));
+    return counts(name) && !isPermitted(name, survey) && !reported.some((one) => featureOf(one) === name);
   });
   const found = await Promise.all([
-    ...reported.map((feature) => reportedFinding(feature, to, via, survey)),
+    ...reported.map((feature) => reportedFinding(feature, to, via, survey, options)),
     hidden.length === 0 ? [] : searchFor(hidden, to, via, survey),
   ]);
   const passed = `the broker reports no deprecated feature in use, but cannot detect ${unreported.join(', ')}`;
@@ -116,61 +105,52 @@ export const deprecatedFeatures: Check = async (survey, options) => {
 };
 
 async function reportedFinding(
-  { names = [], message }: HealthFinding,
+  used: HealthFinding,
   to: string,
   via: MemberSurvey,
   survey: Survey,
+  options: RunOptions,
 ): Promise<RunFinding> {
-  const [name = ''] = names;
-  const denial = deniedSince[name];
-  if (denial === undefined || !isDenied(name, to)) return { level: 'warning', message };
-  if (denial.gone === undefined && isPermitted(name, survey)) {
-    return {
-      level: 'warning',
-      message: `${name} is in use, and ${to} allows it only while ${permitKey(name)} is true`,
-    };
-  }
-  if (name === 'global_qos') return prefetchWarning(to, 'global_qos is in use');
+  const name = featureOf(used);
+  if (!isDenied(name, to)) return finding('warning', used.problem);
+  const permitted = isPermitted(name, survey);
+  if (permitted && levelOfUse(name, permitted) === 'warning')
+    return finding('warning', `${name} is in use, and ${to} allows it only while ${permitKey(name)} is true`);
+  if (name === 'global_qos') return prefetchFinding(to, 'global_qos is in use');
   if (name === 'classic_queue_mirroring') {
-    const inOneRun = commandToType('rolling-upgrade', ['plan'], { to, via: 'auto', 'migrate-queues': true });
-    return denied(name, to, survey, `${await mirroringRemedy(via)}\nOr let the upgrade do this: ${inOneRun}`);
+    const changes = { ...inSeveralHops, to: options.target ?? to, 'migrate-queues': true };
+    const inOneRun = upgradeCommand(options, changes, ['plan']);
+    return denied(name, to, survey, say`${await mirroringRemedy(via)}\nOr let the upgrade do this: ${inOneRun}`);
   }
-  return denied(
-    name,
-    to,
-    survey,
-    `${remedy(name)}\nList the features in use: ${commandToType('list_deprecated_features', [], { used: true })}`,
-  );
+  const list = commandToType('list_deprecated_features', [], { used: true });
+  return denied(name, to, survey, say`${remedy(name)}\nList the features in use: ${list}`);
 }
 
 /** Judges a feature that is in use and that RabbitMQ denies, whatever the evidence of its use. */
-async function denied(name: string, to: string, survey: Survey, detail: string): Promise<RunFinding> {
+async function denied(name: string, to: string, survey: Survey, advice: Text): Promise<RunFinding> {
   const { debianPermitsSince, source, gone } = deniedSince[name] ?? {};
   if (debianPermitsSince !== undefined && (await allGetDebianPackage(survey, debianPermitsSince)))
-    return warning(`${name} is in use: Debian's package of ${to} permits it, other builds deny it`);
-  return {
-    level: 'blocker',
-    override: 'deprecated-features',
-    message: `${name} is in use, and ${to} denies it (${source}). ${detail}`,
-    ...(gone === undefined && { settings: [`${permitKey(name)} = true`] }),
-  };
+    return finding('warning', `${name} is in use: Debian's package of ${to} permits it, other builds deny it`);
+  const problem = `${name} is in use, and ${to} denies it (${source})`;
+  const found = overridable(finding(levelOfUse(name, false), problem, advice), 'deprecated-features');
+  return gone ? found : { ...found, settings: [`${permitKey(name)} = true`] };
 }
 
-const remedy = (name: string): string =>
+const remedy = (name: string): Text =>
   name === 'classic_queue_mirroring'
     ? migrationAdvice()
     : `Stop using it${deniedSince[name]?.gone ? '' : `, or set ${permitKey(name)} = true on every node`}`;
 
 /** The broker reports mirroring as used while a policy has ha-mode, even if that policy applies to no queue. */
-async function mirroringRemedy({ member, overview }: MemberSurvey): Promise<string> {
+async function mirroringRemedy({ member, overview }: MemberSurvey): Promise<Text> {
   const version = overview?.rabbitmq_version ?? lastWithMirrors;
   const policies = await findMirroringPolicies(member.node.api, version);
   const queues = policies.flatMap(({ vhost, convertible }) => convertible.map((name) => queueName(vhost, name)));
-  const lines = [
+  const steps = [
     ...(queues.length > 0 ? [`Mirrored queues: ${joinNames([...new Set(queues)])}`, migrationAdvice()] : []),
     ...leftoverPolicyAdvice(policies, version),
   ];
-  return lines.join('\n') || migrationAdvice();
+  return steps.length > 0 ? lines(...steps) : migrationAdvice();
 }
 
 /** Looks in the definitions, connections and logs for features that the broker does not report, and names those that stay unknown. */
@@ -197,24 +177,27 @@ async function searchFor(
     if (feature === 'global_qos')
       found.push(
         logged.length > 0
-          ? prefetchWarning(to, `global_qos is in use, as logged by ${where}`)
-          : { ...prefetchWarning(to, 'the broker cannot tell whether clients use global_qos'), minor: true },
+          ? prefetchFinding(to, `global_qos is in use, as logged by ${where}`)
+          : { ...prefetchFinding(to, 'the broker cannot tell whether clients use global_qos'), minor: true },
       );
     else if (users !== undefined) found.push(await denied(feature, to, survey, users));
     else if (logged.some(({ isRecent }) => isRecent))
-      found.push(await denied(feature, to, survey, `Logged by ${where}. ${remedy(feature)}`));
+      found.push(await denied(feature, to, survey, say`Logged by ${where}. ${remedy(feature)}`));
     else if (logged.length === 0) unknown.push(feature);
     else {
-      const message = `${feature} was logged by ${where}, and ${to} denies it. If clients still use it, set ${permitKey(feature)} = true on every node first`;
-      found.push({ level: 'warning', message });
+      const advice = `If clients still use it, set ${permitKey(feature)} = true on every node first`;
+      found.push(finding('warning', `${feature} was logged by ${where}, and ${to} denies it`, advice));
     }
   }
-  for (const { node, error } of logs.unchecked) {
-    found.push({ level: 'warning', node: node.name, message: `its log was not searched: ${errorWithHint(error)}` });
-  }
+  for (const { node, error } of logs.unchecked)
+    found.push({
+      ...finding('warning', `its log was not searched: ${error.message}`, error.hint, '\n'),
+      node: node.name,
+    });
   if (unknown.length === 0) return found;
-  const message = `the broker cannot tell whether clients use ${unknown.join(', ')}, which ${to} denies. Check your clients, or set these keys to true on every node first: ${unknown.map(permitKey).join(', ')}`;
-  return [...found, { level: 'warning', message }];
+  const problem = `the broker cannot tell whether clients use ${unknown.join(', ')}, which ${to} denies`;
+  const advice = `Check your clients, or set these keys to true on every node first: ${unknown.map(permitKey).join(', ')}`;
+  return [...found, finding('warning', problem, advice)];
 }
 
 async function searchLog({ member, name, view, probe }: MemberSurvey) {
@@ -228,9 +211,9 @@ export const isPermitted = (feature: string, survey: Survey): boolean => allNode
 const allNodesSet = (feature: string, permit: boolean, { members }: Survey): boolean =>
   members.every(({ files }) => files !== undefined && permitOf(settingsOf(files), feature) === permit);
 
-/** A broker that denies global_qos refuses no client. With a permit, quorum queues refuse such consumers. */
-const prefetchWarning = (to: string, evidence: string): RunFinding =>
-  warning(`${evidence}. ${to} applies a global prefetch to each consumer instead of the channel; clients keep working`);
+/** Advises no permit, because with one, quorum queues refuse such consumers. */
+const prefetchFinding = (to: string, evidence: string): RunFinding =>
+  finding(levelOfUse('global_qos', false), `${evidence}. ${prefetchText(to)}; clients keep working`);
 
 /** Debian and Team RabbitMQ use the same version numbers, so only the maintainer identifies the build. */
 async function allGetDebianPackage({ members }: Survey, since: string): Promise<boolean> {

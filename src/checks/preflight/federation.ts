@@ -1,8 +1,8 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, lines, say } from '../../advice.js';
 import { listPolicies } from '../../api/policies.js';
 import { hasFederationKey } from '../../queues/rules/routes.js';
 import { askEach } from '../node-queries.js';
-import { answeringMembers, type Check, notChecked, toVerdicts } from './verdict.js';
+import { answeringMembers, type Check, notChecked, toVerdicts, warning } from './verdict.js';
 
 /** Warns if the link of a federated exchange would get another upstream queue on another node. */
 export const federation: Check = async ({ members }) => {
@@ -17,10 +17,11 @@ export const federation: Check = async ({ members }) => {
     (policy) => hasFederationKey(policy.definition) && ['all', 'exchanges'].includes(policy['apply-to'] ?? 'all'),
   );
   if (!federates) return [];
-  const message = [
-    'the cluster has no name, so the link of a federated exchange gets a new upstream queue when it moves to another node. The messages in the old queue never arrive',
-    `Set a cluster name while no messages wait upstream: ${commandToType('set_cluster_name', [name])}`,
+  const problem =
+    'the cluster has no name, so the link of a federated exchange gets a new upstream queue when it moves to another node. The messages in the old queue never arrive';
+  const advice = lines(
+    say`Set a cluster name while no messages wait upstream: ${commandToType('set_cluster_name', [name])}`,
     'Even then, a link that stops deletes its queue, unless its upstream has "resource-cleanup-mode": "never".',
-  ].join('\n');
-  return toVerdicts('federation', [{ level: 'warning', message }], '');
+  );
+  return toVerdicts('federation', [warning(problem, '\n', advice)], '');
 };

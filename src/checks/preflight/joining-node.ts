@@ -1,13 +1,21 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, lines, say } from '../../advice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isDown } from '../../machines/broker/broker-service.js';
 import { hasFeature, seriesOf } from '../../versions/capabilities.js';
 import { hasKhepri } from '../../versions/khepri.js';
-import { errorWithHint, joinNames, queueName } from '../finding.js';
+import { joinNames, queueNames } from '../finding.js';
 import type { JoiningNode } from '../survey/joining-and-leaving.js';
 import { runningVersions } from '../survey/survey.js';
 import { brokerFindings } from './reach.js';
-import { type Check, missingDataBlockers, type RunFinding, toVerdicts } from './verdict.js';
+import {
+  blocker,
+  type Check,
+  errorBlocker,
+  missingDataBlockers,
+  type RunFinding,
+  toVerdicts,
+  warning,
+} from './verdict.js';
 
 type Checks = Readonly<Record<string, Check>>;
 
@@ -53,42 +61,35 @@ export const ramSupport: Check = (survey) => {
   const version = runningVersions(survey).find((running) => !hasFeature(running, 'ram_nodes'));
   const subject = version === undefined ? hasKhepri(survey) && 'a cluster with Khepri' : `RabbitMQ ${version}`;
   const found: readonly RunFinding[] = subject
-    ? [{ level: 'blocker', message: `${subject} has no RAM nodes: omit --ram` }]
+    ? [blocker(`${subject} has no RAM nodes`, ': ', 'omit --ram')]
     : missingDataBlockers(survey, 'flags');
   return toVerdicts('ram', found, 'the cluster supports RAM nodes');
 };
 
 const allSeen = (nodes: readonly JoiningNode[]): boolean => nodes.every(({ machine }) => machine !== undefined);
 
-const findingFor = ({ member }: JoiningNode, level: RunFinding['level'], message: string): RunFinding => ({
-  level,
-  message,
-  node: member.name,
-});
+const about = ({ member }: JoiningNode, finding: RunFinding): readonly RunFinding[] => [
+  { ...finding, node: member.name },
+];
 
 /** True if the whole broker is stopped, including the Erlang runtime. */
 const isStopped = ({ probe }: JoiningNode): boolean => probe !== undefined && isDown(probe);
 
 function readinessFindings(joining: JoiningNode, options: RunOptions): readonly RunFinding[] {
   const { member, problem, runs, view } = joining;
-  if (problem !== undefined) return [findingFor(joining, 'blocker', errorWithHint(problem))];
+  if (problem !== undefined) return about(joining, errorBlocker(problem));
   if (runs === false) return notRunning(joining, options);
   const others = view?.members.filter((name) => name !== member.name) ?? [];
   const [other] = others;
   if (other === undefined) return [];
   const common = joining.memberMachines.map((peer) => peer.member.name).filter((name) => others.includes(name));
   if (common.length > 0) {
-    const message = `counts ${joinNames(common)} as a member, but is not listed there. It may have the only copy of your data, so do not remove or reset it. To find the cause: ${commandToType('health')}`;
-    return [findingFor(joining, 'blocker', message)];
+    const unlisted = `counts ${joinNames(common)} as a member, but is not listed there`;
+    const advice = say`It may have the only copy of your data, so do not remove or reset it. To find the cause: ${commandToType('health')}`;
+    return about(joining, blocker(unlisted, '. ', advice));
   }
-  const remove = commandToType('remove-node', [member.name], { node: other });
-  return [
-    findingFor(
-      joining,
-      'blocker',
-      `is in a cluster already, with ${joinNames(others)}. First remove it there: ${remove}`,
-    ),
-  ];
+  const remove = say`First remove it there: ${commandToType('remove-node', [member.name], { node: other })}`;
+  return about(joining, blocker(`is in a cluster already, with ${joinNames(others)}`, '. ', remove));
 }
 
 /** Only a running node can list its queues and users. */
@@ -97,38 +98,26 @@ function notRunning(joining: JoiningNode, options: RunOptions): readonly RunFind
   const { probe } = joining;
   if (probe?.service === 'unknown') return brokerFindings({ name, machine: node.host.name, probe }, options, '');
   if (probe?.bootLoop)
-    return [
-      findingFor(joining, 'blocker', `its broker fails to boot again and again: ${commandToType('doctor', [name])}`),
-    ];
+    return about(joining, blocker('its broker fails to boot again and again', ': ', commandToType('doctor', [name])));
   if (probe?.service === 'activating' || probe?.service === 'deactivating') {
     const words = probe.service === 'activating' ? 'starting' : 'stopping';
     return [
-      {
-        ...findingFor(joining, 'blocker', `its broker is ${words}: wait until it has finished`),
-        lasting: 'transient',
-      },
+      { ...blocker(`its broker is ${words}`, ': ', 'wait until it has finished'), node: name, lasting: 'transient' },
     ];
   }
   const [what, start] = isStopped(joining)
     ? ['its broker is stopped', commandToType('start-node', [name])]
     : ['its RabbitMQ application is stopped', commandToType('start_app', [], { node: name })];
-  return [findingFor(joining, 'blocker', `${what}, so its queues and users cannot be listed\nStart it: ${start}`)];
+  return about(joining, blocker(`${what}, so its queues and users cannot be listed`, '\n', say`Start it: ${start}`));
 }
 
 /** Joining permanently deletes the node's queues and replaces its users and virtual hosts with the cluster's. */
 function data(joining: JoiningNode): readonly RunFinding[] {
   const { queues = [], users = [], vhosts = [] } = joining.data ?? {};
-  const names = joinNames(queues.map(({ vhost, name }) => queueName(vhost, name)));
-  const lost: RunFinding[] =
-    queues.length === 0
-      ? []
-      : [
-          {
-            ...findingFor(joining, 'blocker', `joining deletes its queues and their messages: ${names}`),
-            // The member of a cluster cannot join, whatever is allowed.
-            ...((joining.view?.members.length ?? 0) < 2 && { override: 'data-loss' as const }),
-          },
-        ];
+  const loss = blocker(`joining deletes its queues and their messages: ${joinNames(queueNames(queues))}`);
+  // The member of a cluster cannot join, whatever is allowed.
+  const isAlone = (joining.view?.members.length ?? 0) < 2;
+  const lost = queues.length === 0 ? [] : about(joining, isAlone ? { ...loss, override: 'data-loss' } : loss);
   const replaced = [
     ...(users.length === 0 ? [] : [`users ${joinNames(users)}`]),
     ...(vhosts.length === 0 ? [] : [`virtual hosts ${joinNames(vhosts)}`]),
@@ -136,18 +125,16 @@ function data(joining: JoiningNode): readonly RunFinding[] {
   if (replaced.length === 0) return lost;
   return [
     ...lost,
-    findingFor(joining, 'warning', `its own ${replaced.join(' and ')} will be replaced by those of the cluster`),
+    ...about(joining, warning(`its own ${replaced.join(' and ')} will be replaced by those of the cluster`)),
   ];
 }
 
 function version(joining: JoiningNode, versions: readonly string[]): readonly RunFinding[] {
   const own = joining.view?.running[joining.member.name];
   if (own === undefined || own === '' || versions.includes(own)) return [];
-  const message = `runs RabbitMQ ${own}, the cluster ${versions.join(' and ')}`;
-  if (versions.some((other) => seriesOf(other) === seriesOf(own))) return [findingFor(joining, 'warning', message)];
-  return [
-    { ...findingFor(joining, 'blocker', `${message}: install the cluster's version there`), override: 'version-skew' },
-  ];
+  const problem = `runs RabbitMQ ${own}, the cluster ${versions.join(' and ')}`;
+  if (versions.some((other) => seriesOf(other) === seriesOf(own))) return about(joining, warning(problem));
+  return about(joining, { ...blocker(problem, ': ', "install the cluster's version there"), override: 'version-skew' });
 }
 
 /** Compares cookie hashes; the cookies themselves are not read. */
@@ -156,8 +143,8 @@ export function cookieFindings(joining: JoiningNode, copied: boolean): readonly 
   if (machine === undefined) return [];
   const hidden = [machine, ...memberMachines].find((view) => view.cookieSetting && view.cookie === undefined);
   if (hidden !== undefined) {
-    const message = `the Erlang cookies are not compared, because a shell expression sets ${hidden.cookieSetting} of ${hidden.member.name}`;
-    return [findingFor(joining, 'warning', message)];
+    const problem = `the Erlang cookies are not compared, because a shell expression sets ${hidden.cookieSetting} of ${hidden.member.name}`;
+    return about(joining, warning(problem));
   }
   const cookies = new Set(memberMachines.map((peer) => peer.cookie));
   const [theirs] = cookies;
@@ -165,48 +152,35 @@ export function cookieFindings(joining: JoiningNode, copied: boolean): readonly 
     const names = joinNames(
       memberMachines.filter((peer) => peer.cookie !== theirs || theirs === undefined).map(({ member }) => member.name),
     );
-    return [
-      findingFor(
-        joining,
-        'blocker',
-        `the cluster cookie could not be determined: ${names} ${theirs === undefined ? 'have no readable cookie' : 'have a different cookie from the first member'}`,
-      ),
-    ];
+    const cause = theirs === undefined ? 'have no readable cookie' : 'have a different cookie from the first member';
+    return about(joining, blocker(`the cluster cookie could not be determined: ${names} ${cause}`));
   }
   if (machine.cookie === theirs) return [];
   const setting = [machine, ...memberMachines.slice(0, 1)].find((view) => view.cookieSetting !== undefined);
   if (setting !== undefined) {
-    const message = `its Erlang cookie differs from the cluster cookie, and ${setting.cookieSetting} sets that of ${setting.member.name}: give the node the cluster cookie, and restart it`;
-    return [findingFor(joining, 'blocker', message)];
+    const problem = `${cookieDiffers}, and ${setting.cookieSetting} sets that of ${setting.member.name}`;
+    return about(joining, blocker(problem, ': ', 'give the node the cluster cookie, and restart it'));
   }
   const others = joining.probe?.others ?? [];
-  if (others.length > 0) return [findingFor(joining, 'blocker', sharedCookie(others))];
-  if (copied)
-    return [
-      findingFor(
-        joining,
-        'warning',
-        'its Erlang cookie differs: the run copies the cluster cookie there and restarts its broker',
-      ),
-    ];
-  return [
-    findingFor(
-      joining,
-      'blocker',
-      "its Erlang cookie differs from the cluster cookie: copy it there (.erlang.cookie in the home of the broker's user, owned by that user, mode 400) and restart the node, or use --sync-cookie",
-    ),
-  ];
+  if (others.length > 0) return about(joining, sharedCookie(others));
+  const copies = 'its Erlang cookie differs: the run copies the cluster cookie there and restarts its broker';
+  const copy =
+    "copy it there (.erlang.cookie in the home of the broker's user, owned by that user, mode 400) and restart the node, or use --sync-cookie";
+  return about(joining, copied ? warning(copies) : blocker(cookieDiffers, ': ', copy));
 }
 
+const cookieDiffers = 'its Erlang cookie differs from the cluster cookie';
+
 /** All brokers on a machine read the same cookie file at startup. */
-function sharedCookie(others: readonly string[]): string {
+function sharedCookie(others: readonly string[]): RunFinding {
   const single = others.length === 1;
-  return [
-    `its Erlang cookie differs from the cluster cookie. ${others.join(', ')} on the same machine ${single ? 'uses' : 'use'} the same cookie file: a new cookie would cut ${single ? 'it' : 'them'} off`,
+  const problem = `${cookieDiffers}. ${others.join(', ')} on the same machine ${single ? 'uses' : 'use'} the same cookie file: a new cookie would cut ${single ? 'it' : 'them'} off`;
+  const advice = lines(
     `Stop ${single ? 'it' : 'them'} first. When started again, ${single ? 'it has' : 'they have'} the cookie of the cluster, too:`,
     // A broker without a known name is listed by its process id.
-    ...others.filter((name) => name.includes('@')).map((name) => `  ${commandToType('stop-node', [name])}`),
-  ].join('\n');
+    ...others.filter((name) => name.includes('@')).map((name) => say`  ${commandToType('stop-node', [name])}`),
+  );
+  return blocker(problem, '\n', advice);
 }
 
 function network(joining: JoiningNode): readonly RunFinding[] {
@@ -217,14 +191,13 @@ function network(joining: JoiningNode): readonly RunFinding[] {
   );
   const views = machine === undefined ? [] : [machine, ...inbound];
   return views.flatMap(({ member, unknown, closed }) => {
-    const finding = (message: string): RunFinding => ({ level: 'blocker', node: member.name, message });
+    const cannot = (verb: string, targets: readonly string[], advice: string) =>
+      targets.length === 0
+        ? []
+        : [{ ...blocker(`its machine cannot ${verb} ${targets.join(', ')}`, ': ', advice), node: member.name }];
     return [
-      ...(unknown.length === 0
-        ? []
-        : [finding(`its machine cannot resolve ${unknown.join(', ')}: add it to DNS, or to /etc/hosts there`)]),
-      ...(closed.length === 0
-        ? []
-        : [finding(`its machine cannot reach ${closed.join(', ')}: nodes need 4369 (epmd) and 25672 both ways`)]),
+      ...cannot('resolve', unknown, 'add it to DNS, or to /etc/hosts there'),
+      ...cannot('reach', closed, 'nodes need 4369 (epmd) and 25672 both ways'),
     ];
   });
 }
@@ -238,5 +211,5 @@ function plugins(joining: JoiningNode): readonly RunFinding[] {
   );
   if (missing.length === 0) return [];
   const enable = commandToType('plugins enable', [...missing], { node: joining.member.name });
-  return [findingFor(joining, 'warning', `lacks plugins that all members have. To enable them: ${enable}`)];
+  return about(joining, warning('lacks plugins that all members have', '. ', say`To enable them: ${enable}`));
 }

@@ -1,18 +1,20 @@
+import { lines, say } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { getFullOverview } from '../../api/overview.js';
 import { CheckFailed } from '../../errors.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { hasKhepri } from '../../versions/khepri.js';
-import { type FlagMember, flagObstacle, fromOverview, khepriObstacle } from '../flag-guard.js';
+import { type FlagMember, flagProblem, fromOverview, khepriProblem } from '../flag-guard.js';
 import { askEach, type NamedNode } from '../node-queries.js';
 import { initialProgress, pendingMembers, type Survey, targetVersion } from '../survey/survey.js';
+import { finding } from '../upgrade/findings.js';
 import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** With --khepri: checks that the migration to Khepri is safe on the target version. */
 export const khepri: Check = async (survey, options) => {
   const to = targetVersion(survey, options);
   if (!options.khepri || to === undefined || hasKhepri(survey)) return [];
-  const report = (level: RunFinding['level'], message: string) => [{ check: 'khepri', level, message }];
+  const report = (...parts: Parameters<typeof finding>) => toVerdicts('khepri', [finding(...parts)], '');
   if (!hasFeature(to, 'khepri')) return report('warning', `--khepri has no effect: ${to} has no Khepri`);
   const members = answeringMembers(survey.members).map(({ member }) => member);
   const afterwards = survey.members.map((surveyed): FlagMember => {
@@ -20,10 +22,12 @@ export const khepri: Check = async (survey, options) => {
     const isUpgraded = (options.nodes?.includes(name) ?? true) || initialProgress(surveyed, options) === 'done';
     return isUpgraded ? { ...fromOverview(name, overview), version: to } : fromOverview(name, overview);
   });
-  const obstacle = khepriObstacle(afterwards);
-  if (flagObstacle(afterwards) !== undefined)
-    return report('blocker', `after this run, ${obstacle}\nOmit --khepri, and add it to the run of the last node`);
-  if (obstacle !== undefined) return report('blocker', `${obstacle}. To upgrade now, omit --khepri`);
+  const uneven = flagProblem(afterwards);
+  const later = 'Omit --khepri, and add it to the run of the last node';
+  if (uneven !== undefined) return report('blocker', `after this run, ${uneven.problem}`, lines(uneven.advice, later));
+  const { problem, advice } = khepriProblem(afterwards) ?? {};
+  const now = 'To upgrade now, omit --khepri';
+  if (problem !== undefined) return report('blocker', problem, advice === undefined ? now : say`${advice}. ${now}`);
   if (pendingMembers(survey, options).length === 0)
     return report('warning', '--khepri has no effect, because no node needs the upgrade');
   return toVerdicts(
@@ -52,8 +56,9 @@ export async function retainedLoss(members: readonly NamedNode[]): Promise<reado
     ({ name }, error) => `${name} has an unknown number (${error.message})`,
   );
   if (found.length === 0) return [];
-  const message = `enabling khepri_db deletes MQTT's retained messages: ${found.join(', ')}\nThey are gone after each node's next start. Publish them again after that start, not before.`;
-  return [{ level: 'blocker', override: 'retained-loss', message }];
+  const problem = `enabling khepri_db deletes MQTT's retained messages: ${found.join(', ')}`;
+  const advice = "They are gone after each node's next start. Publish them again after that start, not before.";
+  return [{ level: 'blocker', override: 'retained-loss', problem, advice }];
 }
 
 /** False only if `api` lists the cluster's listeners, which needs statistics, and none is for MQTT. */

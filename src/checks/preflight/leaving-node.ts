@@ -1,12 +1,22 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, lines, say, type Text } from '../../advice.js';
 import { messagesText, totalMessages } from '../../queues/message-counts.js';
-import { errorWithHint, joinNames, queueName } from '../finding.js';
+import { joinNames, queueName, queueNames, queueSubjects } from '../finding.js';
 import { maxAdvisedCommands, replicaCommand } from '../replica-commands.js';
 import type { LeavingNode } from '../survey/joining-and-leaving.js';
 import { blocksRemoval, isOnlyOn, isReplicated, type QueueCopies } from '../survey/queue-copies.js';
 import type { MemberSurvey } from '../survey/survey.js';
 import { consumersOf } from './consumers.js';
-import { type Check, membersWith, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.js';
+import {
+  blocker,
+  type Check,
+  errorBlocker,
+  membersWith,
+  type RunFinding,
+  toVerdicts,
+  uncheckedBlocker,
+  warning,
+  withAdvice,
+} from './verdict.js';
 
 /** Checks for a leaving node and its queues. */
 export const leavingNodeChecks = (leaving: LeavingNode): Readonly<Record<string, Check>> => ({
@@ -33,10 +43,10 @@ export const leavingNodeChecks = (leaving: LeavingNode): Readonly<Record<string,
     const naming = members
       .filter(({ files }) => mentions(files?.['rabbitmq.conf'] ?? '', host))
       .map((member) => member.name);
-    const message = `the settings of ${joinNames(naming)} name it for peer discovery: remove it there, or it rejoins when it starts without data`;
+    const problem = `the settings of ${joinNames(naming)} name it for peer discovery`;
     return toVerdicts(
       'discovery',
-      naming.length === 0 ? [] : [{ level: 'warning', message }],
+      naming.length === 0 ? [] : [warning(problem, ': ', 'remove it there, or it rejoins when it starts without data')],
       'no peer discovery setting names this node',
       members.every(({ files }) => files !== undefined),
     );
@@ -47,27 +57,17 @@ const mentions = (conf: string, host: string): boolean =>
   conf.split('\n').some((line) => /^\s*cluster_formation\./.test(line) && line.includes(host));
 
 function readinessFindings({ member, runs, probe, problem, ownApplication }: LeavingNode): readonly RunFinding[] {
-  const blocker = (message: string): RunFinding => ({ level: 'blocker', node: member.name, message });
-  if (runs && problem !== undefined) {
-    return [
-      blocker(
-        `${errorWithHint(problem)}\nA running node can leave only if its machine is reachable. Stop it manually, then remove it as a stopped node`,
-      ),
-    ];
-  }
-  if (runs) return [];
+  const node = member.name;
+  const byHand =
+    'A running node can leave only if its machine is reachable. Stop it manually, then remove it as a stopped node';
+  if (runs) return problem === undefined ? [] : [{ ...withAdvice(errorBlocker(problem), byHand), node }];
   if (problem !== undefined) {
-    const message = `its peers report it down, and its machine is unreachable (${problem.message}): it may still be running in isolation`;
-    return [{ ...blocker(message), override: 'unreached-node' }];
+    const isolated = `its peers report it down, and its machine is unreachable (${problem.message}): it may still be running in isolation`;
+    return [{ ...blocker(isolated), node, override: 'unreached-node' }];
   }
-  if (probe?.service === 'active' && ownApplication === true) {
-    return [
-      blocker(
-        'it is running, but its peers report it down: the cluster is partitioned. Fix the partition, or stop the node',
-      ),
-    ];
-  }
-  return [];
+  if (probe?.service !== 'active' || ownApplication !== true) return [];
+  const partitioned = 'it is running, but its peers report it down: the cluster is partitioned';
+  return [{ ...blocker(partitioned, '. ', 'Fix the partition, or stop the node'), node }];
 }
 
 /** Finds the queues that would be lost with this node. */
@@ -80,17 +80,16 @@ function onlyCopies(leaving: LeavingNode, others: readonly MemberSurvey[]): read
   const sizeOf = ({ messages }: QueueCopies) => messages ?? Number.MAX_SAFE_INTEGER;
   const isShortened = only.length > 5;
   const names = (isShortened ? only.toSorted((one, other) => sizeOf(other) - sizeOf(one)) : only).map(
-    (queue) => `${displayName(queue)} (${queue.type}, ${messagesText(queue.messages)})`,
+    (queue) => `${queueName(queue.vhost, queue.name)} (${queue.type}, ${messagesText(queue.messages)})`,
   );
   const total = `. In all: ${only.length} queues, ${messagesText(totalMessages(only))} (-o json lists all)`;
-  const message = `queues exist only on this node and would be lost: ${joinNames(names)}${isShortened ? total : ''}`;
-  const start = `The node is down, and its disk may still hold their messages. To count and save them, ${startAdvice(leaving)}`;
-  const lines = [message, ...(runs ? rescueAdvice(only, others) : [start])];
+  const start = say`The node is down, and its disk may still hold their messages. To count and save them, ${startAdvice(leaving)}`;
   return [
     {
       level: 'blocker',
       node: member.name,
-      message: lines.join('\n'),
+      problem: `queues exist only on this node and would be lost: ${joinNames(names)}${isShortened ? total : ''}`,
+      advice: runs ? rescueAdvice(only, others) : start,
       queues: only.map(({ vhost, name, type, messages = null }) => ({ vhost, name, type, messages })),
       lasting: 'structural',
       override: 'queue-loss',
@@ -99,42 +98,38 @@ function onlyCopies(leaving: LeavingNode, others: readonly MemberSurvey[]): read
 }
 
 /** A runtime that runs may have paused itself, and start_app would then split the cluster. */
-const startAdvice = ({ member: { name }, probe }: LeavingNode): string =>
+const startAdvice = ({ member: { name }, probe }: LeavingNode): Text =>
   probe?.service === 'active'
-    ? `bring it back and plan again. To see how: ${commandToType('doctor', [name])}`
-    : `start it and plan again: ${commandToType('start-node', [name])}`;
+    ? say`bring it back and plan again. To see how: ${commandToType('doctor', [name])}`
+    : say`start it and plan again: ${commandToType('start-node', [name])}`;
 
 /** Advises how to save replicated queues, and what to do about classic queues, which cannot be moved. */
-function rescueAdvice(only: readonly QueueCopies[], others: readonly MemberSurvey[]): readonly string[] {
+function rescueAdvice(only: readonly QueueCopies[], others: readonly MemberSurvey[]): Text | undefined {
   const [to] = others;
-  const [classic, replicated] = [only.filter((queue) => !isReplicated(queue)), only.filter(isReplicated)];
-  if (to === undefined) return [];
-  const [first] = classic;
-  return [
-    ...(replicated.length === 0 ? [] : ['Give a quorum queue or a stream a replica elsewhere:']),
-    ...replicated.slice(0, maxAdvisedCommands).map((queue) => `  ${replicaCommand(queue, to.name)}`),
-    ...(first === undefined
-      ? []
-      : [
-          `A classic queue cannot be moved. Delete it, which loses its messages, and declare it on another node with the same arguments:`,
-          `  ${commandToType('delete_queue', [first.name], { vhost: first.vhost })}`,
-          `  ${commandToType('declare_queue', [first.name], { vhost: first.vhost, node: to.name, 'queue-type': 'classic' })}`,
-        ]),
-    ...(first !== undefined && membersWith('mirrored_queues', others).length > 0
-      ? ['Or give it a mirror elsewhere by a policy (ha-mode): that keeps its messages.']
-      : []),
-  ];
+  if (to === undefined) return undefined;
+  const [first, replicated] = [only.find((queue) => !isReplicated(queue)), only.filter(isReplicated)];
+  return lines(
+    replicated.length > 0 && 'Give a quorum queue or a stream a replica elsewhere:',
+    ...replicated.slice(0, maxAdvisedCommands).map((queue) => say`  ${replicaCommand(queue, to.name)}`),
+    first &&
+      lines(
+        'A classic queue cannot be moved. Delete it, which loses its messages, and declare it on another node with the same arguments:',
+        say`  ${commandToType('delete_queue', [first.name], { vhost: first.vhost })}`,
+        say`  ${commandToType('declare_queue', [first.name], { vhost: first.vhost, node: to.name, 'queue-type': 'classic' })}`,
+        membersWith('mirrored_queues', others).length > 0 &&
+          'Or give it a mirror elsewhere by a policy (ha-mode): that keeps its messages.',
+      ),
+  );
 }
 
 /** Removing a replica needs the queue's majority, and the remaining replicas must have a majority too. */
 function majorities({ member, copies = [] }: LeavingNode): readonly RunFinding[] {
   const without = copies.filter((queue) => blocksRemoval(queue, member.name));
   if (without.length === 0) return [];
-  const message = `queues would lose their majority: ${joinNames(without.map(displayName))}. Their other replicas are down: wait until they are back`;
-  return [{ level: 'blocker', node: member.name, message, names: without.map(displayName), lasting: 'transient' }];
+  const problem = `queues would lose their majority: ${joinNames(queueNames(without))}. Their other replicas are down`;
+  const found = blocker(problem, ': ', 'wait until they are back');
+  return [{ ...found, node: member.name, objects: queueSubjects(without), lasting: 'transient' }];
 }
-
-const displayName = ({ vhost, name }: QueueCopies): string => queueName(vhost, name);
 
 /** Keeps only the queue copies that a replacement cannot move. Replicated queues move if the leaving node is running. */
 export const withUnmovableCopies = (leaving: LeavingNode): LeavingNode => ({

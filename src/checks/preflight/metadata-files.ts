@@ -16,10 +16,7 @@ export const metadataFiles: Check = async (survey, options) => {
       const mayAsk = probe !== undefined && atRisk.includes(surveyed);
       const files = probe?.metadataFiles ?? (mayAsk ? await askForMetadataFiles(member.node) : undefined);
       if (files !== 'deleted') return [];
-      const { message, advice } = deletedMetadata(name);
-      return [
-        { level: stopping.includes(surveyed) ? 'blocker' : 'warning', node: name, message: `${message}\n${advice}` },
-      ];
+      return [{ ...deletedMetadata(name), level: stopping.includes(surveyed) ? 'blocker' : 'warning', node: name }];
     },
     ({ name }, error) => notChecked(error.message, name),
   );

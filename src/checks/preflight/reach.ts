@@ -1,14 +1,13 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, lines, say, type Text } from '../../advice.js';
 import { tagHint } from '../../api/errors.js';
 import { changesMembers, isUpgrade, mayBeStopped } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { type BrokerProbe, isKnownDown } from '../../machines/broker/broker-service.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';
 import type { Container } from '../../ssh/container.js';
-import { errorWithHint } from '../finding.js';
 import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey/survey.js';
 import { insteadOnContainers, insteadOnPods, stopHookWarning } from './containers.js';
-import { type Check, type RunFinding, toVerdicts } from './verdict.js';
+import { blocker, type Check, errorBlocker, type RunFinding, toVerdicts, warning } from './verdict.js';
 
 /** Checks HTTP and SSH access to every node, root on the correct machine, and the permissions that a run needs. */
 export const reach: Check = (survey, options) =>
@@ -41,8 +40,8 @@ export const withoutSsh: Check = ({ members }, { kind, target = '' }) => {
   );
   if (!isUpgrade(kind) || to === undefined || !lacksSsh) return [];
   const need = inContainers(members) ? 'access to the containers' : 'SSH';
-  const message = `an upgrade needs ${need}. If a provider or Kubernetes replaces the nodes, see what that would break: ${commandToType('check-upgrade', [], { to })}`;
-  return [{ check: 'reach', level: 'warning', message }];
+  const advice = say`If a provider or Kubernetes replaces the nodes, see what that would break: ${commandToType('check-upgrade', [], { to })}`;
+  return toVerdicts('reach', [warning(`an upgrade needs ${need}`, '. ', advice)], '');
 };
 
 const accessProblems: ReadonlySet<MemberTopic> = new Set(['http', 'ssh', 'sudo', 'files']);
@@ -59,11 +58,10 @@ function problemFinding(
   problem: SurveyProblem<MemberTopic>,
   { packages }: RunOptions,
 ): RunFinding {
-  const message = errorWithHint(problem.error);
   // Custom commands obtain root themselves. Without root, rabbitctl only skips checking the settings.
   const onlySettings = packages === 'command' && (problem.what === 'files' || problem.what === 'sudo');
-  if (!onlySettings) return { level: 'blocker', node: name, message };
-  return { level: 'warning', node: name, message: `its settings and disks are not checked: ${message}` };
+  if (!onlySettings) return { ...errorBlocker(problem.error), node: name };
+  return { ...errorBlocker(problem.error, 'its settings and disks are not checked: '), level: 'warning', node: name };
 }
 
 /** For a node that the run stops, checks that its broker is on this machine and can be stopped. */
@@ -73,24 +71,23 @@ function serviceFindings(
 ): readonly RunFinding[] {
   if (overview === undefined || probe === undefined || !isStopped(name, options)) return [];
   const { name: machine, container } = member.node.host;
-  const blocker = (message: string): RunFinding => ({ level: 'blocker', node: name, message });
-  const wrong = `Does ${container ? 'exec name another container' : 'ssh.host name another machine'}? See where it is set: ${commandToType('settings')}`;
-  if (disk?.isHere === false) return [blocker(`${machine} has no data directory for this node. ${wrong}`)];
+  const found = (problem: string, separator: string, advice: Text) => ({
+    ...blocker(problem, separator, advice),
+    node: name,
+  });
+  const wrong = say`Does ${container ? 'exec name another container' : 'ssh.host name another machine'}? See where it is set: ${commandToType('settings')}`;
+  if (disk?.isHere === false) return [found(`${machine} has no data directory for this node`, '. ', wrong)];
   const { service, unit = 'its service' } = probe;
   if (service === 'inactive' || service === 'failed') {
-    return [
-      blocker(
-        `the node answers, but ${unit} of ${machine} is ${service}, and no process there belongs to this node. ${wrong}`,
-      ),
-    ];
+    const problem = `the node answers, but ${unit} of ${machine} is ${service}, and no process there belongs to this node`;
+    return [found(problem, '. ', wrong)];
   }
-  if (probe.bootLoop) return [blocker(`${unit} fails to boot again and again: ${commandToType('doctor', [name])}`)];
-  if (service === 'activating' || service === 'deactivating') {
-    return [{ ...blocker(`${unit} is ${service}: wait until it has finished`), lasting: 'transient' }];
-  }
+  if (probe.bootLoop) return [found(`${unit} fails to boot again and again`, ': ', commandToType('doctor', [name]))];
+  if (service === 'activating' || service === 'deactivating')
+    return [{ ...found(`${unit} is ${service}`, ': ', 'wait until it has finished'), lasting: 'transient' }];
   if (container?.engine.scheduler && options.commands !== undefined) {
     const revive = commandToType('revive', [], { node: name });
-    return [stopHookWarning(name, `The run drains it before --stop-command. If that command hangs: ${revive}`)];
+    return [stopHookWarning(name, say`The run drains it before --stop-command. If that command hangs: ${revive}`)];
   }
   return brokerFindings({ name, machine, container, probe }, options);
 }
@@ -102,12 +99,10 @@ const isStopped = (name: string, { kind, nodes }: RunOptions): boolean =>
 /** The lock, definitions and feature flags require the administrator tag. */
 function rightsFindings({ user, problems }: Survey): readonly RunFinding[] {
   if (user !== undefined && !user.tags.includes('administrator')) {
-    const message = `${user.name} may not take the lock, export definitions or enable feature flags\n${tagHint('administrator', user.name)}`;
-    return [{ level: 'blocker', message }];
+    const problem = `${user.name} may not take the lock, export definitions or enable feature flags`;
+    return [blocker(problem, '\n', tagHint('administrator', user.name))];
   }
-  return problems
-    .filter(({ what }) => what === 'user')
-    .map(({ error }) => ({ level: 'blocker', message: errorWithHint(error) }));
+  return problems.filter(({ what }) => what === 'user').map(({ error }) => errorBlocker(error));
 }
 
 /** A node that a run stops or starts, with the probe of its broker. */
@@ -128,56 +123,46 @@ export interface ManagedBroker {
 export function brokerFindings(
   broker: ManagedBroker,
   options: RunOptions,
-  advice = 'Specify how to stop and start it: --stop-command, --start-command and --version-command',
+  advice: Text = 'Specify how to stop and start it: --stop-command, --start-command and --version-command',
 ): readonly RunFinding[] {
   const { name, machine, container, probe, action } = broker;
   if (probe === undefined || options.packages === 'command') return [];
-  const finding = (level: RunFinding['level'], message: string): readonly RunFinding[] => [
-    { level, node: name, message },
-  ];
+  const about = (finding: RunFinding) => [{ ...finding, node: name }];
   const { others = [], systemctlFailure } = probe;
   const isSkipped = (action === 'start' && probe.service === 'active') || (action === 'stop' && isKnownDown(probe));
+  const instead = isUpgrade(options.kind) ? ownInstallation : advice;
   if (systemctlFailure !== undefined) {
-    if (isSkipped) return finding('warning', systemctlFailure);
-    return finding('blocker', `${systemctlFailure}\nRepair systemd on that machine, then try again.\n${advice}`.trim());
+    const repair = lines('Repair systemd on that machine, then try again.', advice || undefined);
+    return about(isSkipped ? warning(systemctlFailure) : blocker(systemctlFailure, '\n', repair));
   }
-  if (container?.engine.scheduler && (probe.runner === 'container' || probe.service === 'unknown'))
-    return finding('blocker', insteadOnPods(broker, container, options));
+  if (container?.engine.scheduler && (probe.runner === 'container' || probe.service === 'unknown')) {
+    const problem = 'Kubernetes stops and starts pods, and rabbitctl does not.';
+    return about(blocker(problem, ' ', insteadOnPods(broker, container, options)));
+  }
   if (probe.service === 'unknown') {
     const there = others.length === 0 ? 'No other broker runs there' : `Other brokers there: ${others.join(', ')}`;
-    return finding(
-      'blocker',
-      `${machine} has no broker ${name}: no process, no service, and no record of how it was started. ${there}. Is ${container ? 'exec' : 'ssh.host'} right? See where it is set: ${commandToType('settings')}${advice === '' ? '' : `\n${advice}`}`,
-    );
+    const problem = `${machine} has no broker ${name}: no process, no service, and no record of how it was started. ${there}`;
+    const check = say`Is ${container ? 'exec' : 'ssh.host'} right? See where it is set: ${commandToType('settings')}`;
+    return about(blocker(problem, '. ', lines(check, advice || undefined)));
   }
   if (probe.runner === 'container') {
-    return finding(
-      'blocker',
-      `it is the main program of a container, so the container itself must be stopped and started. ${(container && insteadOnContainers(container, options)) ?? (isUpgrade(options.kind) ? ownInstallation : advice)}`,
-    );
+    const problem = 'it is the main program of a container, so the container itself must be stopped and started';
+    return about(blocker(problem, '. ', (container && insteadOnContainers(container, options)) ?? instead));
   }
   if (probe.runner === 'systemd' && probe.withoutRoot && !isSkipped) {
-    const instead = isUpgrade(options.kind) ? ownInstallation : advice;
-    return finding(
-      'blocker',
-      `only root can stop and start ${probe.unit}, and the login to ${machine} has no root. Log in as root or as a user with sudo (ssh.user).\n${instead}`.trim(),
-    );
+    const problem = `only root can stop and start ${probe.unit}, and the login to ${machine} has no root`;
+    const login = lines('Log in as root or as a user with sudo (ssh.user).', instead || undefined);
+    return about(blocker(problem, '. ', login));
   }
   if (probe.runner !== 'itself') return [];
-  if (options.kind === 'upgrade') {
-    return finding(
-      'blocker',
-      `it is not managed by systemd: rabbitctl cannot replace its packages. ${ownInstallation}`,
-    );
-  }
+  if (options.kind === 'upgrade')
+    return about(blocker('it is not managed by systemd: rabbitctl cannot replace its packages', '. ', ownInstallation));
   const untouched =
     others.length === 0 || mayBeStopped(options.kind) || options.kind === 'upgrade-all-at-once'
       ? ''
       : `; ${others.join(', ')} on the same machine ${others.length === 1 ? 'is' : 'are'} not touched`;
-  return finding(
-    'warning',
-    `it is not managed by systemd: the run stops it with the node tool and restarts it with its current command and environment${untouched}`,
-  );
+  const problem = `it is not managed by systemd: the run stops it with the node tool and restarts it with its current command and environment${untouched}`;
+  return about(warning(problem));
 }
 
 export const ownInstallation =

@@ -1,13 +1,11 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, lines, say } from '../../advice.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsRabbitmq } from '../../ssh/sudo.js';
-import { hasFeature } from '../../versions/capabilities.js';
 import { fileRules } from '../../versions/config-keys.js';
-import { type ConfigFinding, configFindings, pluginFindings, pluginsOf } from '../../versions/config-rules.js';
+import { pluginsOf } from '../../versions/config-rules.js';
 import { isInterpolated, partitionHandlingOf, type Setting, settingsOfConf } from '../../versions/config-settings.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import { entersSpan } from '../../versions/upgrade-path.js';
-import { fromOverview } from '../flag-guard.js';
 import type { NamedNode } from '../node-queries.js';
 import {
   type MemberSurvey,
@@ -16,6 +14,9 @@ import {
   sourceVersion,
   targetVersion,
 } from '../survey/survey.js';
+import { judgeRamNodes } from '../upgrade/cluster.js';
+import { configFindings, pluginFindings, withDelayedPlugin, withSource } from '../upgrade/config.js';
+import { finding, overridable, type Severity } from '../upgrade/findings.js';
 import { type Check, eachMember, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
 
 /** Finds settings and plugins that prevent the target version from starting or change its behaviour. */
@@ -24,17 +25,18 @@ export const config: Check = async (survey, options) => {
   if (from === undefined || to === undefined) return [];
   const turns = pendingMembers(survey, options);
   const named = await eachMember(turns, async ({ member, name, files }) =>
-    (await configuredFileFindings(member, files?.['rabbitmq.conf'] ?? '', from, to)).map((one) => onNode(name, one)),
+    (await configuredFileFindings(member, files?.['rabbitmq.conf'] ?? '', from, to)).map((one) => ({
+      ...one,
+      node: name,
+    })),
   );
   const inTables = turns.flatMap(({ name, files, overview }) => {
-    // The file lacks a plugin that the environment enables, and may be unreadable.
-    const delayed = fromOverview(name, overview).hasDelayedPlugin ? ['rabbitmq_delayed_message_exchange'] : [];
-    const plugins = [...new Set([...pluginsOf(files?.enabled_plugins ?? ''), ...delayed])];
+    const plugins = withDelayedPlugin([...new Set(pluginsOf(files?.enabled_plugins ?? ''))], overview);
     const all = [...(files ? configFindings(files, from, to, plugins) : []), ...pluginFindings(plugins, from, to)];
-    return all.map((one) => onNode(name, one));
+    return all.map((one) => ({ ...one, node: name }));
   });
   // The override also covers files that cannot be inspected: the host of a container may have no user rabbitmq.
-  const found = [...inTables, ...named.found].map(overridable);
+  const found = [...inTables, ...named.found].map((one) => overridable(one, 'config-blockers'));
   return toVerdicts(
     'config',
     found,
@@ -43,18 +45,13 @@ export const config: Check = async (survey, options) => {
   );
 };
 
-const onNode = (node: string, { level, message }: ConfigFinding): RunFinding => ({ level, node, message });
-
-const overridable = (finding: RunFinding): RunFinding =>
-  finding.level === 'blocker' ? { ...finding, override: 'config-blockers' } : finding;
-
 /** Checks that peer discovery will not remove nodes that are down during the run. */
 export const nodeCleanup: Check = ({ members }) => {
   const found = members.flatMap((surveyed): readonly RunFinding[] => {
     if (!settingsDuringRun(surveyed).flat().some(removesNodes)) return [];
-    const message =
-      'peer discovery removes nodes that are down: it may remove a node that the run has stopped. For this run, set cluster_formation.node_cleanup.only_log_warning = true';
-    return [{ level: 'blocker', node: surveyed.name, message, override: 'node-cleanup' }];
+    const problem = 'peer discovery removes nodes that are down: it may remove a node that the run has stopped';
+    const advice = 'For this run, set cluster_formation.node_cleanup.only_log_warning = true';
+    return [{ ...finding('blocker', problem, advice), node: surveyed.name, override: 'node-cleanup' }];
   });
   return toVerdicts('node-cleanup', found, 'peer discovery does not remove nodes', areKnown(members));
 };
@@ -66,26 +63,18 @@ const areKnown = (members: readonly MemberSurvey[]): boolean => members.every(({
 const removesNodes = ({ name, value }: { readonly name: string; readonly value: string }): boolean =>
   value === 'false' && /(^|\.)cluster_formation\.node_cleanup\.(cleanup_)?only_log_warning$/.test(name);
 
-/** 4.3 drops RAM nodes, and Khepri turns them into disc nodes. */
 export const ramNodes: Check = (survey, options) => {
-  const to = targetVersion(survey, options);
   const views = survey.members.find(({ view }) => view !== undefined)?.view ?? [];
-  const names = views.filter(({ type }) => type === 'ram').flatMap(({ name }) => name ?? []);
-  const gone = to !== undefined && !hasFeature(to, 'ram_nodes');
-  const level = gone ? 'blocker' : 'warning';
-  const found = names.map(
-    (node): RunFinding => ({
-      level,
-      node,
-      message: [
-        'is a RAM node. To make it a disc node (one node at a time; this disconnects its clients):',
-        commandToType('stop_app', [], { node }),
-        commandToType('change_cluster_node_type', ['disc'], { node }),
-        commandToType('start_app', [], { node }),
-      ].join('\n  '),
-      ...(gone && { override: 'ram-nodes' as const }),
-    }),
-  );
+  const { level, names } = judgeRamNodes(views, targetVersion(survey, options));
+  const found = names.map((node) => {
+    const advice = lines(
+      'To make it a disc node (one node at a time; this disconnects its clients):',
+      say`  ${commandToType('stop_app', [], { node })}`,
+      say`  ${commandToType('change_cluster_node_type', ['disc'], { node })}`,
+      say`  ${commandToType('start_app', [], { node })}`,
+    );
+    return overridable({ ...finding(level, 'is a RAM node', advice), node }, 'ram-nodes');
+  });
   return toVerdicts('ram-nodes', found, 'no RAM nodes', views.length > 0);
 };
 
@@ -102,13 +91,18 @@ export const partitionHandling: Check = (survey, options) => {
       settingsDuringRun(other).some((settings) => stopsWithout(name, settings, members)),
     );
     if (stopping.length === 0) return [];
-    const message = `${stopping.map((other) => other.name).join(', ')} ${pauseText(stopping.length)}`;
-    return [{ check: 'partition-handling', level: 'blocker', node: name, message, override: 'unavailable-queues' }];
+    const problem = `${stopping.map((other) => other.name).join(', ')} ${stopping.length === 1 ? 'stops' : 'stop'} RabbitMQ when this node is stopped (cluster_partition_handling): the cluster is unavailable until the node is back`;
+    const advice = say`For this run, set it to ignore in the configuration of all nodes, and at runtime: ${commandToType('eval', ['application:set_env(rabbit, cluster_partition_handling, ignore).'], { 'all-nodes': true })}`;
+    return [
+      {
+        check: 'partition-handling',
+        ...finding('blocker', problem, advice),
+        node: name,
+        override: 'unavailable-queues',
+      },
+    ];
   });
 };
-
-const pauseText = (count: number): string =>
-  `${count === 1 ? 'stops' : 'stop'} RabbitMQ when this node is stopped (cluster_partition_handling): the cluster is unavailable until the node is back. For this run, set it to ignore in the configuration of all nodes, and at runtime: ${commandToType('eval', ['application:set_env(rabbit, cluster_partition_handling, ignore).'], { 'all-nodes': true })}`;
 
 function stopsWithout(name: string, settings: readonly Setting[], members: readonly MemberSurvey[]): boolean {
   const { mode, term } = partitionHandlingOf(settings);
@@ -131,7 +125,7 @@ async function configuredFileFindings(
   conf: string,
   from: string,
   to: string,
-): Promise<readonly ConfigFinding[]> {
+): Promise<readonly RunFinding[]> {
   const rules = fileRules.filter((rule) => entersSpan(rule, from, to));
   const files = settingsOfConf(conf).flatMap(({ name, value: path }) => {
     const rule = rules.find(({ key }) => key.test(name));
@@ -143,25 +137,17 @@ async function configuredFileFindings(
     files.map(({ path }) => path),
   );
   return files.flatMap(({ name, path, requires, since }, index) => {
-    const source = `schemas of v${since}`;
-    const finding = (level: ConfigFinding['level'], problem: string) => [
-      { level, message: `${name} ${problem} (${source})`, source },
-    ];
-    if (isInterpolated(path)) {
-      const wanted = requires === 'pem' ? 'a PEM file' : 'a readable file';
-      return finding('warning', `uses a variable and was not checked: make sure that it names ${wanted}`);
-    }
-    if (states[index] === 'unreadable') {
-      return finding(
-        'blocker',
-        `names ${path}, which the user rabbitmq cannot read, and the broker does not boot with it: correct the path or the permissions`,
-      );
-    }
+    const report = (level: Severity, problem: string, advice: string) =>
+      withSource(`${name} `, { level, problem, advice, source: `schemas of v${since}` });
+    const noBoot = (reason: string, advice: string) =>
+      report('blocker', `names ${path}, which ${reason}, and the broker does not boot with it`, advice);
+    const wanted = requires === 'pem' ? 'a PEM file' : 'a readable file';
+    if (isInterpolated(path))
+      return report('warning', 'uses a variable and was not checked', `make sure that it names ${wanted}`);
+    if (states[index] === 'unreadable')
+      return noBoot('the user rabbitmq cannot read', 'correct the path or the permissions');
     if (requires === 'readable' || states[index] === 'pem') return [];
-    return finding(
-      'blocker',
-      `names ${path}, which is not a PEM file, and the broker does not boot with it: convert the file to PEM`,
-    );
+    return noBoot('is not a PEM file', 'convert the file to PEM');
   });
 }
 

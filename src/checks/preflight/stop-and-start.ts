@@ -1,14 +1,23 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, say } from '../../advice.js';
 import { tagHint } from '../../api/errors.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isDown } from '../../machines/broker/broker-service.js';
-import { errorWithHint, joinNames, queueName } from '../finding.js';
+import { joinNames, queueNames, queueSubjects } from '../finding.js';
 import { compareViews } from '../membership.js';
 import type { StartingNode, StartOrder } from '../survey/start-order.js';
 import { knowsPartitions, type MemberSurvey, type Survey } from '../survey/survey.js';
 import { metadataFiles } from './metadata-files.js';
 import { brokerFindings, inContainers } from './reach.js';
-import { type Check, missingDataBlockers, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
+import {
+  blocker,
+  type Check,
+  errorBlocker,
+  missingDataBlockers,
+  type RunFinding,
+  toVerdicts,
+  type Verdict,
+  warning,
+} from './verdict.js';
 
 const downBefore = ({ probe }: MemberSurvey): boolean => probe !== undefined && isDown(probe);
 
@@ -23,11 +32,7 @@ const stoppingReach: Check = (survey, options) => {
   const rights = running ? survey.problems.filter(({ what }) => what === 'user') : [];
   return toVerdicts(
     'reach',
-    [
-      ...found,
-      ...rights.map(({ error }): RunFinding => ({ level: 'blocker', message: errorWithHint(error) })),
-      ...tags(survey),
-    ],
+    [...found, ...rights.map(({ error }) => errorBlocker(error)), ...tags(survey)],
     reachedText(survey.members),
   );
 };
@@ -38,7 +43,7 @@ const reachedText = (nodes: readonly Pick<MemberSurvey, 'member'>[]): string =>
 function machine({ name, member, problems, probe }: MemberSurvey, options: RunOptions): readonly RunFinding[] {
   const found = problems
     .filter(({ what }) => what === 'ssh' || what === 'sudo')
-    .map(({ error }): RunFinding => ({ level: 'blocker', node: name, message: errorWithHint(error) }));
+    .map(({ error }) => ({ ...errorBlocker(error), node: name }));
   if (found.length > 0) return found;
   const { host } = member.node;
   return brokerFindings({ name, machine: host.name, container: host.container, probe, action: 'stop' }, options);
@@ -49,11 +54,11 @@ const http = (member: MemberSurvey): readonly RunFinding[] =>
     ? []
     : member.problems
         .filter(({ what }) => what === 'http')
-        .map(({ error }) => ({ level: 'blocker', node: member.name, message: `it runs, but ${errorWithHint(error)}` }));
+        .map(({ error }) => ({ ...errorBlocker(error, 'it runs, but '), node: member.name }));
 
 function tags({ user }: Survey): readonly RunFinding[] {
   if (user === undefined || user.tags.includes('administrator')) return [];
-  return [{ level: 'blocker', message: `${user.name} may not take the lock\n${tagHint('administrator', user.name)}` }];
+  return [blocker(`${user.name} may not take the lock`, '\n', tagHint('administrator', user.name))];
 }
 
 /** Checks that all running nodes see each other: in a partition, each side would have its own last stopped node. */
@@ -64,19 +69,15 @@ const together: Check = ({ members }) => {
     members.map(({ name }) => name),
   ).flatMap((disagreement): readonly RunFinding[] => {
     if (disagreement.kind === 'down') return [];
-    const message =
-      disagreement.kind === 'apart'
-        ? `does not see ${disagreement.from}: the cluster is partitioned. Fix that first: the side that starts first would overwrite the other`
-        : `counts ${disagreement.counts.join(', ')} as members`;
-    return [{ level: 'blocker', node: disagreement.node, message }];
+    const { node } = disagreement;
+    if (disagreement.kind !== 'apart')
+      return [{ ...blocker(`counts ${disagreement.counts.join(', ')} as members`), node }];
+    const advice = 'Fix that first: the side that starts first would overwrite the other';
+    return [{ ...blocker(`does not see ${disagreement.from}: the cluster is partitioned`, '. ', advice), node }];
   });
-  const down = members.filter(downBefore).map(
-    ({ name }): RunFinding => ({
-      level: 'warning',
-      node: name,
-      message: 'is down already, and is started last',
-    }),
-  );
+  const down = members
+    .filter(downBefore)
+    .map(({ name }) => ({ ...warning('is down already, and is started last'), node: name }));
   return toVerdicts(
     'together',
     [...found, ...down],
@@ -89,9 +90,8 @@ const together: Check = ({ members }) => {
 export const lasting: Check = (survey) => {
   const queues = survey.queues ?? [];
   const lost = queues.filter(({ durable, exclusive }) => durable !== true && exclusive !== true);
-  const names = lost.map(({ vhost, name }) => queueName(vhost, name));
-  const message = `non-durable queues and their messages are lost when the cluster stops: ${joinNames(names)}`;
-  const found: readonly RunFinding[] = lost.length === 0 ? [] : [{ level: 'warning', message, names }];
+  const problem = `non-durable queues and their messages are lost when the cluster stops: ${joinNames(queueNames(lost))}`;
+  const found = lost.length === 0 ? [] : [{ ...warning(problem), objects: queueSubjects(lost) }];
   return toVerdicts(
     'lasting',
     [
@@ -128,9 +128,7 @@ export const startChecks = (
 
 /** With the operator's override, unreachable nodes are skipped and the others are started. */
 function startingReach({ name, member, problem, probe }: StartingNode, options: RunOptions): readonly RunFinding[] {
-  if (problem !== undefined) {
-    return [{ level: 'blocker', node: name, message: errorWithHint(problem), override: 'unreached-node' }];
-  }
+  if (problem !== undefined) return [{ ...errorBlocker(problem), node: name, override: 'unreached-node' }];
   const { host } = member.node;
   return brokerFindings({ name, machine: host.name, container: host.container, probe, action: 'start' }, options);
 }
@@ -141,17 +139,17 @@ function lastDown(nodes: readonly StartingNode[], { khepri, last }: StartOrder):
   const others = nodes.map(({ name }) => name);
   if (khepri) {
     if (silent.length * 2 < nodes.length) return [];
-    const message = `${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} unreachable, and the other nodes are not a majority: with Khepri, none of them can boot`;
-    return [{ level: 'blocker', message }];
+    const problem = `${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} unreachable, and the other nodes are not a majority: with Khepri, none of them can boot`;
+    return [blocker(problem)];
   }
   if (nodes.some(({ runs }) => runs)) return [];
   if (silent.length > 0 && !last.some((name) => !silent.includes(name))) {
-    const message = `the node that stopped last may be ${silent.join(' or ')}, which is unreachable: the other nodes cannot boot without it. Bring its machine back. ${forceBootWarning(silent)}`;
-    return [{ level: 'blocker', message }];
+    const problem = `the node that stopped last may be ${silent.join(' or ')}, which is unreachable: the other nodes cannot boot without it`;
+    return [blocker(problem, '. ', `Bring its machine back. ${forceBootWarning(silent)}`)];
   }
   if (last.length < 2) return [];
-  const message = `${last.join(' and ')} each stopped last: the cluster was partitioned. Data written on only one side is lost when both start again`;
-  return [{ level: 'warning', message: `${message}. ${forceBootWarning(others)}` }];
+  const problem = `${last.join(' and ')} each stopped last: the cluster was partitioned. Data written on only one side is lost when both start again`;
+  return [warning(problem, '. ', forceBootWarning(others))];
 }
 
 /** Warns if restored copies cannot start from the newest to the oldest. */
@@ -162,16 +160,16 @@ function copyAges(nodes: readonly StartingNode[], order: StartOrder): readonly R
   if (lastDown(nodes, order).some(({ level }) => level === 'blocker')) return [];
   const silent = nodes.filter(({ machine }) => machine === undefined).map(({ name }) => name);
   if (silent.length > 0 && (khepri || restored !== undefined)) {
-    const message = `the newest restored copy may be on an unreachable node: ${silent.join(', ')}. If the others start without it, replace that node instead of starting it`;
-    return [{ level: 'warning', message }];
+    const problem = `the newest restored copy may be on an unreachable node: ${silent.join(', ')}`;
+    return [warning(problem, '. ', 'If the others start without it, replace that node instead of starting it')];
   }
   const isInOrder = ({ name, machine }: StartingNode) =>
     machine?.copy !== undefined &&
     (machine.copy.isUnchanged || name === restored?.forced || machine.copy.writtenAt >= Math.max(...waiting));
   if (restored !== undefined && nodes.every(isInOrder)) return [];
-  const message =
-    'a node was not restored or was started since, so the newest copy cannot start first, and replicas may crash or diverge. To be safe, stop all nodes and restore the data again';
-  return [{ level: 'warning', message }];
+  const problem =
+    'a node was not restored or was started since, so the newest copy cannot start first, and replicas may crash or diverge';
+  return [warning(problem, '. ', 'To be safe, stop all nodes and restore the data again')];
 }
 
 function orderText({ khepri, together, last, source, restored }: StartOrder): string {
@@ -192,8 +190,11 @@ function orderText({ khepri, together, last, source, restored }: StartOrder): st
 /** Warns that the cluster may have more nodes than the run knows. They keep their state, and the others may wait for them. */
 export const unknownMembersWarning = (action: 'started' | 'stopped'): Verdict => ({
   check: 'members',
-  level: 'warning',
-  message: `the member list is unknown, so only the named nodes are ${action}. If there are more, list them all in the config file`,
+  ...warning(
+    `the member list is unknown, so only the named nodes are ${action}`,
+    '. ',
+    'If there are more, list them all in the config file',
+  ),
 });
 
 function unfinished(nodes: readonly StartingNode[], { record }: StartOrder): readonly RunFinding[] {
@@ -201,11 +202,11 @@ function unfinished(nodes: readonly StartingNode[], { record }: StartOrder): rea
   if (record.upgrade !== undefined) {
     // A machine that was unreachable when the run ended still has the record.
     if (nodes.some(({ machine }) => machine !== undefined && machine.record?.run !== record.run)) return [];
-    const message = `run ${record.run} of rolling-upgrade --all-at-once, by ${record.by}, stopped the cluster, and the nodes may have different versions. Resume or abort that run: ${commandToType('rolling-upgrade', ['status'])}`;
-    return [{ level: 'blocker', message }];
+    const problem = `run ${record.run} of rolling-upgrade --all-at-once, by ${record.by}, stopped the cluster, and the nodes may have different versions`;
+    return [blocker(problem, '. ', say`Resume or abort that run: ${commandToType('rolling-upgrade', ['status'])}`)];
   }
-  const message = `run ${record.run} of stop-cluster, by ${record.by}, started ${record.begun}, has not finished: make sure that it is no longer running`;
-  return [{ level: 'warning', message }];
+  const problem = `run ${record.run} of stop-cluster, by ${record.by}, started ${record.begun}, has not finished`;
+  return [warning(problem, ': ', 'make sure that it is no longer running')];
 }
 
 /** The warning against force_boot, shown wherever a user might consider it. */

@@ -1,14 +1,13 @@
+import { lines, type Text } from '../../advice.js';
 import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
 import type { CliError } from '../../errors.js';
 import { type Feature, hasFeature } from '../../versions/capabilities.js';
-import { errorWithHint, type Finding, type HealthFinding } from '../finding.js';
+import { type Finding, type HealthFinding, messageOf, namesOf } from '../finding.js';
 import { askEach } from '../node-queries.js';
 import type { MemberSurvey, Survey } from '../survey/survey.js';
 
-/** A finding before a run; its message includes the advice. A blocker stops the run before it changes anything. */
-export interface RunFinding extends Omit<Finding<'ok' | 'warning' | 'blocker'>, 'advice' | 'value' | 'names'> {
-  /** The names of all objects; the message may show only a few. */
-  readonly names?: readonly string[];
+/** A finding before a run. A blocker stops the run before it changes anything. */
+export interface RunFinding extends Finding<'ok' | 'warning' | 'blocker'> {
   /** All queues that would be lost. `messages` is null if unknown. */
   readonly queues?: readonly { vhost: string; name: string; type: string; messages: number | null }[];
   /** The option that turns this blocker into a warning. */
@@ -21,11 +20,50 @@ export interface RunFinding extends Omit<Finding<'ok' | 'warning' | 'blocker'>, 
   readonly unchecked?: true;
 }
 
-/** A finding as plans and journals store it. */
+/** A finding with the name of its check. */
 export interface Verdict extends RunFinding {
   /** The check: `path`, `flags`, `quorum` … */
   readonly check: string;
+  /** In a plan of several hops, the target of the one that it concerns. */
+  readonly hop?: string | undefined;
 }
+
+/** A verdict as JSON and journals have it, and as it is printed. */
+export interface StoredVerdict
+  extends Omit<
+    Verdict,
+    'hop' | 'rule' | 'vhost' | 'objects' | 'problem' | 'summary' | 'advice' | 'separator' | 'value'
+  > {
+  readonly message: string;
+  readonly names?: readonly string[];
+}
+
+export function toStored(verdict: Verdict): StoredVerdict {
+  const { check, hop, level, node, objects, rule, vhost, problem, summary, advice, separator, value, ...rest } =
+    verdict;
+  const message = `${hop === undefined ? '' : `for ${hop}, `}${messageOf(verdict)}`;
+  const names = objects && { names: namesOf(objects) };
+  return { check, level, ...(node !== undefined && { node }), message, ...rest, ...names };
+}
+
+const withLevel =
+  (level: RunFinding['level']) =>
+  (problem: string, separator = '\n', advice?: Text): RunFinding =>
+    advice === undefined ? { level, problem } : { level, problem, separator, advice };
+
+/** These take the parts in the order of the printed text: `blocker('is down', '. ', 'Start it')`. */
+export const blocker = withLevel('blocker');
+export const warning = withLevel('warning');
+
+/** `lead` precedes the error's message. */
+export const errorBlocker = ({ message, hint }: CliError, lead = ''): RunFinding =>
+  blocker(`${lead}${message}`, '\n', hint);
+
+/** Adds a line to a finding's advice. */
+export const withAdvice = <F extends RunFinding>(finding: F, line: Text): F =>
+  finding.advice === undefined
+    ? { ...finding, advice: line, separator: '\n' }
+    : { ...finding, advice: lines(finding.advice, line) };
 
 /** A read-only check of one condition, mostly based on the survey. Throws only if a query to the cluster fails. */
 export type Check = (survey: Survey, options: RunOptions) => readonly Verdict[] | Promise<readonly Verdict[]>;
@@ -42,7 +80,7 @@ export function toVerdicts(
 ): readonly Verdict[] {
   if (found.length > 0) return found.map((verdict) => ({ check, ...verdict }));
   if (okMessage === '') return [];
-  return [seenAll ? { check, level: 'ok', message: okMessage } : { check, ...notChecked(noData) }];
+  return [seenAll ? { check, level: 'ok', problem: okMessage } : { check, ...notChecked(noData) }];
 }
 
 /** Other checks, mostly `reach`, name the cause. */
@@ -52,15 +90,14 @@ const noData = 'some of the data could not be read';
 export const notChecked = (reason: string, node?: string): RunFinding => ({
   level: 'warning',
   unchecked: true,
-  message: `not checked: ${reason}`,
+  problem: `not checked: ${reason}`,
   ...(node !== undefined && { node }),
 });
 
 /** A check lacks its data, and the run must not start without it. */
 export const uncheckedBlocker = (error: CliError): RunFinding => ({
-  level: 'blocker',
+  ...errorBlocker(error, 'could not be checked: '),
   unchecked: true,
-  message: `could not be checked: ${errorWithHint(error)}`,
 });
 
 /** Returns blockers for cluster-wide data that the survey could not fetch, which prevents its check. */
@@ -68,12 +105,9 @@ export const missingDataBlockers = ({ problems }: Survey, what: 'flags' | 'queue
   problems.filter((problem) => problem.what === what).map(({ error }) => uncheckedBlocker(error));
 
 /** Converts a problem of the running cluster to a blocker. */
-export const asBlocker = ({ node, message, advice, lasting, names }: HealthFinding): RunFinding => ({
+export const asBlocker = ({ check, cause, ...finding }: HealthFinding): RunFinding => ({
+  ...finding,
   level: 'blocker',
-  ...(node !== undefined && { node }),
-  message: `${message}\n${advice}`,
-  ...(lasting !== undefined && { lasting }),
-  ...(names !== undefined && { names }),
 });
 
 /** Returns the members that answer over HTTP. The `reach` check reports the others. */

@@ -1,21 +1,23 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, say, type Text } from '../../advice.js';
 import { inSeveralHops, upgradeCommand } from '../../cluster/runs/command-line.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { isErlangOnly } from '../../cluster/runs/run-options.js';
 import { erlangRuntime, isErlangPackage } from '../../machines/packages/erlang-packages.js';
 import { comparePackageVersions, type Package } from '../../machines/packages/package-manager.js';
-import { compareVersions, seriesOf } from '../../versions/capabilities.js';
+import { compareVersions } from '../../versions/capabilities.js';
 import { hasKhepri } from '../../versions/khepri.js';
+import { checkUpgradePath, isBeyondTables, olderPatchWarnings, type PathFacts } from '../../versions/upgrade-path.js';
+import { joinNames } from '../finding.js';
 import {
-  checkUpgradePath,
-  isBeyondTables,
-  olderPatchWarnings,
-  type PathFacts,
-  pathWarnings,
-} from '../../versions/upgrade-path.js';
-import { errorWithHint, joinNames } from '../finding.js';
-import type { Survey } from '../survey/survey.js';
-import { type MemberSurvey, pendingMembers, runningVersions, sourceVersion, targetVersion } from '../survey/survey.js';
+  type MemberSurvey,
+  pendingMembers,
+  runningVersions,
+  type Survey,
+  sourceVersion,
+  targetVersion,
+} from '../survey/survey.js';
+import { finding } from '../upgrade/findings.js';
+import { judgePath } from '../upgrade/path.js';
 import { distinctVersions } from '../versions.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
@@ -26,40 +28,37 @@ export const versions: Check = (survey, options) => {
   const text = running.join(' and ');
   const seenAll = survey.members.every(({ overview }) => overview !== undefined);
   if (!isUpgrade(options.kind)) {
-    const message = `members run ${text}: an upgrade is unfinished. Finish it soon: ${upgradeTo(running.at(-1))}`;
-    const mixed: RunFinding[] = others.length > 1 ? [{ level: 'warning', message }] : [];
+    const advice = say`Finish it soon: ${upgradeTo(running.at(-1))}`;
+    const mixed =
+      others.length > 1 ? [finding('warning', `members run ${text}: an upgrade is unfinished`, advice)] : [];
     const hidden = survey.members.flatMap((member) => hiddenUpgrade(member, factsOf(survey)));
     return toVerdicts('versions', [...mixed, ...hidden], `all run ${text}`, seenAll);
   }
   const present = distinctVersions([...running, ...survey.members.map(({ installed }) => installed?.rabbitmq)]);
   if (isErlangOnly(options) && present.length > 1) {
     const both = upgradeCommand(options, { to: present.at(-1) }, ['plan']);
-    const message = `members run or have installed RabbitMQ ${present.join(' and ')}, so Erlang cannot be upgraded alone. Upgrade both: ${both}`;
-    return toVerdicts('versions', [{ level: 'blocker', message }], '');
+    const problem = `members run or have installed RabbitMQ ${present.join(' and ')}, so Erlang cannot be upgraded alone`;
+    return toVerdicts('versions', [finding('blocker', problem, say`Upgrade both: ${both}`)], '');
   }
-  const message = `members run ${text}: finish that upgrade first: ${upgradeTo(running.at(-1))}`;
-  return toVerdicts('versions', others.length > 1 ? [{ level: 'blocker', message }] : [], `all run ${text}`, seenAll);
+  const advice = say`finish that upgrade first: ${upgradeTo(running.at(-1))}`;
+  const mixed = others.length > 1 ? [finding('blocker', `members run ${text}`, advice, ': ')] : [];
+  return toVerdicts('versions', mixed, `all run ${text}`, seenAll);
 };
 
-const upgradeTo = (version: string | undefined): string => commandToType('rolling-upgrade', [], { to: version });
+const upgradeTo = (version: string | undefined): Text => commandToType('rolling-upgrade', [], { to: version });
 
 /** A restart starts the installed version, which may differ from the running one. */
 function hiddenUpgrade({ name, overview, installed }: MemberSurvey, facts: PathFacts): readonly RunFinding[] {
   const [from, to] = [overview?.rabbitmq_version, installed?.rabbitmq];
   if (from === undefined || to === undefined || compareVersions(from, to) === 0) return [];
-  const message = `runs ${from}, but the package on disk is ${installed?.version}: a restart starts that version`;
+  const problem = `runs ${from}, but the package on disk is ${installed?.version}: a restart starts that version`;
   const { kind } = checkUpgradePath(from, to, facts);
-  if (kind === 'legal') {
-    return [
-      {
-        level: 'warning',
-        node: name,
-        message: `${message}. To check that upgrade: ${commandToType('rolling-upgrade', ['plan'], { to })}`,
-      },
-    ];
-  }
-  const refused = `${message}, which ${kind === 'unknown' ? 'rabbitctl does not know' : 'is not supported'}. Reinstall the package of ${from}`;
-  return [{ level: 'blocker', node: name, message: refused, override: 'unsupported-path' }];
+  const plan = commandToType('rolling-upgrade', ['plan'], { to });
+  if (kind === 'legal') return [{ ...finding('warning', problem, say`To check that upgrade: ${plan}`), node: name }];
+  const refused = `${problem}, which ${kind === 'unknown' ? 'rabbitctl does not know' : 'is not supported'}`;
+  return [
+    { ...finding('blocker', refused, `Reinstall the package of ${from}`), node: name, override: 'unsupported-path' },
+  ];
 }
 
 /** RabbitMQ supports the upgrade path, and no node is downgraded. */
@@ -67,50 +66,37 @@ export const path: Check = (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   const highest = runningVersions(survey).at(-1);
   if (from === undefined || highest === undefined || to === undefined) return [];
-  if (checkUpgradePath(highest, to, factsOf(survey)).kind === 'downgrade') {
-    const message = `${highest} → ${to} is a downgrade, which RabbitMQ does not support. To roll back, create a new cluster or restore earlier backups of all nodes`;
-    return toVerdicts('path', [{ level: 'blocker', message }], '');
-  }
+  const facts = { ...factsOf(survey), fullStop: options.kind === 'upgrade-all-at-once' };
   const lower = pendingMembers(survey, options).flatMap(lowerRevision);
-  if (lower.length > 0) return toVerdicts('path', lower, '');
-  const fullStop = options.kind === 'upgrade-all-at-once';
-  const warnings = pathWarnings(from, to, fullStop).map(
-    (message): RunFinding => ({
-      level: 'warning',
-      message,
-      ...(olderPatchWarnings(from, to).includes(message) && { minor: true }),
-    }),
-  );
-  const judged = checkUpgradePath(from, to, { ...factsOf(survey), fullStop });
-  if (judged.kind === 'unknown') {
-    const message = `${from} → ${to} is unknown: this version of rabbitctl does not know RabbitMQ ${seriesOf(to)}. Update rabbitctl, or check in the release notes that RabbitMQ supports this upgrade`;
-    // An operator who accepts an unsupported path also accepts an unknown one.
-    const override = options.overrides.includes('unsupported-path') ? 'unsupported-path' : 'unknown-series';
-    return toVerdicts('path', [{ level: 'blocker', message, override }, ...warnings], '');
-  }
-  if (judged.kind === 'illegal') {
+  const found = judgePath(highest, [{ from, to }], facts).flatMap(({ verdict, blocker, warnings }): RunFinding[] => {
+    const back = 'To roll back, create a new cluster or restore earlier backups of all nodes';
+    if (blocker && verdict.kind === 'downgrade') return [{ ...blocker, advice: back, separator: '. ' }];
+    if (lower.length > 0) return lower;
+    const minor = olderPatchWarnings(from, to);
+    const caveats = warnings.map((one): RunFinding => (minor.includes(one.problem) ? { ...one, minor: true } : one));
+    if (blocker === undefined) return caveats;
+    if (verdict.kind !== 'illegal') {
+      const advice = 'Update rabbitctl, or check in the release notes that RabbitMQ supports this upgrade';
+      // An operator who accepts an unsupported path also accepts an unknown one.
+      const override = options.overrides.includes('unsupported-path') ? 'unsupported-path' : 'unknown-series';
+      return [{ ...blocker, advice, separator: '. ', override }, ...caveats];
+    }
     const label = isBeyondTables(to) ? 'the path, whose last hop is unknown' : 'the supported path';
-    const way = judged.chain.length > 0 ? `; ${label}: ${judged.chain.join(' → ')}` : '';
+    const way = verdict.chain.length > 0 ? `; ${label}: ${verdict.chain.join(' → ')}` : '';
     const inHops = upgradeCommand(options, inSeveralHops, ['plan']);
-    const how = options.byEngine ? 'Run one upgrade for each hop' : `To take these hops with one command: ${inHops}`;
-    const advice = way === '' || options.via === 'auto' ? '' : `\n${how}`;
-    const message = `${from} → ${to} is not supported: ${judged.reason}${way}${advice}`;
-    return toVerdicts('path', [{ level: 'blocker', message, override: 'unsupported-path' }, ...warnings], '');
-  }
-  return toVerdicts('path', warnings, `${from} → ${to} is supported`);
+    const how = options.byEngine ? 'Run one upgrade for each hop' : say`To take these hops with one command: ${inHops}`;
+    const advice = way === '' || options.via === 'auto' ? undefined : how;
+    return [{ ...blocker, problem: `${blocker.problem}${way}`, advice, override: 'unsupported-path' }, ...caveats];
+  });
+  return toVerdicts('path', found, `${from} → ${to} is supported`);
 };
 
 /** Detects an older package revision of the same RabbitMQ version. */
 function lowerRevision({ name, installed, candidate }: MemberSurvey): readonly RunFinding[] {
   const [has = ''] = installed?.version.split(' ') ?? [];
   if (!/^\d/.test(has) || candidate === undefined || comparePackageVersions(candidate, has) >= 0) return [];
-  return [
-    {
-      level: 'blocker',
-      node: name,
-      message: `${has} → ${candidate} is a downgrade of the package. Specify a higher version with --to`,
-    },
-  ];
+  const problem = `${has} → ${candidate} is a downgrade of the package`;
+  return [{ ...finding('blocker', problem, 'Specify a higher version with --to'), node: name }];
 }
 
 const factsOf = ({ flags }: Survey) => ({ khepri: hasKhepri({ flags }) });
@@ -124,16 +110,16 @@ export const packages: Check = (survey, options) => {
   const found = turns.flatMap(({ name, problems, changes = [], pinned = [] }): readonly RunFinding[] => [
     ...problems
       .filter(({ what }) => what === 'candidate' || what === 'packages')
-      .map(({ error }) => ({ level: 'blocker' as const, node: name, message: errorWithHint(error) })),
+      .map(({ error }) => ({ level: 'blocker' as const, node: name, problem: error.message, advice: error.hint })),
     ...changes
       .filter(({ to }) => to === undefined)
-      .map((change) => ({ level: 'warning' as const, node: name, message: `${change.name} will be removed` })),
+      .map((change) => ({ level: 'warning' as const, node: name, problem: `${change.name} will be removed` })),
     ...pinWarnings(name, pinned),
   ]);
   const candidates = [...new Set(turns.flatMap(({ candidate }) => candidate ?? []))];
   if (candidates.length > 1 && !isErlangOnly(options)) {
-    const message = `hosts would get different packages: ${candidates.join(', ')}. Specify the exact version with --to`;
-    found.push({ level: 'blocker', message });
+    const problem = `hosts would get different packages: ${candidates.join(', ')}`;
+    found.push(finding('blocker', problem, 'Specify the exact version with --to'));
   }
   const held = turns.filter(({ installed }) => installed?.held === true).map(({ name }) => name);
   const note = held.length === 0 ? '' : `; it is held on ${held.join(', ')}, and the hold will be restored`;
@@ -153,8 +139,9 @@ export function pinWarnings(node: string, pinned: readonly Package[]): readonly 
   const shown = pinned.filter((one) => runtime === undefined || one === runtime || !isErlangPackage(one.name));
   if (shown.length === 0) return [];
   const names = joinNames(shown.map(({ name, version }) => `${name} ${version}`));
-  const message = `an apt pin with priority 1000 or more prefers ${names}: a later apt-get upgrade would downgrade the node. Change the pin in /etc/apt/preferences or /etc/apt/preferences.d`;
-  return [{ level: 'warning', node, message }];
+  const problem = `an apt pin with priority 1000 or more prefers ${names}: a later apt-get upgrade would downgrade the node`;
+  const advice = 'Change the pin in /etc/apt/preferences or /etc/apt/preferences.d';
+  return [{ ...finding('warning', problem, advice), node }];
 }
 
 /** All brokers on a machine share its packages. Upgrading one replaces the files of the others and may stop them. */
@@ -165,8 +152,10 @@ export const sharedPackages: Check = (survey, options) => {
       options.kind === 'upgrade-all-at-once' && survey.members.some((member) => member.name === other);
     const others = (probe?.others ?? []).filter((other) => !stopsToo(other));
     if (others.length === 0) return [];
-    const message = `${joinNames(others)} ${others.length === 1 ? 'runs' : 'run'} on the same machine, with the same packages: an upgrade of this node would break or stop ${others.length === 1 ? 'that broker' : 'those brokers'}. Specify your own commands: --packages command with --install-command, --stop-command, --start-command and --version-command`;
-    return [{ level: 'blocker', node: name, message }];
+    const problem = `${joinNames(others)} ${others.length === 1 ? 'runs' : 'run'} on the same machine, with the same packages: an upgrade of this node would break or stop ${others.length === 1 ? 'that broker' : 'those brokers'}`;
+    const advice =
+      'Specify your own commands: --packages command with --install-command, --stop-command, --start-command and --version-command';
+    return [{ ...finding('blocker', problem, advice), node: name }];
   });
   return toVerdicts('packages', found, '', false);
 };

@@ -1,11 +1,11 @@
-import { type AdviceOptions, commandToType, optionsToType } from '../../advice.js';
+import { type AdviceOptions, commandToType, optionsToType, type Text } from '../../advice.js';
 import { defaultOptions, type RunOptions } from './run-options.js';
 
 /**
  * Returns the command line of an upgrade with these options, and with `changes` to its flags. The arguments of hooks and
  * custom commands may be secret, so for a run that has them it names only the changes.
  */
-export function upgradeCommand(options: RunOptions, changes: AdviceOptions, words: readonly string[] = []): string {
+export function upgradeCommand(options: RunOptions, changes: AdviceOptions, words: readonly string[] = []): Text {
   const { hookBefore, hookAfter, commands, trial, byEngine } = options;
   if (hookBefore ?? hookAfter ?? commands) return `repeat your command with ${optionsToType(changes)}`;
   const versions = { to: options.target, erlang: options.erlang, via: undefined };
@@ -25,7 +25,8 @@ export const inSeveralHops = {
 
 /** An option is spelt like its field, `parallelStage` as `--parallel-stage`, unless this function says otherwise. */
 function flagsOfRun(options: RunOptions): AdviceOptions {
-  const { kind, target: _, trial: __, partOf: ___, byEngine, timeouts, overrides, ...fields } = options;
+  // Advice never carries the consent of --yes.
+  const { kind, target, trial, partOf, yes, byEngine, timeouts, overrides, ...fields } = options;
   const defaults: Readonly<Record<string, unknown>> = { ...defaultOptions, ...(byEngine && { packages: 'command' }) };
   return flagsOf({
     ...Object.fromEntries(Object.entries(fields).filter(([field, value]) => value !== defaults[field])),

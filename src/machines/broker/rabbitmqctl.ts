@@ -1,3 +1,4 @@
+import { toCopy } from '../../advice.js';
 import {
   CheckFailed,
   type CliError,
@@ -40,7 +41,7 @@ const pluginFileHint = ({ name: host, container }: Host): string =>
   container
     ? `That file is read-only in ${host}. Change the plugins where the container is defined.\n`
     : `The user that ran the tool on ${host} cannot write to the directory of that file. With RabbitMQ's own packages, only root can.
-Log in as root (ssh.user), or allow it in /etc/sudoers.d on the host: USER ALL=(ALL) NOPASSWD: ALL
+Log in as root (ssh.user), or allow it in /etc/sudoers.d on the host: ${toCopy('USER ALL=(ALL) NOPASSWD: ALL')}
 `;
 
 /**
@@ -188,7 +189,7 @@ function explainStartError(target: Host, tool: string, startError: string): CliE
   const host = target.name;
   if (target.container !== undefined && startError.endsWith('sudo-missing')) return noRootInContainer(target.container);
   const tags = /environment variable/.test(startError) ? 'NOPASSWD:SETENV:' : 'NOPASSWD:';
-  const sudoersHint = `Allow it in /etc/sudoers.d on the host: USER ALL=(rabbitmq) ${tags} /usr/lib/rabbitmq/bin/*, /usr/bin/kill\nOr log in as a user with that permission (ssh.user), or as rabbitmq.`;
+  const sudoersHint = `Allow it in /etc/sudoers.d on the host: ${toCopy(`USER ALL=(rabbitmq) ${tags} /usr/lib/rabbitmq/bin/*, /usr/bin/kill`)}\nOr log in as a user with that permission (ssh.user), or as rabbitmq.`;
   switch (startError) {
     case `${startFailurePrefix} tool-missing`:
       return new MissingNodeTool(`${host} has no ${tool}: its RabbitMQ version does not include that tool`, {

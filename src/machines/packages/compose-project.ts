@@ -1,6 +1,6 @@
+import { commandHere, type Text } from '../../advice.js';
 import { CheckFailed } from '../../errors.js';
 import { type Container, containerText } from '../../ssh/container.js';
-import { quoteWords } from '../../ssh/quote.js';
 import { script } from '../../ssh/script.js';
 import type { ContainerFacts } from '../broker/container-broker.js';
 import { engineOf } from '../containers/docker.js';
@@ -87,8 +87,8 @@ export class ComposeProject {
   }
 
   /** A command of Compose for this project, as the user can type it on the engine's machine. */
-  commandToType(...words: readonly string[]): string {
-    return quoteWords([...engineOf(this.#container), 'compose', ...this.#options, ...words]);
+  commandToType(...words: readonly string[]): Text {
+    return commandHere([...engineOf(this.#container), 'compose', ...this.#options, ...words]);
   }
 
   #compose(version: string, words: readonly string[], saves = false): readonly string[] {

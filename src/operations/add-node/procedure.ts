@@ -24,7 +24,7 @@ import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../../run
 import { withDiagnosis } from '../../runs/preflight/diagnosed.js';
 import { preflight } from '../../runs/preflight/preflight.js';
 import { readBaseline, withBaseline } from '../../runs/preflight/with-baseline.js';
-import type { NodePlan } from '../../runs/records/plan.js';
+import { type NodePlan, withoutPackages } from '../../runs/records/plan.js';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
 import { verify } from '../../runs/steps/verify.js';
@@ -155,7 +155,7 @@ export function joinProgress(name: string, { members }: Survey): NodeProgress {
 /** Returns the plan for a joining node. */
 export function joiningNodePlan(name: string, standing: NodeProgress, joiningNodes: readonly JoiningNode[]): NodePlan {
   const from = joiningNodes.find(({ member }) => member.name === name)?.view?.running[name] ?? '';
-  return { name, standing, from, installed: '', changes: [], leaders: 0, packages: [], held: false };
+  return withoutPackages(name, standing, from);
 }
 
 function onlyWithReplicas(step: Step<JoinFacts>): Step<JoinFacts> {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorWithHint, joinNames } from '../../checks/finding.js';
+import { joinNames, type Wording } from '../../checks/finding.js';
 import { type Check, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import { customDataBase } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -72,18 +72,17 @@ export const backup: Procedure = {
 const checkDirectory: Check = async (_, { backupDir = '' }) => {
   try {
     await assertEmptyDirectory(backupDir);
-    return [{ check: 'directory', level: 'ok', message: `${backupDir} is new or empty` }];
+    return [{ check: 'directory', level: 'ok', problem: `${backupDir} is new or empty` }];
   } catch (error) {
     if (!(error instanceof DataError || error instanceof FileError)) throw error;
-    const { message, hint } = error;
-    return [{ check: 'directory', level: 'blocker', message: hint === undefined ? message : `${message}: ${hint}` }];
+    return [{ check: 'directory', level: 'blocker', problem: error.message, separator: ': ', advice: error.hint }];
   }
 };
 
 async function checkMigration(cluster: Cluster): Promise<readonly Verdict[]> {
   const lockOut = await findLockOut(cluster);
   if (lockOut === undefined) return [];
-  return [{ check: 'migration', level: 'blocker', message: `${lockOut.message}. ${lockOut.hint}` }];
+  return [{ check: 'migration', level: 'blocker', problem: lockOut.message, separator: '. ', advice: lockOut.hint }];
 }
 
 /** Without this check, data that cannot be copied would be noticed only after the node is stopped. */
@@ -94,17 +93,16 @@ const checkDataLocation: Check = async ({ members }) => {
       const base = customDataBase(surveyed);
       if (probe !== undefined && base !== undefined) {
         if (base === (await findCustomBase(member))) return [];
-        const message = `its data is in ${base}, where a restore would not find it. Set RABBITMQ_MNESIA_BASE to that path in the node's environment, or take the backup without --cold`;
-        return [{ level: 'blocker', node: member.name, message }];
+        const problem = `its data is in ${base}, where a restore would not find it`;
+        const advice =
+          "Set RABBITMQ_MNESIA_BASE to that path in the node's environment, or take the backup without --cold";
+        return [{ level: 'blocker', node: member.name, problem, separator: '. ', advice }];
       }
-      // Another check reports an unreachable machine.
-      const customLocation = probe === undefined ? '' : await findCustomDataLocation(member);
-      // tar reads a mount point like any directory.
-      const missed = customLocation
-        .split(', ')
-        .filter((line) => line !== '' && !line.endsWith('is a file system of its own'));
-      const message = `its data is not in /var/lib/rabbitmq/mnesia and would not be copied: ${missed.join(', ')}. Take the backup without --cold`;
-      return missed.length === 0 ? [] : [{ level: 'blocker', node: member.name, message }];
+      // Another check reports an unreachable machine. tar reads a mount point like any directory.
+      const missed = probe === undefined ? '' : await findCustomDataLocation(member, { allowsMount: true });
+      const problem = `its data is not in /var/lib/rabbitmq/mnesia and would not be copied: ${missed}`;
+      const advice = 'Take the backup without --cold';
+      return missed === '' ? [] : [{ level: 'blocker', node: member.name, problem, separator: '. ', advice }];
     }),
   );
   const parts = await Promise.all(members.map(({ member, probe }) => (probe ? partFindings(member) : [])));
@@ -113,15 +111,19 @@ const checkDataLocation: Check = async ({ members }) => {
 
 /** The copy follows the settings, so they must name the directories that the broker uses. */
 async function partFindings(member: Member): Promise<readonly RunFinding[]> {
-  const blocker = (message: string): RunFinding => ({ level: 'blocker', node: member.name, message });
+  const blocker = (wording: Wording): RunFinding => ({ level: 'blocker', node: member.name, ...wording });
   try {
     const { obstacles } = await readDataPlaces(member, (await askStoredReplicas(member)).directories);
     return obstacles.map((reason) =>
-      blocker(`the copy would not be whole: ${reason}. Correct that, or take the backup without --cold`),
+      blocker({
+        problem: `the copy would not be whole: ${reason}`,
+        separator: '. ',
+        advice: 'Correct that, or take the backup without --cold',
+      }),
     );
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    return [blocker(errorWithHint(error))];
+    return [blocker({ problem: error.message, advice: error.hint })];
   }
 }
 

@@ -1,13 +1,13 @@
 import type { ManagementApi } from '../../api/management-api.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import { becomesDenied } from '../../checks/upgrade/deprecations.js';
 import { gainsFeature } from '../../versions/capabilities.js';
-import { entersSpan } from '../../versions/upgrade-path.js';
-import { deniedSince } from '../../versions/version-requirements.js';
 import { clients, globalPrefetch, oldAddresses, onlyLogged } from './clients.js';
 import { flags, khepri, nodes, path, plugins, ramNodes } from './cluster.js';
 import { definitions } from './definitions.js';
 import { type Facts, readFacts } from './facts.js';
 import { mirroring } from './mirroring.js';
-import { type Outcome, type Report, toReport, unknown } from './report.js';
+import { type Report, toReport, unknown } from './report.js';
 
 /**
  * Checks every hop to `target`, a version or a series, with requests that any node can answer. `permitted` names the
@@ -15,14 +15,8 @@ import { type Outcome, type Report, toReport, unknown } from './report.js';
  */
 export async function checkUpgrade(api: ManagementApi, target: string, permitted: readonly string[]): Promise<Report> {
   const facts = await readFacts(api, target, permitted);
-  const outcomes = await Promise.all(checks.map((check) => check(facts)));
-  const isNodeDown = facts.nodes.some(({ running }) => running === false);
-  const lacksData = ({ check, level }: Outcome) =>
-    isNodeDown && level === 'ok' && ['declarations', 'clients'].includes(check);
-  return toReport(
-    facts,
-    outcomes.flat().map((one) => (lacksData(one) ? unknown(one.check, 'a node is down') : one)),
-  );
+  const verdicts = await Promise.all(checks.map((check) => check(facts)));
+  return toReport(facts, verdicts.flat());
 }
 
 /** In the order of the report: the changes to applications come first. */
@@ -41,12 +35,11 @@ const checks = [
   beyondHttp,
 ];
 
-function beyondHttp({ from, to }: Facts): readonly Outcome[] {
-  const filterBug = deniedSince.amqp_filter_set_bug;
+function beyondHttp({ from, to }: Facts): readonly Verdict[] {
   const size =
     'the default max_message_size falls from 128 MiB to 16 MiB in 4.0, and HTTP does not show the largest message';
   return [
-    ...(filterBug !== undefined && entersSpan(filterBug, from, to) ? [onlyLogged('amqp_filter_set_bug', to)] : []),
+    ...(becomesDenied('amqp_filter_set_bug', { from, to }) ? [onlyLogged('amqp_filter_set_bug', to)] : []),
     ...(gainsFeature(from, to, 'message_limit_of_16_mib') ? [unknown('message-size', size)] : []),
     unknown('absent-clients', 'clients that are not connected now, such as nightly jobs, and their temporary queues'),
     unknown('config', 'the configuration files, boot definitions and third-party plugins of the nodes'),

@@ -1,45 +1,42 @@
 import { channelItems } from '../../api/connections.js';
 import { asRecord } from '../../api/shapes.js';
+import type { Subject } from '../../checks/finding.js';
 import { statisticsOff } from '../../checks/missing-data.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
 import {
   clientChangesBetween,
   findAffectedClients,
   oldAddressClients,
   oldAddressesText,
-} from '../../checks/preflight/clients.js';
+} from '../../checks/upgrade/clients.js';
+import { becomesDenied, levelOfUse, prefetchText } from '../../checks/upgrade/deprecations.js';
+import { finding } from '../../checks/upgrade/findings.js';
 import { counted } from '../../format/prose.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { permitKey } from '../../versions/config-settings.js';
-import { entersSpan } from '../../versions/upgrade-path.js';
-import { deniedSince } from '../../versions/version-requirements.js';
 import type { Facts } from './facts.js';
-import { type Outcome, orPassed, type Subject, unknown } from './report.js';
+import { needsAllNodes, orPassed, unknown } from './report.js';
 
 /** Finds the connected clients that the target refuses or treats differently. */
-export async function clients({ api, from, to, hasStatistics }: Facts): Promise<readonly Outcome[]> {
+export const clients = needsAllNodes(async ({ api, from, to, hasStatistics }) => {
   if (!hasStatistics) return [unknown('clients', `${statisticsOff}, so the server describes no client`)];
   const changes = clientChangesBetween(from, to);
   if (changes.length === 0) return [];
   const { groups, undescribed } = await findAffectedClients(api, changes);
   const found = groups
     .filter(({ names }) => names.size > 0)
-    .map(
-      ({ problem, refuses, names }): Outcome => ({
-        check: 'clients',
-        level: refuses ? 'blocker' : 'warning',
-        message: problem,
-        objects: clientSubjects([...names]),
-      }),
-    );
-  if (undescribed > 0)
-    found.push(unknown('clients', `the server has no details on ${counted(undescribed, 'connection')}`));
-  return orPassed('clients', found);
-}
+    .map(({ level, problem, advice, names }) => ({
+      ...finding(level, problem, advice, ': '),
+      objects: clientSubjects([...names]),
+    }));
+  const gap = unknown('clients', `the server has no details on ${counted(undescribed, 'connection')}`);
+  return orPassed('clients', undescribed > 0 ? [...found, gap] : found);
+});
 
 /** Never passes: newer versions do not report a global prefetch, and older ones only while it is in force. */
-export async function globalPrefetch({ api, from, to, hasStatistics }: Facts): Promise<readonly Outcome[]> {
-  const denial = deniedSince.global_qos;
-  if (denial === undefined || !entersSpan(denial, from, to)) return [];
+export async function globalPrefetch({ api, from, to, hasStatistics }: Facts): Promise<readonly Verdict[]> {
+  const check = 'global_qos';
+  if (!becomesDenied(check, { from, to })) return [];
   const names: string[] = [];
   if (hasStatistics && hasFeature(from, 'global_prefetch_of_channel')) {
     for await (const channels of channelItems(api, ['name', 'user', 'connection_details', 'global_prefetch_count'])) {
@@ -47,28 +44,28 @@ export async function globalPrefetch({ api, from, to, hasStatistics }: Facts): P
         if (Number(count) > 0) names.push(`${user} from ${asRecord(connection).peer_host ?? name}`);
     }
   }
-  const message = `${to} applies a global prefetch to each consumer instead of the channel`;
-  if (names.length === 0) return [unknown('global_qos', `${message}, and only the logs show every use`)];
+  const problem = prefetchText(to);
+  if (names.length === 0) return [unknown(check, `${problem}, and only the logs show every use`)];
   const advice = 'These clients keep working, but can hold more messages. Set the prefetch for each consumer.';
-  return [{ check: 'global_qos', level: 'warning', message, objects: clientSubjects(names), advice }];
+  return [{ check, level: levelOfUse(check, false), problem, objects: clientSubjects(names), advice }];
 }
 
 /** Never passes: a client that is absent, or connected to RabbitMQ 4, shows its addresses only in the logs. */
-export async function oldAddresses({ api, from, to, permitted }: Facts): Promise<readonly Outcome[]> {
+export async function oldAddresses({ api, from, to, permitted }: Facts): Promise<readonly Verdict[]> {
   const check = 'amqp_address_v1';
-  const denial = deniedSince[check];
-  if (denial === undefined || !entersSpan(denial, from, to)) return [];
+  if (!becomesDenied(check, { from, to })) return [];
   const objects = clientSubjects(await oldAddressClients(api, from));
   if (objects.length === 0) return [onlyLogged(check, to)];
-  if (permitted.includes(check)) {
-    const message = `${oldAddressesText}, which work in ${to} only while ${permitKey(check)} is true`;
-    return [{ check, level: 'warning', message, objects }];
+  const level = levelOfUse(check, permitted.includes(check));
+  if (level === 'warning') {
+    const problem = `${oldAddressesText}, which work in ${to} only while ${permitKey(check)} is true`;
+    return [{ check, level, problem, objects }];
   }
   const advice = `Change the applications on 4.2, which also has /queues/NAME.\n${permitAdvice(check)}`;
-  return [{ check, level: 'blocker', message: `${oldAddressesText}, which ${to} denies`, objects, advice }];
+  return [{ check, level, problem: `${oldAddressesText}, which ${to} denies`, objects, advice }];
 }
 
-export const onlyLogged = (feature: string, to: string): Outcome =>
+export const onlyLogged = (feature: string, to: string): Verdict =>
   unknown(feature, `${to} denies this feature of AMQP 1.0, and only the logs show its use`);
 
 export const permitAdvice = (feature: string): string =>

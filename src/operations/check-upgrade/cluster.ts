@@ -1,73 +1,44 @@
-import { commandToType } from '../../advice.js';
-import type { ClusterNode } from '../../api/nodes.js';
+import { commandToType, say } from '../../advice.js';
 import { getListeners } from '../../api/overview.js';
 import { enableFlagsText } from '../../checks/features.js';
-import { joinNames } from '../../checks/finding.js';
+import { joinNames, messageOf, type Subject } from '../../checks/finding.js';
 import { khepriObstacle } from '../../checks/flag-guard.js';
 import { mayHaveOldQueues, uncheckedText } from '../../checks/old-queues.js';
-import { compareVersions, losesFeature, seriesOf } from '../../versions/capabilities.js';
+import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
+import { isKhepri, judgeFlags, judgeRamNodes, khepriOffText } from '../../checks/upgrade/cluster.js';
+import { withDelayedPlugin } from '../../checks/upgrade/config.js';
+import { finding } from '../../checks/upgrade/findings.js';
+import { judgePath } from '../../checks/upgrade/path.js';
+import { losesFeature } from '../../versions/capabilities.js';
 import { pluginChangesBetween } from '../../versions/config-rules.js';
 import { hasKhepri } from '../../versions/khepri.js';
-import { checkUpgradePath, pathWarnings } from '../../versions/upgrade-path.js';
 import { flagsRequiredBefore } from '../../versions/version-requirements.js';
-import type { Facts, Hop } from './facts.js';
-import { type Finding, type Outcome, orPassed, type Subject, unknown } from './report.js';
+import type { Facts } from './facts.js';
+import { orPassed, unknown } from './report.js';
 
 /** RabbitMQ supports every hop. */
-export function path(facts: Facts): readonly Outcome[] {
-  const { from, to, running, hops } = facts;
-  const highest = running.at(-1) ?? from;
-  const judged = compareVersions(highest, to) > 0 ? [{ from: highest, to }] : hops;
-  return orPassed(
-    'path',
-    judged.flatMap((hop) => judgeHop(hop, hasKhepri(facts))),
-  );
-}
-
-function judgeHop({ from, to }: Hop, khepri: boolean): readonly Finding[] {
-  const verdict = checkUpgradePath(from, to, { khepri });
-  const blocker = (problem: string, advice: string): readonly Finding[] => [
-    { check: 'path', level: 'blocker', message: `${from} → ${to} ${problem}`, objects: [], advice },
-  ];
+export function path(facts: Facts): readonly Verdict[] {
+  const judged = judgePath(facts.running.at(-1) ?? facts.from, facts.hops, { khepri: hasKhepri(facts) });
   const move = 'Check the value of --to, or move to another cluster: docs/move-to-another-cluster.md';
-  switch (verdict.kind) {
-    case 'downgrade':
-      return blocker('is a downgrade, which RabbitMQ does not support', move);
-    case 'illegal':
-      return blocker(`is not supported: ${verdict.reason}`, move);
-    case 'unknown':
-      return blocker(
-        `is unknown: this version of rabbitctl does not know RabbitMQ ${seriesOf(to)}`,
-        'Update rabbitctl, or read the release notes for this hop.',
-      );
-    case 'legal':
-      return pathWarnings(from, to).map((text) => ({
-        check: 'path',
-        level: 'warning',
-        message: `for ${to}, ${text}`,
-        objects: [],
-      }));
-  }
+  const update = 'Update rabbitctl, or read the release notes for this hop.';
+  const found = judged.flatMap(({ to, verdict, blocker, warnings }) =>
+    blocker === undefined
+      ? warnings.map((one) => ({ ...one, problem: `for ${to}, ${one.problem}` }))
+      : { ...blocker, advice: verdict.kind === 'unknown' ? update : move },
+  );
+  return orPassed('path', found);
 }
 
 const checkedLater = 'HTTP does not show that, so enable_feature_flag checks it over SSH';
 
 /** The stable and the required feature flags are on. `khepri` judges khepri_db. */
-export function flags({ from, to, hops, running, flagMembers, flags: all }: Facts): readonly Outcome[] {
-  const required = flagsRequiredBefore(from, hops[0]?.to ?? to);
-  // While the nodes run two versions, the flags of the newer one cannot be enabled.
-  const off = all
-    .filter(({ name, state }) => state !== 'enabled' && name !== 'khepri_db')
-    .filter(
-      ({ name = '', state, stability }) =>
-        required.includes(name) || (stability === 'stable' && state !== 'unavailable' && running.length === 1),
-    );
-  const found: Outcome[] = [];
-  if (off.length > 0) {
+export function flags({ from, to, hops, running, flagMembers, flags: all }: Facts): readonly Verdict[] {
+  const off = judgeFlags(all, hops[0] ?? { from, to }, running, from !== to).filter((flag) => !isKhepri(flag));
+  const found: RunFinding[] = [];
+  if (off[0] !== undefined) {
     found.push({
-      check: 'flags',
-      level: from === to ? 'warning' : 'blocker',
-      message: 'feature flags are off that must be on before an upgrade',
+      level: off[0].level,
+      problem: 'feature flags are off that must be on before an upgrade',
       objects: off.map(({ name = '' }) => ({ kind: 'feature_flag', name })),
       advice: enableFlagsText(
         off,
@@ -82,7 +53,7 @@ export function flags({ from, to, hops, running, flagMembers, flags: all }: Fact
 }
 
 /** Khepri is on before the hop that requires it, and enabling it deletes no messages. */
-export async function khepri(facts: Facts): Promise<readonly Outcome[]> {
+export async function khepri(facts: Facts): Promise<readonly Verdict[]> {
   const { api, hops, flagMembers } = facts;
   const hop = hops.find(({ from, to }) => flagsRequiredBefore(from, to).includes('khepri_db'));
   if (hop === undefined) return [];
@@ -95,7 +66,7 @@ export async function khepri(facts: Facts): Promise<readonly Outcome[]> {
   const obstacle = withPlugin.length > 0 ? khepriObstacle(withPlugin) : undefined;
   const isNext = hop === hops[0];
   const next = isNext
-    ? enableFlagsText([facts.flags.find(({ name }) => name === 'khepri_db') ?? { name: 'khepri_db' }], flagMembers)
+    ? enableFlagsText([facts.flags.find(isKhepri) ?? { name: 'khepri_db' }], flagMembers)
     : `Enable it on ${hop.from}, and no earlier. That cannot be undone.`;
   const mayHaveMqtt = listeners.length === 0 || listeners.some(({ protocol }) => protocol?.includes('mqtt'));
   const retained = "enabling khepri_db deletes MQTT's retained messages, which HTTP cannot count";
@@ -103,58 +74,53 @@ export async function khepri(facts: Facts): Promise<readonly Outcome[]> {
     {
       check: 'khepri',
       level: isNext || obstacle !== undefined ? 'blocker' : 'warning',
-      message: `${hop.to} keeps metadata only in Khepri, and khepri_db is off`,
-      objects: [],
+      problem: khepriOffText(hop.to),
       advice: obstacle ?? next,
     },
     ...(mayHaveMqtt ? [unknown('retained-messages', retained)] : []),
   ];
 }
 
-/** Applies the plan's table of plugins. The exchange types show the delayed-message plugin even without statistics. */
-export function plugins({ from, to, nodes, overview }: Facts): readonly Outcome[] {
+/** Applies the plan's table of plugins. */
+export function plugins({ from, to, nodes, overview }: Facts): readonly Verdict[] {
   const changes = pluginChangesBetween(from, to);
   if (changes.length === 0) return [];
-  const enabled = nodes.flatMap(({ enabled_plugins: names = [] }) => names);
-  if (overview.exchange_types?.some(({ name }) => name === 'x-delayed-message'))
-    enabled.push('rabbitmq_delayed_message_exchange');
+  const listed = nodes.flatMap(({ enabled_plugins: names = [] }) => names);
+  const enabled = withDelayedPlugin(listed, overview);
   const areListed = nodes.every(({ enabled_plugins: names }) => names !== undefined);
-  const found = changes.flatMap(({ plugin, since, level, problem }): Outcome | [] => {
-    const message = `from ${since}, ${plugin} ${problem}`;
-    if (enabled.includes(plugin)) return { check: 'plugins', level, message, objects: [] };
-    return areListed ? [] : unknown('plugins', `${message}. A node does not list its plugins`);
+  const found = changes.flatMap(({ plugin, since, level, problem, advice, separator = ': ' }) => {
+    const change = finding(level, `from ${since}, ${plugin} ${problem}`, advice, separator);
+    if (enabled.includes(plugin)) return change;
+    return areListed ? [] : unknown('plugins', `${messageOf(change)}. A node does not list its plugins`);
   });
   return orPassed('plugins', found);
 }
 
-export function ramNodes({ from, to, nodes }: Facts): readonly Outcome[] {
+export function ramNodes({ from, to, nodes }: Facts): readonly Verdict[] {
   if (!losesFeature(from, to, 'ram_nodes')) return [];
-  const objects = nodes.filter(({ type }) => type === 'ram').map(toSubject);
-  if (objects.length === 0) return orPassed('ram-nodes', []);
+  const { level, names } = judgeRamNodes(nodes, to);
+  if (names.length === 0) return orPassed('ram-nodes', []);
   const advice = 'Make them disc nodes with change_cluster_node_type, or ask the provider of the cluster to do so.';
-  return [{ check: 'ram-nodes', level: 'blocker', message: `${to} has no RAM nodes`, objects, advice }];
+  return [{ check: 'ram-nodes', level, problem: `${to} has no RAM nodes`, objects: names.map(toSubject), advice }];
 }
 
 /** All nodes run, and with one version. */
-export function nodes({ nodes: all, running: versions }: Facts): readonly Outcome[] {
-  const found: Outcome[] = [];
+export function nodes({ nodes: all, running: versions }: Facts): readonly Verdict[] {
+  const found: RunFinding[] = [];
   const down = all.filter(({ running }) => running === false);
   if (down.length > 0) {
     found.push({
-      check: 'nodes',
       level: 'blocker',
-      message: 'not all nodes run, so this report can lack transient queues and clients',
-      objects: down.map(toSubject),
-      advice: `Check again when they run. To see their state: ${commandToType('health')}`,
+      problem: 'not all nodes run, so this report can lack transient queues and clients',
+      objects: down.map(({ name }) => toSubject(name)),
+      advice: say`Check again when they run. To see their state: ${commandToType('health')}`,
     });
   }
-  if (versions.length > 1) {
-    const message = `the nodes run ${versions.join(' and ')}: finish that upgrade first`;
-    found.push({ check: 'nodes', level: 'warning', message, objects: [] });
-  }
+  if (versions.length > 1)
+    found.push(finding('warning', `the nodes run ${versions.join(' and ')}`, 'finish that upgrade first', ': '));
   const silent = all.flatMap(({ name = '', running, version }) => (running !== false && !version ? name : []));
   if (silent.length > 0) found.push(unknown('nodes', `the server does not report the version of ${joinNames(silent)}`));
   return orPassed('nodes', found);
 }
 
-const toSubject = ({ name = '' }: ClusterNode): Subject => ({ kind: 'node', name });
+const toSubject = (name = ''): Subject => ({ kind: 'node', name });

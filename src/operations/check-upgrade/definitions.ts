@@ -1,24 +1,25 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, lines, say, type Text } from '../../advice.js';
 import { consumerItems } from '../../api/connections.js';
 import type { Fields } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { changedDefinitions } from '../../checks/changed-definitions.js';
-import { judgeDefinitions, type LiveObject, refusableKinds, singular } from '../../checks/live-definitions.js';
+import type { Subject } from '../../checks/finding.js';
+import { type LiveObject, singular } from '../../checks/live-definitions.js';
+import type { RunFinding } from '../../checks/preflight/verdict.js';
+import { judgeDeclarations } from '../../checks/upgrade/declarations.js';
 import { firstVersionWith } from '../../versions/capabilities.js';
 import { permitKey } from '../../versions/config-settings.js';
-import { findNewRefusals, type Refusal } from '../../versions/refusals/refusals.js';
+import type { Refusal } from '../../versions/refusals/refusals.js';
 import { clientSubjects, permitAdvice } from './clients.js';
 import { type Facts, isProviderPolicy } from './facts.js';
-import { type Finding, type Outcome, orPassed, type Subject } from './report.js';
+import { needsAllNodes, orPassed } from './report.js';
 
 /** Finds what a version on the way refuses to declare, with the consumers of such queues, or treats differently. */
-export async function definitions(facts: Facts): Promise<readonly Outcome[]> {
-  const refused = await judgeDefinitions(facts.api, refusableKinds(facts.from, facts.to), (kind, object) =>
-    facts.hops.flatMap(({ from, to }) =>
-      findNewRefusals(kind, object, { version: from }, { version: to })
-        .filter((refusal) => refusal.rule !== 'mirroring' && !isStompSubscription(refusal, object))
-        .map((refusal) => ({ ...refusal, problem: `in ${to}, ${refusal.problem}` })),
-    ),
+export const definitions = needsAllNodes(async (facts) => {
+  const refused = await judgeDeclarations(facts.api, facts, (refusal, object, { to }) =>
+    refusal.rule === 'mirroring' || isStompSubscription(refusal, object)
+      ? []
+      : { ...refusal, problem: `in ${to}, ${refusal.problem}` },
   );
   const consumers = await consumersOf(
     facts,
@@ -36,22 +37,21 @@ export async function definitions(facts: Facts): Promise<readonly Outcome[]> {
     providerFinding(refusal, members.filter(isProviders)),
   ]);
   const changed = (await changedDefinitions(facts.api, facts.from, facts.to)).map(
-    ({ comesWith, problem, members }): Finding => ({
-      check: 'declarations',
+    ({ comesWith, problem, members }): RunFinding => ({
       level: 'warning',
-      message: `from ${firstVersionWith(comesWith)}, ${problem}`,
+      problem: `from ${firstVersionWith(comesWith)}, ${problem}`,
       objects: members.map(toSubject),
     }),
   );
-  return orPassed('declarations', [...found.filter(({ objects }) => objects.length > 0), ...changed]);
-}
+  return orPassed('declarations', [...found.filter(({ objects }) => objects?.length), ...changed]);
+});
 
 function ownFinding(
-  { rule, feature, effect, problem, remedy }: Refusal,
+  { level, rule, feature, effect, problem, remedy }: Refusal & Pick<RunFinding, 'level'>,
   members: readonly LiveObject[],
   { permitted }: Facts,
   consumers: ReadonlyMap<string, readonly string[]>,
-): Finding {
+): RunFinding {
   const isPermitted = feature !== undefined && permitted.includes(feature);
   const consequence = isPermitted
     ? `works only while ${permitKey(feature)} is true`
@@ -60,22 +60,20 @@ function ownFinding(
       : 'fails';
   const clients = members.flatMap((one) => (one.kind === 'queues' && consumers.get(keyOf(one))) || []);
   return {
-    check: 'declarations',
-    level: isPermitted || effect === 'uncertain' ? 'warning' : 'blocker',
-    message: `${problem}, so declaring these ${consequence}`,
+    level,
+    problem: `${problem}, so declaring these ${consequence}`,
     objects: [...members.map(toSubject), ...clientSubjects(clients)],
-    advice: [
+    advice: lines(
       changes[rule] ?? `Change the application or script that declares them. ${remedy}`,
       ...(rule === 'master-locator-policy' ? members.slice(0, 1).map(locatorAdvice) : deletionAdvice(members)),
-      ...(feature === undefined || isPermitted ? [] : [permitAdvice(feature)]),
-    ].join('\n'),
+      feature !== undefined && !isPermitted && permitAdvice(feature),
+    ),
   };
 }
 
-const providerFinding = ({ problem }: Refusal, members: readonly LiveObject[]): Finding => ({
-  check: 'declarations',
+const providerFinding = ({ problem }: Refusal, members: readonly LiveObject[]): RunFinding => ({
   level: 'warning',
-  message: problem,
+  problem: problem,
   objects: members.map(toSubject),
   advice: 'These policies belong to the provider of the cluster. Make sure that its upgrade corrects them.',
 });
@@ -93,20 +91,20 @@ const changes: Readonly<Record<string, string>> = {
     'Remove queue-master-locator from each policy, and from the script that sets it. From 4.0 on, queue-leader-locator replaces it.',
 };
 
-function locatorAdvice({ kind, vhost, name, fields }: LiveObject): string {
+function locatorAdvice({ kind, vhost, name, fields }: LiveObject): Text {
   const operator = kind === 'operator_policies';
   if (Object.keys(asRecord(fields.definition)).length > 1)
-    return `For the policy ${name}: ${commandToType('update_policy', [name], { vhost, operator, unset: 'queue-master-locator' })}`;
-  return `The policy ${name} sets nothing else. Check that no policy of lower priority would take over, then delete it: ${commandToType(operator ? 'clear_operator_policy' : 'clear_policy', [name], { vhost })}`;
+    return say`For the policy ${name}: ${commandToType('update_policy', [name], { vhost, operator, unset: 'queue-master-locator' })}`;
+  return say`The policy ${name} sets nothing else. Check that no policy of lower priority would take over, then delete it: ${commandToType(operator ? 'clear_operator_policy' : 'clear_policy', [name], { vhost })}`;
 }
 
 /** An exclusive queue ends with its connection, and only a classic queue can be deleted on conditions. */
-function deletionAdvice(members: readonly LiveObject[]): readonly string[] {
+function deletionAdvice(members: readonly LiveObject[]): readonly Text[] {
   const queue = members.find(({ fields }) => fields.type === 'classic' && fields.exclusive !== true);
   if (queue === undefined) return [];
   return [
     'An existing queue cannot change. When the old application has stopped, delete each one, which also deletes its bindings:',
-    `  ${commandToType('delete_queue', [queue.name], { vhost: queue.vhost, 'if-empty': true, 'if-unused': true })}`,
+    say`  ${commandToType('delete_queue', [queue.name], { vhost: queue.vhost, 'if-empty': true, 'if-unused': true })}`,
   ];
 }
 

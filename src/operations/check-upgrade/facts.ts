@@ -6,16 +6,12 @@ import { getOverview, hasStatisticsDisabled, type Overview } from '../../api/ove
 import { asRecord } from '../../api/shapes.js';
 import { getCurrentUser } from '../../api/users.js';
 import { type FlagMember, fromOverview, fromRow } from '../../checks/flag-guard.js';
+import type { Hop } from '../../checks/upgrade/path.js';
 import { distinctVersions } from '../../checks/versions.js';
 import { CheckFailed } from '../../errors.js';
 import { seriesOf } from '../../versions/capabilities.js';
 import { newestKnownPatch } from '../../versions/upgrade-path.js';
 import { versionsBetween } from '../upgrade-via/route.js';
-
-export interface Hop {
-  readonly from: string;
-  readonly to: string;
-}
 
 /** What several checks need. `from` is the lowest running version, and `to` the target. */
 export interface Facts extends Hop {

@@ -1,5 +1,6 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, lines, say, type Text } from '../../advice.js';
 import { listQueues } from '../../api/queues.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
 import {
   findMirroringPolicies,
   lackWarnings,
@@ -10,10 +11,10 @@ import {
 import { counted } from '../../format/prose.js';
 import { losesFeature } from '../../versions/capabilities.js';
 import { type Facts, isProviderPolicy } from './facts.js';
-import { type Finding, type Outcome, orPassed } from './report.js';
+import { orPassed } from './report.js';
 
 /** Finds each mirroring policy with its queues, if the way leads into RabbitMQ 4. */
-export async function mirroring(facts: Facts): Promise<readonly Outcome[]> {
+export async function mirroring(facts: Facts): Promise<readonly Verdict[]> {
   const { api, from, to } = facts;
   if (!losesFeature(from, to, 'mirrored_queues')) return [];
   const policies = await findMirroringPolicies(api, from);
@@ -26,27 +27,27 @@ export async function mirroring(facts: Facts): Promise<readonly Outcome[]> {
   return orPassed('mirroring', found);
 }
 
-function judge(one: MirroringPolicy, facts: Facts): Finding {
+function judge(one: MirroringPolicy, facts: Facts): Verdict {
   const { kind, vhost, policy, convertible, staying } = one;
   const queues = [...convertible, ...staying];
   const effect = queues.length === 0 ? 'has ha-mode' : `mirrors ${counted(queues.length, 'queue')}`;
   return {
     check: 'mirroring',
     level: queues.length === 0 && belongsToProvider(one, facts) ? 'warning' : 'blocker',
-    message: `RabbitMQ 4 has no mirrored queues, and the ${policyName(one)} ${effect}`,
+    problem: `RabbitMQ 4 has no mirrored queues, and the ${policyName(one)} ${effect}`,
     objects: [
       { kind: kind === 'policies' ? 'policy' : 'operator_policy', vhost, name: policy.name },
       ...queues.map((name) => ({ kind: 'queue' as const, vhost, name })),
     ],
-    advice: adviceFor(one, facts).join('\n'),
+    advice: lines(...adviceFor(one, facts)),
   };
 }
 
-function adviceFor(one: MirroringPolicy, facts: Facts): readonly string[] {
+function adviceFor(one: MirroringPolicy, facts: Facts): readonly Text[] {
   if (one.convertible.length > 0) {
     return [
       'Applications must declare the durable queues with x-queue-type=quorum or without a type. To plan their conversion:',
-      `  ${commandToType('migrate-queues plan', [], { vhost: one.vhost })}`,
+      say`  ${commandToType('migrate-queues plan', [], { vhost: one.vhost })}`,
       ...lackWarnings(one).map((text) => `${text}.`),
       'After the conversion, check again for what is left to do about the policy.',
     ];

@@ -1,43 +1,25 @@
+import { messageOf, type Subject } from '../../checks/finding.js';
+import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
+import type { Hop } from '../../checks/upgrade/path.js';
 import { andMore } from '../../first-few.js';
 import { type Paint, painter, type StreamColours } from '../../format/colours.js';
 import { counted, folded } from '../../format/prose.js';
 import type { Result } from '../../format/result.js';
 import { visible, visibleJson, visibleLines } from '../../format/visible.js';
-import type { Facts, Hop } from './facts.js';
-
-/** Something that a finding concerns. */
-export interface Subject {
-  readonly kind: 'queue' | 'policy' | 'operator_policy' | 'binding' | 'parameter' | 'client' | 'node' | 'feature_flag';
-  readonly vhost?: string | undefined;
-  readonly name: string;
-}
-
-export interface Finding {
-  readonly check: string;
-  readonly level: 'blocker' | 'warning';
-  readonly message: string;
-  readonly objects: readonly Subject[];
-  readonly advice?: string;
-}
-
-/** A check that does not concern the upgrade has no outcome. */
-export type Outcome =
-  | Finding
-  | { readonly check: string; readonly level: 'ok' }
-  | { readonly check: string; readonly level: 'unknown'; readonly reason: string };
+import type { Facts } from './facts.js';
 
 /** Has the keys of `-o json`. */
 export interface Report extends Hop {
   readonly version: 1;
   readonly hops: readonly Hop[];
   readonly blocked: boolean;
-  readonly findings: readonly Finding[];
+  readonly findings: readonly ReturnType<typeof toJson>[];
   readonly not_checked: readonly { readonly check: string; readonly reason: string }[];
   readonly passed: readonly string[];
 }
 
-export function toReport({ from, to, hops }: Facts, outcomes: readonly Outcome[]): Report {
-  const findings = outcomes.filter((outcome) => 'message' in outcome);
+export function toReport({ from, to, hops }: Facts, verdicts: readonly Verdict[]): Report {
+  const findings = verdicts.filter(({ level, unchecked }) => level !== 'ok' && !unchecked).map(toJson);
   return {
     version: 1,
     from,
@@ -45,15 +27,39 @@ export function toReport({ from, to, hops }: Facts, outcomes: readonly Outcome[]
     hops,
     blocked: findings.some(({ level }) => level === 'blocker'),
     findings,
-    not_checked: outcomes.filter((outcome) => 'reason' in outcome).map(({ check, reason }) => ({ check, reason })),
-    passed: outcomes.filter(({ level }) => level === 'ok').map(({ check }) => check),
+    not_checked: verdicts
+      .filter(({ unchecked }) => unchecked)
+      .map(({ check, problem }) => ({ check, reason: problem })),
+    passed: verdicts.filter(({ level }) => level === 'ok').map(({ check }) => check),
   };
 }
 
-export const unknown = (check: string, reason: string): Outcome => ({ check, level: 'unknown', reason });
+/** Advice that continues the line of its problem is part of `message`. */
+function toJson(verdict: Verdict) {
+  const { check, level, problem, objects = [], advice, separator } = verdict;
+  const hasOwnLines = advice !== undefined && separator === undefined;
+  const message = hasOwnLines ? problem : messageOf(verdict);
+  return { check, level, message, objects, ...(hasOwnLines && { advice: String(advice) }) };
+}
 
-export const orPassed = (check: string, found: readonly Outcome[]): readonly Outcome[] =>
-  found.length > 0 ? found : [{ check, level: 'ok' }];
+export const unknown = (check: string, problem: string): Verdict => ({
+  check,
+  level: 'warning',
+  unchecked: true,
+  problem,
+});
+
+/** A check that does not concern the upgrade returns no verdict instead. */
+export const orPassed = (check: string, found: readonly RunFinding[]): readonly Verdict[] =>
+  toVerdicts(check, found, 'passed');
+
+/** Declares that a check reads what each node holds, so that it cannot pass while a node is down. */
+export const needsAllNodes = (check: (facts: Facts) => Promise<readonly Verdict[]>) => async (facts: Facts) => {
+  const isNodeDown = facts.nodes.some(({ running }) => running === false);
+  return (await check(facts)).map((one) =>
+    isNodeDown && one.level === 'ok' ? unknown(one.check, 'a node is down') : one,
+  );
+};
 
 /** Prints the report, and exits with 69 if it has a blocker. */
 export function reportResult(
@@ -75,7 +81,7 @@ export function reportResult(
 }
 
 function reportText({ from, to, hops, blocked, findings, not_checked, passed }: Report, paint: Paint): string {
-  const ofLevel = (level: Finding['level']) => {
+  const ofLevel = (level: Verdict['level']) => {
     const some = findings.filter((finding) => finding.level === level);
     const title = paint(counted(some.length, level), level === 'blocker' ? 'bad' : 'warn');
     return some.length === 0 ? [] : [title, ...some.flatMap(findingLines).map(visibleLines)];
@@ -92,7 +98,7 @@ function reportText({ from, to, hops, blocked, findings, not_checked, passed }: 
   return sections.flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n');
 }
 
-function findingLines({ check, level, message, objects, advice }: Finding): readonly string[] {
+function findingLines({ check, level, message, objects, advice }: Report['findings'][number]): readonly string[] {
   const kinds = [...new Set(objects.map(({ kind }) => kind))];
   const details = [
     ...kinds.flatMap((kind) => objectLines(objects.filter((object) => object.kind === kind))),

@@ -89,8 +89,9 @@ async function checkLockout(
     // A user that the run creates gets a new salt, so no file has its hash.
     const hash = awaitsInstall ? 'unknown' : (await getUser(api, name)).password_hash;
     if (!(await changesPassword(await readDefinitions(definitions), name, hash, nodes[0]?.login))) return [];
-    const message = `${definitions} changes the password of the logged-in user ${name}: remove the user from the file, or log in as another administrator`;
-    return [{ check: 'definitions', level: 'blocker', message }];
+    const problem = `${definitions} changes the password of the logged-in user ${name}`;
+    const advice = 'remove the user from the file, or log in as another administrator';
+    return [{ check: 'definitions', level: 'blocker', problem, separator: ': ', advice }];
   } catch (error) {
     // A user from another auth backend has no password here.
     if (error instanceof NotFound) return [];

@@ -1,4 +1,4 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, say } from '../../advice.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { capacity, maintenance, shape } from '../../checks/preflight/capacity.js';
 import {
@@ -122,7 +122,7 @@ const checks: Readonly<Record<string, Check>> = {
     }));
     const okMessage = `every node answers over HTTP, and the node to drain also ${inContainers(members) ? 'in its container' : 'over SSH'}`;
     return (await reach({ ...survey, members }, options)).map((entry) =>
-      entry.level === 'ok' ? { ...entry, message: okMessage } : entry,
+      entry.level === 'ok' ? { ...entry, problem: okMessage } : entry,
     );
   },
   'stop-hook': ({ members }, { nodes = [] }) =>
@@ -132,7 +132,7 @@ const checks: Readonly<Record<string, Check>> = {
         check: 'stop-hook',
         ...stopHookWarning(
           name,
-          `Before the pod is deleted or evicted: ${commandToType('revive', [], { node: name })}`,
+          say`Before the pod is deleted or evicted: ${commandToType('revive', [], { node: name })}`,
         ),
       })),
   membership,

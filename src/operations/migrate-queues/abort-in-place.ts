@@ -1,6 +1,6 @@
 import { deletePolicy, listPolicies } from '../../api/policies.js';
 import { isFound } from '../../api/refusals.js';
-import { joinNames } from '../../checks/finding.js';
+import { joinNames, messageOf } from '../../checks/finding.js';
 import { asUnknown, CliError, Interrupted, Locked } from '../../errors.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { hasFeature } from '../../versions/capabilities.js';
@@ -155,7 +155,7 @@ async function countsText(run: MigrationRun): Promise<string> {
 async function refusals({ engine, record }: MigrationRun, isPartial: boolean): Promise<readonly string[]> {
   const { vhost, defaultQueueType } = record;
   const unknown = [`It was not checked whether the quorum queues of ${vhost} accept a declaration without a type.`];
-  const lines = (await refusalReminder(engine.cluster, [vhost]).catch(asUnknown)) ?? unknown;
+  const lines = (await refusalReminder(engine.cluster, [vhost]).catch(asUnknown))?.map(messageOf) ?? unknown;
   if (lines.length === 0 || !isPartial || defaultQueueType !== 'quorum') return lines;
   const { migration }: MigrationRunOptions = engine.plan.options;
   const again = migrationCommandLine({ ...migration, vhost });

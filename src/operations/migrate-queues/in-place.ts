@@ -1,4 +1,4 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, type Text } from '../../advice.js';
 import { sameArguments } from '../../api/topology.js';
 import { changeVhost } from '../../cluster/vhosts.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.js';
@@ -201,7 +201,7 @@ export async function cleanUp(run: MigrationRun): Promise<void> {
   await run.deleteRecord();
 }
 
-async function mirroringHint({ api, version, record, engine }: MigrationRun): Promise<readonly string[]> {
+async function mirroringHint({ api, version, record, engine }: MigrationRun): Promise<readonly Text[]> {
   // An upgrade that started this run changes the policies itself.
   if (engine.plan.options.partOf !== undefined) return [];
   return leftoverPolicyAdvice(await findMirroringPolicies(api, version, record.vhost), version);

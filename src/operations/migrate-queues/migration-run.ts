@@ -1,4 +1,4 @@
-import { commandToType } from '../../advice.js';
+import { type Advice, commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
@@ -97,7 +97,7 @@ export class MigrationRun {
   }
 
   /** Returns the command that continues or ends this run. */
-  command(action: 'resume' | 'abort'): string {
+  command(action: 'resume' | 'abort'): Advice {
     return commandToType(commandOfRun({ ...this.engine.plan.options, kind: 'migrate-queues' }), [action]);
   }
 

@@ -22,6 +22,7 @@ import { isMovable } from './finish.js';
 import type { MigrationRunOptions, MigrationRunPlan } from './options.js';
 import { acceptsLoss } from './options.js';
 import { clusterVerdicts } from './plan/cluster-checks.js';
+import { allowedBy } from './plan/findings.js';
 import { entersWithoutConnection } from './plan/link-uris.js';
 import { planMigration } from './plan/migration-plan.js';
 import { bufferPolicyFindings } from './plan/operator-policies.js';
@@ -181,10 +182,9 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
   const clients = await connectedClientLines(cluster, from);
   const verdicts: readonly Verdict[] = [
     ...clusterVerdicts(survey, plans, { into: to, 'skip-federation': migration.skipsFederation }).map(
-      (verdict): Verdict =>
-        verdict.override && overrides.includes(verdict.override) ? { ...verdict, level: 'warning' } : verdict,
+      allowedBy(overrides),
     ),
-    { check: 'clients', level: clients.length > 1 ? 'warning' : 'ok', message: clients.join('\n') },
+    { check: 'clients', level: clients.length > 1 ? 'warning' : 'ok', problem: clients.join('\n') },
     ...toVerdicts('retries', await checkRetries(api, to, moved), ''),
     ...toVerdicts('protocols', await checkAmqp10Clients(cluster, from, to), ''),
     ...survey.vhosts.flatMap((vhost) => toVerdicts('access', bufferPolicyFindings(survey, vhost), '')),
@@ -243,4 +243,4 @@ const about = (
 ): readonly Verdict[] =>
   objects.length === 0
     ? []
-    : [{ check, level, message: `${problem}: ${joinNames(objects.map(({ name = '' }) => name))}` }];
+    : [{ check, level, problem: `${problem}: ${joinNames(objects.map(({ name = '' }) => name))}` }];

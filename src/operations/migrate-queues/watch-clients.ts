@@ -1,4 +1,4 @@
-import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
+import { notChecked, toVerdicts } from '../../checks/preflight/verdict.js';
 import { asUnknown } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { saveNotes } from '../../runs/steps/application-notes.js';
@@ -34,10 +34,8 @@ export async function remindOfRedeclarations(
   vhosts: readonly string[],
   cluster = engine.cluster,
 ): Promise<void> {
-  const lines = await refusalReminder(cluster, vhosts).catch(asUnknown);
-  if (lines?.length === 0) return;
-  const finding: RunFinding = lines
-    ? { level: 'warning', message: lines.join('\n') }
-    : notChecked('whether clients may declare a converted queue without a type, because the cluster did not answer');
-  engine.warnings = [{ check: 'clients', ...finding }, ...(engine.warnings ?? [])];
+  const found = (await refusalReminder(cluster, vhosts).catch(asUnknown)) ?? [
+    notChecked('whether clients may declare a converted queue without a type, because the cluster did not answer'),
+  ];
+  if (found.length > 0) engine.warnings = [...toVerdicts('clients', found, ''), ...(engine.warnings ?? [])];
 }

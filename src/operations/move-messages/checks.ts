@@ -1,6 +1,6 @@
 // The checks that both kinds of move have.
 
-import { commandToType } from '../../advice.js';
+import { commandToType, lines, say, type Text } from '../../advice.js';
 import { checkAlarms } from '../../api/health.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listQueues } from '../../api/queues.js';
@@ -24,13 +24,15 @@ export interface Planned {
   readonly verdicts: readonly Verdict[];
 }
 
-export const blocker = (message: string): RunFinding => ({ level: 'blocker', message });
+export const blocker = (problem: string, advice?: Text): RunFinding => ({ level: 'blocker', problem, advice });
 
 export const allowsLoss = ({ overrides }: RunOptions): boolean => overrides.includes('message-loss');
 
 /** A blocker that --allow-message-loss turns into a warning. */
-export const riskOfLoss = (options: RunOptions, message: string): RunFinding =>
-  allowsLoss(options) ? { level: 'warning', message } : { level: 'blocker', override: 'message-loss', message };
+export const riskOfLoss = (options: RunOptions, problem: string, advice?: Text): RunFinding =>
+  allowsLoss(options)
+    ? { level: 'warning', problem, advice }
+    : { ...blocker(problem, advice), override: 'message-loss' };
 
 /** Returns the blocker for a queue that does not exist. */
 export async function missingQueue(api: ManagementApi, vhost: string, name: string): Promise<RunFinding> {
@@ -38,9 +40,9 @@ export async function missingQueue(api: ManagementApi, vhost: string, name: stri
   const likely = nearest(name, names);
   const advice =
     likely === undefined
-      ? `To list its queues: ${commandToType('list_queues', [], { vhost })}`
+      ? say`To list its queues: ${commandToType('list_queues', [], { vhost })}`
       : `Did you mean ${likely}?`;
-  return blocker(`vhost "${vhost}" has no queue ${name}\n${advice}`);
+  return blocker(`vhost "${vhost}" has no queue ${name}`, advice);
 }
 
 /** Returns why no messages can ever move from or to this queue. */
@@ -53,7 +55,7 @@ export function unfitness({ name, type, definition }: QueueFacts): string | unde
 export function checkQueue(queue: QueueFacts): readonly RunFinding[] {
   const problem = unfitness(queue);
   if (problem !== undefined) return [blocker(problem)];
-  return queue.counts ? [] : [blocker(`queue ${queue.name} does not answer\nCheck: ${commandToType('health')}`)];
+  return queue.counts ? [] : [blocker(`queue ${queue.name} does not answer`, say`Check: ${commandToType('health')}`)];
 }
 
 /** Warns if a target can delete messages after they have arrived. */
@@ -64,7 +66,7 @@ export function checkLifetime({ name, messageTtl, expires, deadLetters }: QueueF
       `queue ${name} deletes each message that no consumer takes within ${duration(messageTtl / 1000)}`,
     Number.isFinite(expires) &&
       `queue ${name} is deleted with its messages when it has had no consumer for ${duration(expires / 1000)}`,
-  ].flatMap((message) => (message ? [{ level: 'warning', message }] : []));
+  ].flatMap((problem) => (problem ? [{ level: 'warning', problem }] : []));
 }
 
 /** Checks that a target has room for the messages. `bytes` is their greatest possible size, if it is known. */
@@ -79,27 +81,27 @@ export function checkRoom(
   const room = Math.max(0, maxLength - target.counts.messages);
   if (needed.messages > room) {
     const problem = `queue ${name} has room for ${room} of ${counted(needed.messages, 'message')}: its limit is ${maxLength}`;
-    return [blocker(`${problem}\n${excess}${room > 0 && options.move ? partAdvice(options.move, room) : ''}`)];
+    return [blocker(problem, lines(excess, room > 0 && options.move && partAdvice(options.move, room)))];
   }
   if (Number.isFinite(maxBytes)) {
     const used = bytesIn(target);
     if (used === undefined || needed.bytes === undefined) {
-      const message = `queue ${name} has a limit of ${maxBytes} bytes, and the statistics do not show the size of the messages\nThey appear within seconds, unless the statistics are disabled.`;
-      return [riskOfLoss(options, message)];
+      const problem = `queue ${name} has a limit of ${maxBytes} bytes, and the statistics do not show the size of the messages`;
+      return [riskOfLoss(options, problem, 'They appear within seconds, unless the statistics are disabled.')];
     }
     if (used + needed.bytes > maxBytes) {
       const problem = `queue ${name} has room for ${counted(Math.max(0, maxBytes - used), 'byte')}, and the messages have up to ${needed.bytes}`;
-      return [riskOfLoss(options, `${problem}\n${excess}`)];
+      return [riskOfLoss(options, problem, excess)];
     }
   }
   if (refuses) return [];
-  const message = `queue ${name} drops its oldest messages at its length limit. It has room now, but other publishers can fill it between two checks`;
-  return [{ level: 'warning', message }];
+  const problem = `queue ${name} drops its oldest messages at its length limit. It has room now, but other publishers can fill it between two checks`;
+  return [{ level: 'warning', problem }];
 }
 
-function partAdvice({ vhost, source, to }: MoveOptions, room: number): string {
+function partAdvice({ vhost, source, to }: MoveOptions, room: number): Text | undefined {
   const part = commandToType('move-messages', ['run', source], { vhost, to, limit: String(room) });
-  return to === undefined ? '' : `\nTo move what fits: ${part}`;
+  return to === undefined ? undefined : say`To move what fits: ${part}`;
 }
 
 /** Describes the alarms, which block every publisher. Undefined if there is no alarm. */
@@ -118,5 +120,5 @@ export async function checkPermissions(api: ManagementApi, vhost: string): Promi
   if (permissions === undefined || permissions.some((row) => row.user === user)) return [];
   if (!(await isFound(getUser(api, user)))) return [];
   const grant = commandToType('set_permissions', [user, '.*', '.*', '.*'], { vhost });
-  return [blocker(`user ${user} has no permissions in vhost "${vhost}"\nGrant them: ${grant}`)];
+  return [blocker(`user ${user} has no permissions in vhost "${vhost}"`, say`Grant them: ${grant}`)];
 }

@@ -1,3 +1,4 @@
+// --to-origin uses AMQP, because only a client can count by origin and leave a message in its place.
 import { withoutDeliveryCounts } from '../../amqp/added-headers.js';
 import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.js';
 import type { AmqpSession, Delivery, PublishOutcome } from '../../amqp/session.js';

@@ -1,4 +1,4 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, say, type Text } from '../../advice.js';
 import { amqp10Losses } from '../../amqp/amqp10.js';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -73,7 +73,7 @@ export async function planOrigins(
     verdicts: [
       ...beforeReading,
       ...toVerdicts('memory', memory, ''),
-      ...toVerdicts('order', keepsOrder ? [] : [{ level: 'warning', message: disorderText(source.name) }], ''),
+      ...toVerdicts('order', keepsOrder ? [] : [{ level: 'warning', problem: disorderText(source.name) }], ''),
       ...toVerdicts('retries', await checkRetries(cluster.api, wanted.vhost, entered), ''),
       ...toVerdicts('protocols', messages > 0 ? await checkConverted(cluster, options, tally.fromAmqp10) : [], ''),
       ...toVerdicts(
@@ -117,7 +117,7 @@ const checkDurable = (source: QueueFacts, { name, definition }: QueueFacts): rea
     ? [
         {
           level: 'warning',
-          message: `queue ${name} is not durable, so a restart of its node loses the returned messages`,
+          problem: `queue ${name} is not durable, so a restart of its node loses the returned messages`,
         },
       ]
     : [];
@@ -126,7 +126,8 @@ const checkReadable = ({ name, type, definition }: QueueFacts): readonly RunFind
   type === 'quorum' && hasSingleConsumer(definition)
     ? [
         blocker(
-          `quorum queue ${name} delivers only to its single active consumer\nStop its consumers, and move its messages to another queue with --to first.`,
+          `quorum queue ${name} delivers only to its single active consumer`,
+          'Stop its consumers, and move its messages to another queue with --to first.',
         ),
       ]
     : [];
@@ -136,18 +137,18 @@ function checkDeliveryLimit(options: RunOptions, source: QueueFacts, version: st
   const { name, deliveryLimit: limit } = source;
   if (limit === undefined || (!hasFeature(version, 'requeue_counts_as_delivery') && limit >= 3)) return [];
   const problem = `queue ${name} has a delivery limit of ${limit}. Each plan and each run can add a delivery to its messages, and the queue drops or dead-letters those that pass the limit`;
-  return [riskOfLoss(options, `${problem}\n${liftAdvice(moveOptionsOf(options).vhost, source, version)}`)];
+  return [riskOfLoss(options, problem, liftAdvice(moveOptionsOf(options).vhost, source, version))];
 }
 
-function liftAdvice(vhost: string, { name, definition, deliveryLimit }: QueueFacts, version: string): string {
+function liftAdvice(vhost: string, { name, definition, deliveryLimit }: QueueFacts, version: string): Text {
   const { policy } = definition;
   const hasDefault = hasFeature(version, 'default_delivery_limit');
   if (definition.arguments?.['x-delivery-limit'] !== undefined)
     return 'Move its messages to a queue without a limit first, with --to.';
   if (policy && !hasDefault) return `Remove delivery-limit from policy ${policy}, or from its operator policy.`;
   if (policy)
-    return `Unless an operator policy sets it, lift the limit for all queues of policy ${policy}: ${commandToType('update_policy', [policy], { vhost, set: 'delivery-limit=-1' })}`;
+    return say`Unless an operator policy sets it, lift the limit for all queues of policy ${policy}: ${commandToType('update_policy', [policy], { vhost, set: 'delivery-limit=-1' })}`;
   if (!hasDefault || deliveryLimit !== 20) return 'Lift the limit in its operator policy.';
   const [pattern = ''] = exactPatterns([name]).map((exact) => exact.pattern);
-  return `Lift the limit: ${commandToType('set_policy', [`${name}-unlimited`, pattern, '{"delivery-limit":-1}'], { vhost, 'apply-to': 'queues' })}`;
+  return say`Lift the limit: ${commandToType('set_policy', [`${name}-unlimited`, pattern, '{"delivery-limit":-1}'], { vhost, 'apply-to': 'queues' })}`;
 }

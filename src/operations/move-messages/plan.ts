@@ -142,17 +142,25 @@ const mayLackMessages = (source: QueueFacts | undefined, { limit = Number.POSITI
 function checkPair(source: QueueFacts, target: QueueFacts, mayLoseBinding: boolean): readonly RunFinding[] {
   return [
     source.definition.auto_delete &&
-      `queue ${source.name} is auto-delete, so the broker would delete it with its messages after the first batch`,
+      blocker(
+        `queue ${source.name} is auto-delete, so the broker would delete it with its messages after the first batch`,
+      ),
     hasSingleConsumer(source.definition) &&
       Boolean(source.sample?.consumers) &&
-      `queue ${source.name} delivers only to its single active consumer\nStop its consumers. The statistics show that within seconds.`,
+      blocker(
+        `queue ${source.name} delivers only to its single active consumer`,
+        'Stop its consumers. The statistics show that within seconds.',
+      ),
     source.definition.durable &&
       !target.definition.durable &&
-      `queue ${target.name} is not durable, so a restart of its node would lose messages of ${source.name}`,
+      blocker(`queue ${target.name} is not durable, so a restart of its node would lose messages of ${source.name}`),
     mayLoseBinding &&
       target.type === 'classic' &&
-      `before RabbitMQ 3.12, a cluster can confirm and drop messages for classic queue ${target.name} while its node is down\nChoose a quorum queue as the target, or upgrade.`,
-  ].flatMap((message) => (message ? [blocker(message)] : []));
+      blocker(
+        `before RabbitMQ 3.12, a cluster can confirm and drop messages for classic queue ${target.name} while its node is down`,
+        'Choose a quorum queue as the target, or upgrade.',
+      ),
+  ].flatMap((found) => found || []);
 }
 
 /** Before 4.0, the broker reads the x-death header of a published message, and drops a message that runs in a cycle. */
@@ -163,8 +171,8 @@ function checkCycle(options: RunOptions, target: QueueFacts, version: string): r
     !Number.isFinite(target.messageTtl)
   )
     return [];
-  const message = `queue ${target.name} dead-letters its messages when they expire. RabbitMQ ${version} drops those that would return to a queue in which they have died, unless a consumer rejected them there\nMove dead letters straight to that queue, or use --to-origin.`;
-  return [riskOfLoss(options, message)];
+  const problem = `queue ${target.name} dead-letters its messages when they expire. RabbitMQ ${version} drops those that would return to a queue in which they have died, unless a consumer rejected them there`;
+  return [riskOfLoss(options, problem, 'Move dead letters straight to that queue, or use --to-origin.')];
 }
 
 /** A shovel fetches beyond its count, and returns those messages when it ends. A refused batch returns twice more. */
@@ -172,7 +180,9 @@ function checkDeliveryLimit(options: RunOptions, source: QueueFacts, messages: n
   const { name, deliveryLimit: limit, counts } = source;
   if (limit === undefined) return [];
   const problem = `queue ${name} has a delivery limit of ${limit}, and each batch adds one delivery to as many messages behind it`;
-  if (limit < 3) return [riskOfLoss(options, `${problem}\nThe queue could drop them. Raise or lift the limit first.`)];
-  const message = `${problem}. The queue drops or dead-letters a message that passes the limit`;
-  return messages < (counts?.ready ?? 0) || messages > prefetchFor(undefined) ? [{ level: 'warning', message }] : [];
+  if (limit < 3) return [riskOfLoss(options, problem, 'The queue could drop them. Raise or lift the limit first.')];
+  const risk = `${problem}. The queue drops or dead-letters a message that passes the limit`;
+  return messages < (counts?.ready ?? 0) || messages > prefetchFor(undefined)
+    ? [{ level: 'warning', problem: risk }]
+    : [];
 }

@@ -17,7 +17,7 @@ import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../../
 import { withDiagnosis } from '../../runs/preflight/diagnosed.js';
 import { preflight } from '../../runs/preflight/preflight.js';
 import { readBaseline, withBaseline } from '../../runs/preflight/with-baseline.js';
-import type { NodePlan } from '../../runs/records/plan.js';
+import { type NodePlan, withoutPackages } from '../../runs/records/plan.js';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
 import { mendAfterRemoval } from '../../runs/steps/mend-old-queues.js';
@@ -78,16 +78,8 @@ function checksOf(leavingNode: LeavingNode, change: MembershipChange): Readonly<
 }
 
 /** Returns the plan for a leaving node. */
-export const leavingNodePlan = ({ member, listed, copies }: LeavingNode): NodePlan => ({
-  name: member.name,
-  standing: listed ? 'to-do' : 'done',
-  from: '',
-  installed: '',
-  changes: [],
-  leaders: copies?.length ?? null,
-  packages: [],
-  held: false,
-});
+export const leavingNodePlan = ({ member, listed, copies }: LeavingNode): NodePlan =>
+  withoutPackages(member.name, listed ? 'to-do' : 'done', '', copies?.length ?? null);
 
 /** Drops the queues whose loss the operator accepts, so that verification does not report them as missing. */
 export function withoutLostQueues(baseline: Baseline, leavingNodes: readonly LeavingNode[]): Baseline {

@@ -98,7 +98,7 @@ async function newRun({ flags }: RepairInput, input: OperationInput, word: strin
   if (held !== undefined) throw lockedBy(held);
   const incident = diagnose(name, facts) ?? (await diagnoseSound(input.cluster, soundMember(name, facts)));
   if (incident === undefined) return operation(repairNodeSpec, await through(input, { name }), () => options);
-  const { cause, message, evidence, remedy } = incident;
+  const { cause, problem: message, evidence, remedy } = incident;
   if (remedy === undefined) {
     throw new CheckFailed(`${name} ${message}`, {
       node: name,

@@ -1,4 +1,4 @@
-import { commandOnMachine, commandToType } from '../../advice.js';
+import { commandOnMachine, commandToType, lines, say, type Text } from '../../advice.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
@@ -14,36 +14,45 @@ export async function checkGone(cluster: Cluster, { name, node }: QueryableMembe
   const survivor = facts.find((one) => one.name === name) ?? { name };
   const canAsk = runs(survivor) || survivor.runtime !== undefined;
   const answering = canAsk ? (await runStage(node, gone, 'look')).answering : [];
-  return { survivor, facts, canAsk, blockers: goneBlockers(survivor, facts, gone, answering) };
+  return { survivor, facts, canAsk, answering };
 }
 
-/** Says why the survivor must not give up these nodes. `answering` are those that the survivor reaches. */
+/** Says why the survivor must not give up these nodes. It reaches `answering`. Once it `mayBeForced`, none may return. */
 export function goneBlockers(
   survivor: NodeFacts,
   facts: readonly NodeFacts[],
   gone: readonly string[],
   answering: readonly string[],
+  mayBeForced = false,
 ): readonly RunFinding[] {
   const unnamed = ownMembers(survivor).filter((name) => name !== survivor.name && !gone.includes(name));
-  const message = 'is a member too. The result is a cluster of one, so --gone must name every other member';
+  const problem = 'is a member too. The result is a cluster of one, so --gone must name every other member';
   return [
-    ...unnamed.map((node): RunFinding => ({ level: 'blocker', node, message })),
+    ...unnamed.map((node): RunFinding => ({ level: 'blocker', node, problem })),
     ...gone.flatMap(
       (name) =>
-        signOfLife(facts.find((one) => one.name === name) ?? { name }, survivor, answering.includes(name)) ?? [],
+        signOfLife(
+          facts.find((one) => one.name === name) ?? { name },
+          survivor,
+          answering.includes(name),
+          mayBeForced,
+        ) ?? [],
     ),
   ];
 }
 
-function signOfLife(node: NodeFacts, survivor: NodeFacts, answersSurvivor: boolean): RunFinding | undefined {
+function signOfLife(
+  node: NodeFacts,
+  survivor: NodeFacts,
+  answersSurvivor: boolean,
+  mayBeForced: boolean,
+): RunFinding | undefined {
   const { name, machine } = node;
-  const blocker = (...lines: string[]): RunFinding => ({ level: 'blocker', node: name, message: lines.join('\n') });
+  const blocker = (problem: string, advice?: Text): RunFinding => ({ level: 'blocker', node: name, problem, advice });
   if (answersSurvivor || hasBroker(node)) {
-    return blocker(
-      'still answers, so it is not gone',
-      `To see what keeps it apart: ${commandToType('doctor', [name])}`,
-      `To give it up, stop it, ${commandOnMachine(name, ['systemctl', 'stop', machine?.unit ?? brokerUnit])}`,
-    );
+    const look = say`To see what keeps it apart: ${commandToType('doctor', [name])}`;
+    const stop = say`To give it up, stop it, ${commandOnMachine(name, ['systemctl', 'stop', machine?.unit ?? brokerUnit])}`;
+    return blocker('still answers, so it is not gone', lines(!mayBeForced && look, stop));
   }
   if (machine === undefined) {
     if (node.isSilent) return undefined;
@@ -53,11 +62,10 @@ function signOfLife(node: NodeFacts, survivor: NodeFacts, answersSurvivor: boole
     };
   }
   if (machine.data === undefined || compareData(node, [survivor]) === 'different') return undefined;
-  return blocker(
-    'is stopped, but its machine answers and has its data, so it could return',
-    ...(machine.damaged || survivor.machine?.givenUp?.includes(name)
-      ? []
-      : [`Start it, which loses nothing: ${commandToType('start-node', [name])}`]),
-    `To give it up, move its data away, ${commandOnMachine(name, ['mv', '-T', machine.directory, `${machine.directory}.gone`])}`,
+  const mayStart = !(mayBeForced || machine.damaged || survivor.machine?.givenUp?.includes(name));
+  const advice = lines(
+    mayStart && say`Start it, which loses nothing: ${commandToType('start-node', [name])}`,
+    say`To give it up, move its data away, ${commandOnMachine(name, ['mv', '-T', machine.directory, `${machine.directory}.gone`])}`,
   );
+  return blocker('is stopped, but its machine answers and has its data, so it could return', advice);
 }

@@ -16,8 +16,8 @@ export async function fitToContainer({ name, node }: Member, repair: RepairOptio
     remedy === 'restart'
       ? 'If the changes on its side may be lost, restart it yourself. It then takes the database of the other side.'
       : 'Copy its volume if you need its data. Then start it with an empty volume, and repair it again.';
-  const message = `its data cannot be set aside, because ${node.host.name} ends with the broker\n${advice}`;
-  return () => toVerdicts('broker', [{ level: 'blocker', node: name, message }], '');
+  const problem = `its data cannot be set aside, because ${node.host.name} ends with the broker`;
+  return () => toVerdicts('broker', [{ level: 'blocker', node: name, problem, advice }], '');
 }
 
 /** --sync-cookie would have to restart the broker. */
@@ -26,8 +26,9 @@ export const cookieOfContainer =
   () => {
     const differs =
       machine?.cookie !== undefined && memberMachines.some(({ cookie }) => cookie && cookie !== machine.cookie);
-    const message = `its Erlang cookie differs from that of the members\nStart ${member.node.host.name} with their cookie, for example in RABBITMQ_ERLANG_COOKIE, and try again.`;
-    const found = differs ? [{ level: 'blocker', node: member.name, message } as const] : [];
+    const problem = 'its Erlang cookie differs from that of the members';
+    const advice = `Start ${member.node.host.name} with their cookie, for example in RABBITMQ_ERLANG_COOKIE, and try again.`;
+    const found = differs ? [{ level: 'blocker', node: member.name, problem, advice } as const] : [];
     return toVerdicts(
       'cookie',
       found,

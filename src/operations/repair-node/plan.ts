@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
-import { commandOnMachine, commandToType } from '../../advice.js';
+import { commandOnMachine, commandToType, lines, say } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { isStreamCoordinator, listDeadReplicas } from '../../checks/dead-replicas.js';
-import { joinNames } from '../../checks/finding.js';
+import { joinNames, queueSubjects } from '../../checks/finding.js';
 import { membership } from '../../checks/preflight/cluster-health.js';
 import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
 import { leavingNodeChecks } from '../../checks/preflight/leaving-node.js';
@@ -38,7 +38,7 @@ import type { PlanResult } from '../../runs/engine/procedure.js';
 import { withoutNodes } from '../../runs/membership/agreement.js';
 import { preflight } from '../../runs/preflight/preflight.js';
 import { readBaseline, withBaseline } from '../../runs/preflight/with-baseline.js';
-import type { NodePlan, Plan } from '../../runs/records/plan.js';
+import { type NodePlan, type Plan, withoutPackages } from '../../runs/records/plan.js';
 import { quoteWord } from '../../ssh/quote.js';
 import { withoutLostQueues } from '../remove-node/procedure.js';
 import { cookieOfContainer, fitToContainer } from './in-container.js';
@@ -116,16 +116,8 @@ export async function planRepair(
 
 export const noSurvey: Survey = { members: [], flags: undefined, queues: undefined, user: undefined, problems: [] };
 
-export const nodePlan = (name: string, isDone: boolean): NodePlan => ({
-  name,
-  standing: isDone ? 'done' : 'to-do',
-  from: '',
-  installed: '',
-  changes: [],
-  leaders: null,
-  packages: [],
-  held: false,
-});
+export const nodePlan = (name: string, isDone: boolean): NodePlan =>
+  withoutPackages(name, isDone ? 'done' : 'to-do', '', null);
 
 /** Other members may be down, as with two damaged nodes of five: only the majority of each queue counts. */
 async function planRebuild(
@@ -211,7 +203,7 @@ export function obstacles(data: DataContents, limit?: number): readonly RunFindi
   const moved = limit === undefined ? data.moved.map((directory) => `a part of the data is in ${directory}`) : [];
   return [...data.obstacles, ...moved, ...(hasSpace ? [] : [space])].map((reason) => ({
     level: 'blocker',
-    message: `${data.directory} cannot be set aside: ${reason}`,
+    problem: `${data.directory} cannot be set aside: ${reason}`,
   }));
 }
 
@@ -226,14 +218,14 @@ export function rejoinObstacles(data: DataContents, node: string, isListed: bool
     ...entries.map((pattern) => `mv ${pattern} ${beside(pattern)}`),
     `mv ${own} ${own}-feature_flags ${beside(data.directory)}`,
   ];
-  const message = [
-    `${data.directory} cannot be set aside: a part of the data is in ${data.moved.join(' and ')}`,
+  const problem = `${data.directory} cannot be set aside: a part of the data is in ${data.moved.join(' and ')}`;
+  const advice = lines(
     'To join it by hand, without the messages that only this node has, stop its broker.',
-    ...(isListed ? [`Remove it from the members: ${commandToType('remove-node', [node])}`] : []),
-    `Move its data aside, ${commandOnMachine(node, ['sh', '-ec', moves.join('; ')])}`,
-    `Start its broker, then run: ${commandToType('add-node', [node], { 'with-replicas': true, 'sync-cookie': true })}`,
-  ].join('\n');
-  return [{ level: 'blocker', message }];
+    isListed && say`Remove it from the members: ${commandToType('remove-node', [node])}`,
+    say`Move its data aside, ${commandOnMachine(node, ['sh', '-ec', moves.join('; ')])}`,
+    say`Start its broker, then run: ${commandToType('add-node', [node], { 'with-replicas': true, 'sync-cookie': true })}`,
+  );
+  return [{ level: 'blocker', problem, advice }];
 }
 
 /** Always a blocker: transient and mirrored queues have no record of what they got during the partition. */
@@ -244,25 +236,20 @@ const changesOf =
     // Clients may have declared the same queue on both sides. The definitions then agree, and its messages are lost.
     const kept = copiesIn(queues).filter(({ members }) => members.includes(name));
     const lost = queuesNotAmong(data.queues, kept);
-    const lines = [
+    const problem = [
       'the restart replaces its database with that of the other side',
       ...(isDown(await member.service.probe())
         ? ['Its definitions cannot be compared, because it is stopped.']
         : await definitionChanges(member, cluster)),
       ...(lost.length === 0 ? [] : [`The messages that it stores for these queues are lost: ${joinNames(lost)}`]),
       'Also lost: its transient queues and messages, and what mirrored queues got on its side.',
-    ];
-    return [
-      {
-        check: 'changes',
-        level: 'blocker',
-        node: name,
-        message: lines.join('\n'),
-        ...(lost.length > 0 && { names: lost }),
-        override: 'lost-changes',
-      },
-    ];
+    ].join('\n');
+    const named = lost.length > 0 && { objects: storedQueues(lost) };
+    return [{ check: 'changes', level: 'blocker', node: name, problem, ...named, override: 'lost-changes' }];
   };
+
+/** Some queues on disk are known only by a folder's name, so their titles serve as names. */
+const storedQueues = (titles: readonly string[]) => titles.map((name) => ({ kind: 'queue', name }) as const);
 
 async function definitionChanges({ name, node }: Member, cluster: Cluster): Promise<readonly string[]> {
   const options = { without: runParameters };
@@ -305,11 +292,12 @@ async function rejoinChecks(
     'own-queues': async ({ queues = [] }) => {
       const own = cause === 'empty' && members[0] ? await withoutStreamsOf(members[0], data.queues) : data.queues;
       const names = queuesOnlyInData(own, hasOwnHistory(cause) ? [] : copiesIn(queues), member.name);
-      const message =
+      const problem =
         cause === 'given-up'
           ? `its copies of these queues may hold confirmed messages that the survivor never had, and the cluster will not get them: ${joinNames(names)}`
           : `its data has queues that the cluster will not get, with any messages in them: ${joinNames(names)}`;
-      const found: RunFinding = { level: 'blocker', node: member.name, message, names, override: 'data-loss' };
+      const objects = storedQueues(names);
+      const found: RunFinding = { level: 'blocker', node: member.name, problem, objects, override: 'data-loss' };
       return toVerdicts(
         'own-queues',
         names.length === 0 ? [] : [found],
@@ -322,12 +310,12 @@ async function rejoinChecks(
 function soleCopies({ member: { name }, copies, copiesProblem }: LeavingNode): readonly RunFinding[] {
   if (copies === undefined) {
     return [
-      copiesProblem ? uncheckedBlocker(copiesProblem) : { level: 'blocker', message: 'no member lists the queues' },
+      copiesProblem ? uncheckedBlocker(copiesProblem) : { level: 'blocker', problem: 'no member lists the queues' },
     ];
   }
   const only = copies.filter((queue) => isOnlyOn(queue, name));
   const titles = only.map((queue) => `${queueTitle(queue)} (${queue.type})`);
   if (only.length === 0) return [];
-  const message = `these queues of the cluster exist only on this node, and would be deleted with their bindings: ${joinNames(titles)}\nOnly the node's old disk can have their messages.`;
-  return [{ level: 'blocker', node: name, message, names: only.map(queueTitle), override: 'queue-loss' }];
+  const problem = `these queues of the cluster exist only on this node, and would be deleted with their bindings: ${joinNames(titles)}\nOnly the node's old disk can have their messages.`;
+  return [{ level: 'blocker', node: name, problem, objects: queueSubjects(only), override: 'queue-loss' }];
 }

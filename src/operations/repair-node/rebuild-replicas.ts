@@ -1,8 +1,8 @@
 // Replaces a node's replicas of quorum queues. A replica leaves its queue before it loses its files: a voter that has
 // forgotten its log could elect a leader that lacks confirmed messages.
-import { commandToType } from '../../advice.js';
+import { commandToType, say } from '../../advice.js';
 import { isStreamCoordinator, listDeadReplicas, streamCoordinator } from '../../checks/dead-replicas.js';
-import { joinNames } from '../../checks/finding.js';
+import { joinNames, messageOf } from '../../checks/finding.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { isOnlyOn, type QueueCopies, queueKey, queueTitle } from '../../checks/survey/queue-copies.js';
 import { counted } from '../../format/prose.js';
@@ -48,7 +48,7 @@ async function removeReplicas(context: Context, only?: ReadonlySet<string>): Pro
     const blocker = rebuildBlockers(copies, member.name, only === undefined).find(
       ({ override }) => override === undefined || !engine.plan.options.overrides.includes(override),
     );
-    if (blocker !== undefined) throw new Paused(state, blocker.message, { node: member.name });
+    if (blocker !== undefined) throw new Paused(state, messageOf(blocker), { node: member.name });
     const remaining = copies.filter((queue) => !isOnlyOn(queue, member.name));
     if (remaining.length === 0) return true;
     await engine.lock.check();
@@ -122,23 +122,18 @@ export function rebuildBlockers(queues: readonly QueueCopies[], node: string, is
   const found: RunFinding[] = [];
   if (needy[0] !== undefined) {
     const status = commandToType('quorum_status', [needy[0].name], { vhost: needy[0].vhost });
-    const message = `the other replicas of these queues have no majority: ${titles(needy)}\nBring those back first. To see them: ${status}\nIf they cannot return, see "A queue without a majority" in docs/incidents.md.`;
-    found.push({ level: 'blocker', node, message });
+    const problem = `the other replicas of these queues have no majority: ${titles(needy)}`;
+    const advice = say`Bring those back first. To see them: ${status}\nIf they cannot return, see "A queue without a majority" in docs/incidents.md.`;
+    found.push({ level: 'blocker', node, problem, advice });
   }
   if (sole[0] === undefined) return found;
-  const message = `these quorum queues have no other replica: ${titles(sole)}`;
+  const problem = `these quorum queues have no other replica: ${titles(sole)}`;
   if (isDown)
     return [
       ...found,
-      { level: 'blocker', node, message: `${message}\nThey would start empty.`, override: 'queue-loss' },
+      { level: 'blocker', node, problem: `${problem}\nThey would start empty.`, override: 'queue-loss' },
     ];
   const deletion = commandToType('delete_queue', [sole[0].name], { vhost: sole[0].vhost });
-  return [
-    ...found,
-    {
-      level: 'blocker',
-      node,
-      message: `${message}\nAfter a full disk or a wrong owner, a restart brings them back. To see the cause: ${commandToType('doctor', [node])}\nTo give one up, first copy the directory quorum in the node's data, because this deletes its files: ${deletion}`,
-    },
-  ];
+  const advice = say`After a full disk or a wrong owner, a restart brings them back. To see the cause: ${commandToType('doctor', [node])}\nTo give one up, first copy the directory quorum in the node's data, because this deletes its files: ${deletion}`;
+  return [...found, { level: 'blocker', node, problem, advice }];
 }

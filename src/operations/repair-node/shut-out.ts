@@ -1,3 +1,4 @@
+import type { Wording } from '../../checks/finding.js';
 import { readGivenUp, writeGivenUp } from '../../cluster/runs/given-up.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
@@ -42,7 +43,7 @@ export async function shutOut(context: NodeContext<RepairPlan>): Promise<void> {
 }
 
 /** Says why a new cookie would lock the node tool out, and how to prevent that. Throws CheckFailed and the errors of `runAsOwner`. */
-export async function findToolLockout({ name, node }: QueryableMember): Promise<string | undefined> {
+export async function findToolLockout({ name, node }: QueryableMember): Promise<Wording | undefined> {
   const answerOf = ({ code, stdout, stderr }: Output): string => {
     if (code === 0) return stdout.trim();
     throw new CheckFailed(`the cookie of the node tool of ${name} cannot be found`, {
@@ -58,7 +59,10 @@ export async function findToolLockout({ name, node }: QueryableMember): Promise<
   const remedy = used.startsWith('/')
     ? `${mode === 'plain' ? 'Set sudo = true in the config file, or log' : 'Log'} in as the broker's user (ssh.user). For root, a symbolic link to the broker's file is enough`
     : 'Remove that variable from the environment of the login user';
-  return `its node tool reads the cookie from ${used}, and would be locked out by a new one in ${own}\n${remedy}.`;
+  return {
+    problem: `its node tool reads the cookie from ${used}, and would be locked out by a new one in ${own}`,
+    advice: `${remedy}.`,
+  };
 }
 
 /** Notes the lost nodes in the cluster, where `health` finds them without SSH. Throws API errors. */

@@ -84,7 +84,7 @@ const gate = beforeAside('gate', async (context: NodeContext<RepairPlan>) => {
   if (cause === 'damaged-data' && now?.cause === cause && now.remedy === undefined)
     throw new Paused('gate', 'the other members have no majority', { hint: 'Start them, then resume.' });
   if (now === undefined || now.cause !== cause || now.remedy !== remedy) {
-    throw new Paused('gate', `the diagnosis has changed: ${member.name} ${now?.message ?? 'shows no incident'}`, {
+    throw new Paused('gate', `the diagnosis has changed: ${member.name} ${now?.problem ?? 'shows no incident'}`, {
       node: member.name,
       hint: 'Abort this run, and plan again.',
     });
@@ -156,7 +156,7 @@ export const start = always('start', async (context) => {
   } catch (error) {
     const incident = error instanceof CheckFailed ? await diagnoseNode(engine.cluster, member.name) : undefined;
     if (incident === undefined) throw error;
-    throw new CheckFailed(`${member.name} ${incident.message}`, {
+    throw new CheckFailed(`${member.name} ${incident.problem}`, {
       node: member.name,
       hint: explanation(incident),
       cause: error,

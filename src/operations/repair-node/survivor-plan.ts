@@ -1,5 +1,6 @@
+import { lines } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
-import { joinNames } from '../../checks/finding.js';
+import { joinNames, type Wording } from '../../checks/finding.js';
 import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import { listAllCopies, type QueueCopies, queueTitle } from '../../checks/survey/queue-copies.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -9,7 +10,7 @@ import { asUnknown, Defect } from '../../errors.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { preflight } from '../../runs/preflight/preflight.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { checkGone } from './gone-nodes.js';
+import { checkGone, goneBlockers } from './gone-nodes.js';
 import { asideText, type DataContents, readDataContents } from './node-data.js';
 import type { RepairPlan, RepairRunOptions } from './options.js';
 import { canBeManaged, nodePlan, noSurvey, obstacles } from './plan.js';
@@ -25,7 +26,7 @@ export async function planSurvivor(
   if (member === undefined) throw new Defect('repair-node has no node');
   const { name } = member;
   const { gone = [] } = options;
-  const [{ survivor, facts, canAsk, blockers }, data, installed] = await Promise.all([
+  const [{ survivor, facts, canAsk, answering }, data, installed] = await Promise.all([
     checkGone(cluster, member, gone),
     readDataContents(member),
     member.packages.installed(),
@@ -43,6 +44,7 @@ export async function planSurvivor(
   const copyFindings = copyIn
     ? obstacles({ ...data, free: outside?.free ?? 0 }, freeLimit)
     : [...obstacles(data, freeLimit), ...(keepsCookie ? [] : exposedCopy(data))];
+  const blockers = goneBlockers(survivor, facts, gone, answering);
   const verdicts = await preflight(noSurvey, options, {
     gone: () =>
       toVerdicts('gone', canAsk ? blockers : [...blockers, notChecked(unasked, name)], 'no other member answers'),
@@ -73,13 +75,19 @@ const unasked = 'whether it reaches the others, because it is down. The run asks
 const defaultFreeLimit = 50e6;
 
 function survivorBlockers({ name, machine, unseen }: NodeFacts, version: string | undefined): readonly RunFinding[] {
-  const blocker = (message: string) => [{ level: 'blocker', node: name, message } as const];
+  const blocker = (problem: string, advice?: string) => [
+    { level: 'blocker', node: name, problem, separator: '. ', advice } as const,
+  ];
   if (machine === undefined) return blocker(`its machine cannot be checked: ${unseen}`);
   if (machine.damaged !== undefined)
-    return blocker('its last boot found its own Raft data damaged. Restore a backup; if you have, start the node once');
+    return blocker(
+      'its last boot found its own Raft data damaged',
+      'Restore a backup; if you have, start the node once',
+    );
   if (version && hasFeature(version, 'repair_of_lost_majority')) return [];
   return blocker(
-    `--gone needs RabbitMQ 3.13 or later, and its version is ${version || 'unknown'}. See "A lost majority" in docs/incidents.md`,
+    `--gone needs RabbitMQ 3.13 or later, and its version is ${version || 'unknown'}`,
+    'See "A lost majority" in docs/incidents.md',
   );
 }
 
@@ -87,8 +95,9 @@ function exposedCopy({ directory, outside }: DataContents): readonly RunFinding[
   const [above] = /^.*?(?=\/mnesia\/)/.exec(directory) ?? [];
   if (above === undefined) return [];
   const reason = outside ? 'has no room for it' : 'is not writable for the user rabbitmq';
-  const message = `the copy stays in ${above}/mnesia, which Puppet deletes after a change of the cookie, because ${above} ${reason}. Move the copy elsewhere after the repair`;
-  return [{ level: 'warning', message }];
+  const problem = `the copy stays in ${above}/mnesia, which Puppet deletes after a change of the cookie, because ${above} ${reason}`;
+  const advice = 'Move the copy elsewhere after the repair';
+  return [{ level: 'warning', problem, separator: '. ', advice }];
 }
 
 /** A new cookie file must take effect, and must cut off neither another broker nor the node tool. */
@@ -96,18 +105,21 @@ function cookieBlockers(
   { name, machine }: NodeFacts,
   data: DataContents,
   keepsCookie: boolean,
-  toolLockout: string | undefined,
+  toolLockout: Wording | undefined,
 ): readonly RunFinding[] {
   const others = machine?.others ?? [];
-  const reasons = [
+  const setting = '-setcookie or RABBITMQ_ERLANG_COOKIE sets it';
+  const reasons: Wording[] = [
     ...(data.setsCookie
-      ? ['-setcookie or RABBITMQ_ERLANG_COOKIE sets it. Remove that setting, and stop the node']
+      ? [{ problem: setting, separator: '. ', advice: 'Remove that setting, and stop the node' }]
       : []),
-    ...(others.length > 0 ? [`other brokers on its machine may read the same file: ${others.join(', ')}`] : []),
+    ...(others.length > 0
+      ? [{ problem: `other brokers on its machine may read the same file: ${others.join(', ')}` }]
+      : []),
     ...(toolLockout === undefined ? [] : [toolLockout]),
-  ].map((reason) => `its Erlang cookie cannot be replaced, because ${reason}`);
-  if (reasons.length === 0 && keepsCookie) reasons.push('it keeps its Erlang cookie');
-  return reasons.map((message) => ({ level: 'blocker', node: name, message, override: 'old-cookie' }));
+  ].map((reason) => ({ ...reason, problem: `its Erlang cookie cannot be replaced, because ${reason.problem}` }));
+  if (reasons.length === 0 && keepsCookie) reasons.push({ problem: 'it keeps its Erlang cookie' });
+  return reasons.map((reason) => ({ level: 'blocker', node: name, ...reason, override: 'old-cookie' }));
 }
 
 function lostQueues(queues: readonly QueueCopies[] | undefined, node: string, version = ''): readonly RunFinding[] {
@@ -123,18 +135,17 @@ function lostQueues(queues: readonly QueueCopies[] | undefined, node: string, ve
   const lost = queues.filter(({ members }) => !members.includes(node));
   if (lost.length === 0) return [];
   const names = joinNames(lost.map((queue) => `${queueTitle(queue)} (${queue.type})`));
-  const message = `these queues have no copy on ${node}, and are deleted with their bindings: ${names}`;
-  return [{ level: 'blocker', message, override: 'queue-loss' }];
+  const problem = `these queues have no copy on ${node}, and are deleted with their bindings: ${names}`;
+  return [{ level: 'blocker', problem, override: 'queue-loss' }];
 }
 
 const consent = (node: string, gone: readonly string[], keepsCookie: boolean): RunFinding => ({
   level: 'blocker',
   override: 'lost-majority',
-  message: [
-    `whatever had not reached ${node} will be missing: messages, even confirmed ones, and changes of definitions`,
-    'Messages that were acknowledged may be delivered again.',
+  problem: `whatever had not reached ${node} will be missing: messages, even confirmed ones, and changes of definitions\nMessages that were acknowledged may be delivered again.`,
+  advice: lines(
     'A node that does not answer may still run behind a broken network: make sure that it does not.',
     neverReturn(gone),
-    ...(keepsCookie ? [] : [stopAgents(node)]),
-  ].join('\n'),
+    !keepsCookie && stopAgents(node),
+  ),
 });

@@ -10,7 +10,7 @@ import { type Poll, withTimeLimit } from '../../runs/engine/wait-until.js';
 import { isMachineFailure } from '../../runs/nodes/unreachable.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
-import { checkGone } from './gone-nodes.js';
+import { checkGone, goneBlockers } from './gone-nodes.js';
 import { findData, setForcedBoot } from './node-data.js';
 import type { RepairPlan } from './options.js';
 import { findToolLockout, recordGivenUp, shutOut } from './shut-out.js';
@@ -73,25 +73,25 @@ async function gate(context: Context): Promise<void> {
   const { engine, member } = context;
   const { gone = [], overrides } = engine.plan.options;
   await awaitEarlierStop(context);
-  const { survivor, blockers } = await checkGone(engine.cluster, member, gone);
-  const blocker = blockers.find(({ override }) => override === undefined || !overrides.includes(override));
+  const { survivor, facts, answering } = await checkGone(engine.cluster, member, gone);
   const { isSetAside, isShutOut } = await findData(member, engine.run, engine.plan.copyIn);
+  const blockers = goneBlockers(survivor, facts, gone, answering, isSetAside);
+  const blocker = blockers.find(({ override }) => override === undefined || !overrides.includes(override));
   if (blocker === undefined) {
     if (!isShutOut && !overrides.includes('old-cookie')) await assertToolSurvives(context);
     return survivor.view && saveDefinitionsEarly(context);
   }
-  const [message, ...advice] = blocker.message.split('\n');
-  const facts = blocker.override
+  const wayOut = blocker.override
     ? { accept: { override: 'unreached-node', lead: 'If you know that it is gone' } }
-    : // Once the node may have been forced, only the last advice holds: to give the other up.
-      { hint: advice.slice(isSetAside ? -1 : 0).join('\n') };
-  throw new Paused('gate', `${blocker.node} ${message}`, facts);
+    : { hint: blocker.advice ?? '' };
+  throw new Paused('gate', `${blocker.node} ${blocker.problem}`, wayOut);
 }
 
 /** A resumed run may have another login than its plan. */
 async function assertToolSurvives({ member }: Context): Promise<void> {
-  const [message, hint = ''] = (await findToolLockout(member))?.split('\n') ?? [];
-  if (message !== undefined) throw new Paused('gate', message, { node: member.name, hint });
+  const lockout = await findToolLockout(member);
+  if (lockout !== undefined)
+    throw new Paused('gate', lockout.problem, { node: member.name, hint: lockout.advice ?? '' });
 }
 
 /** Mnesia needs a file before the boot. Khepri can be forced only while the boot waits for it. */

@@ -41,7 +41,9 @@ export const cookieVerdicts = ({ receivers }: CookiePlan): readonly Verdict[] =>
       check: 'cookie',
       level: 'blocker',
       node: member.name,
-      message: `it needs another Erlang cookie, but other brokers on its machine may read the same file. Stop them first: ${neighbours.join(', ')}`,
+      problem: 'it needs another Erlang cookie, but other brokers on its machine may read the same file',
+      separator: '. ',
+      advice: `Stop them first: ${neighbours.join(', ')}`,
     }));
 
 export function cookieDetails({ source, receivers }: CookiePlan, { withSecrets }: Manifest): readonly string[] {

@@ -23,21 +23,22 @@ export async function missingFileVerdicts(
   const about = { check: missingFilesCheck, node: node.name };
   const verdicts: Verdict[] = [];
   if (needed.length > 0) {
-    const message = [
+    const problem = [
       'the settings need these files, which the backup lacks. On the machine they are missing, unreadable or only a template:',
       ...needed.map((path) => `  ${path}`),
-      "Put them there before the node starts, readable by the broker's user.",
     ].join('\n');
-    verdicts.push({ ...about, level: 'blocker', message, override: 'missing-files' });
+    const advice = "Put them there before the node starts, readable by the broker's user.";
+    verdicts.push({ ...about, level: 'blocker', problem, advice, override: 'missing-files' });
   }
   if (others.length > 0) {
-    const message = `the backup lacks these files, and the broker cannot read them on its machine; no setting names them literally: ${others.join(', ')}`;
-    verdicts.push({ ...about, level: 'warning', message });
+    const problem = `the backup lacks these files, and the broker cannot read them on its machine; no setting names them literally: ${others.join(', ')}`;
+    verdicts.push({ ...about, level: 'warning', problem });
   }
   const kept = node.leftOut.filter((path) => isSettingsFile(path) && !unreadable.includes(path));
   if (kept.length > 0) {
-    const message = `the backup omitted these settings because they held a secret; check that the machine has the right ones, and the files that they name: ${kept.join(', ')}`;
-    verdicts.push({ ...about, level: 'warning', message });
+    const problem = 'the backup omitted these settings because they held a secret';
+    const advice = `check that the machine has the right ones, and the files that they name: ${kept.join(', ')}`;
+    verdicts.push({ ...about, level: 'warning', problem, separator: '; ', advice });
   }
   return verdicts;
 }

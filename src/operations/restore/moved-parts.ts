@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { commandOnMachine } from '../../advice.js';
+import { commandOnMachine, say } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
+import type { Wording } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { readingFile } from '../../file-error.js';
@@ -17,22 +18,21 @@ export const partsCheck = 'parts';
 export const isWhole = ({ replicas }: BackedUpNode): boolean => replicas !== undefined;
 
 /** Says why the moved parts of the data cannot be put back, if they cannot. */
-export function partObstacles(node: BackedUpNode, { moved, obstacles, withMounts }: DataPlaces): readonly string[] {
+export function partObstacles(node: BackedUpNode, { moved, obstacles, withMounts }: DataPlaces): readonly Wording[] {
   const closed = new Set(moved.flatMap(({ directory, isWritable }) => (isWritable ? [] : directory)));
   const create = commandOnMachine(node.name, ['install', '-d', '-o', 'rabbitmq', '-g', 'rabbitmq', ...closed]);
-  return [
-    ...obstacles.map((reason) => `the restore cannot tell where its data belongs: ${reason}`),
-    ...(withMounts === undefined
-      ? []
-      : [
-          `a file system is mounted inside ${withMounts}, and would hide restored data. Mount it elsewhere, and link to it`,
-        ]),
-    ...(closed.size === 0 || !isWhole(node)
-      ? []
-      : [
-          `its settings put data where the broker's user cannot write. Mount any disk that belongs there, on every node. Then run ${create}`,
-        ]),
-  ];
+  const found: Wording[] = obstacles.map((reason) => ({
+    problem: `the restore cannot tell where its data belongs: ${reason}`,
+  }));
+  if (withMounts !== undefined) {
+    const problem = `a file system is mounted inside ${withMounts}, and would hide restored data`;
+    found.push({ problem, separator: '. ', advice: 'Mount it elsewhere, and link to it' });
+  }
+  if (closed.size > 0 && isWhole(node)) {
+    const advice = say`Mount any disk that belongs there, on every node. Then run ${create}`;
+    found.push({ problem: "its settings put data where the broker's user cannot write", separator: '. ', advice });
+  }
+  return found;
 }
 
 /**
@@ -66,7 +66,7 @@ export async function lackingTypeVerdicts(
   const [damage] = await findDamagedFiles(directory, [definitions]);
   if (damage !== undefined)
     return [
-      { check: partsCheck, level: 'warning', message: `not checked whether the backup holds every queue: ${damage}` },
+      { check: partsCheck, level: 'warning', problem: `not checked whether the backup holds every queue: ${damage}` },
     ];
   const file = join(directory, definitions.path);
   const { queues } = asRecord(JSON.parse(await readingFile(file, () => readFile(file, 'utf8'))));
@@ -75,7 +75,7 @@ export async function lackingTypeVerdicts(
     .map((queue) => queue.type ?? asRecord(queue.arguments)['x-queue-type']);
   return Object.entries({ quorum: 'quorum queue', stream: 'stream' }).flatMap(([type, noun]) => {
     const { length } = types.filter((one) => one === type);
-    const message = `the backup defines ${counted(length, noun)}, but holds no files of any ${noun}: it cannot restore their messages`;
-    return length === 0 || archived.has(type) ? [] : [{ check: partsCheck, level: 'warning', message } as const];
+    const problem = `the backup defines ${counted(length, noun)}, but holds no files of any ${noun}: it cannot restore their messages`;
+    return length === 0 || archived.has(type) ? [] : [{ check: partsCheck, level: 'warning', problem } as const];
   });
 }

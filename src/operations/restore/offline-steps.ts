@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { messageOf } from '../../checks/finding.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
@@ -88,7 +89,7 @@ async function putData(run: OfflineRun, { member, node, machine, verdicts }: Off
   enter(run, member, 'put-data');
   const places = await readDataPlaces(member);
   const misplaced = await findMisplacedData(member, node, places);
-  if (misplaced !== undefined) throw new CheckFailed(`${node.name}: ${misplaced}`, { node: node.name });
+  if (misplaced !== undefined) throw new CheckFailed(`${node.name}: ${messageOf(misplaced)}`, { node: node.name });
   if (hasPart(plan.options, 'configuration') && machine?.record === undefined) await recordMembers(run, member);
   if (await isDataRestored(member, { sha256 })) return;
   const report = (progress: string) => {
@@ -111,7 +112,7 @@ async function putData(run: OfflineRun, { member, node, machine, verdicts }: Off
   console.print(`${node.name}: data restored from the backup; ${before}\n`);
   // On a new machine, the plan could not know the settings and links that came with the backup.
   for (const message of await lackingParts(member, node, moved, places.moved)) {
-    if (verdicts.some((verdict) => verdict.message === message)) continue;
+    if (verdicts.some((verdict) => verdict.problem === message)) continue;
     run.emit({ event: 'warning', node: node.name, message });
     console.print(`warning: ${node.name}: ${message}\n`);
   }

@@ -1,5 +1,5 @@
-import { commandOnMachine, commandToType } from '../../advice.js';
-import { errorWithHint } from '../../checks/finding.js';
+import { commandOnMachine, commandToType, lines, say, type Text } from '../../advice.js';
+import { messageOf, type Wording } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
 import { readStoppedMachine, type StoppedMachine } from '../../checks/survey/stopped-machine.js';
@@ -113,7 +113,7 @@ export const newMachinesAdvice = (nodes: readonly BackedUpNode[], options: Resto
 const withoutDataAdvice = ({ backupDir = '' }: RestoreOptions): string =>
   `On new machines, first form a cluster with create-cluster, then run: ${commandToType('restore', [backupDir], { definitions: true, configuration: true })}`;
 
-const fullRestoreCommand = ({ backupDir = '' }: RestoreOptions): string =>
+const fullRestoreCommand = ({ backupDir = '' }: RestoreOptions): Text =>
   commandToType('restore', [backupDir], { configuration: true, data: true });
 
 interface Subject {
@@ -126,11 +126,11 @@ interface Subject {
   readonly isIntact: boolean;
 }
 
-const blocker = ({ node }: Subject, check: string, message: string): Verdict => ({
+const blocker = ({ node }: Subject, check: string, wording: Wording): Verdict => ({
   check,
   level: 'blocker',
   node: node.name,
-  message,
+  ...wording,
 });
 
 async function surveyMachine(subject: Subject): Promise<OfflineNode> {
@@ -156,7 +156,7 @@ async function surveyMachine(subject: Subject): Promise<OfflineNode> {
     };
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    return { ...nothing, verdicts: [blocker(subject, 'reach', errorWithHint(error))] };
+    return { ...nothing, verdicts: [blocker(subject, 'reach', { problem: error.message, advice: error.hint })] };
   }
 }
 
@@ -165,14 +165,12 @@ function versionVerdicts(subject: Subject, installed: string): readonly Verdict[
   if (seriesOf(installed) === seriesOf(node.rabbitmq)) {
     // Patch releases have raised the formats of quorum queues and streams.
     if (!hasPart(options, 'data') || compareVersions(installed, node.rabbitmq) >= 0) return [];
-    const message = `RabbitMQ ${installed} is installed, and may be unable to read the data of ${node.rabbitmq}. Install that release or a later one of its series`;
-    return [{ ...blocker(subject, 'versions', message), override: 'version-skew' }];
+    const problem = `RabbitMQ ${installed} is installed, and may be unable to read the data of ${node.rabbitmq}`;
+    const advice = 'Install that release or a later one of its series';
+    return [{ ...blocker(subject, 'versions', { problem, separator: '. ', advice }), override: 'version-skew' }];
   }
-  const verdict = blocker(
-    subject,
-    'versions',
-    `RabbitMQ ${installed} is installed, but the backup is from ${node.rabbitmq}`,
-  );
+  const problem = `RabbitMQ ${installed} is installed, but the backup is from ${node.rabbitmq}`;
+  const verdict = blocker(subject, 'versions', { problem });
   return [hasPart(options, 'data') ? verdict : { ...verdict, override: 'version-skew' }];
 }
 
@@ -185,8 +183,9 @@ async function fileVerdicts(
     return [...missing, ...(await addedFileVerdicts(member, node))];
   }
   if (changed.length === 0) return [];
-  const message = `these files are missing or differ from the backup: ${changed.join(', ')}\nTo restore them too, as a new machine needs: ${fullRestoreCommand(options)}`;
-  return [{ check: 'files', level: 'warning', node: node.name, message }];
+  const problem = `these files are missing or differ from the backup: ${changed.join(', ')}`;
+  const advice = say`To restore them too, as a new machine needs: ${fullRestoreCommand(options)}`;
+  return [{ check: 'files', level: 'warning', node: node.name, problem, advice }];
 }
 
 async function surveyData(subject: Subject, probe: BrokerProbe) {
@@ -202,15 +201,17 @@ async function surveyData(subject: Subject, probe: BrokerProbe) {
   ]);
   const verdicts = [...(await runningVerdicts(subject, probe, occupant))];
   if (probe.withoutRoot && probe.runner === 'systemd') {
-    const message = `only root can keep ${probe.unit} from starting during the restore: log in as root or as a user with sudo (ssh.user)`;
-    verdicts.push(blocker(subject, 'reach', message));
+    const problem = `only root can keep ${probe.unit} from starting during the restore`;
+    const advice = 'log in as root or as a user with sudo (ssh.user)';
+    verdicts.push(blocker(subject, 'reach', { problem, separator: ': ', advice }));
   }
   if (misplaced !== undefined) verdicts.push(blocker(subject, 'place', misplaced));
-  for (const message of await lackingParts(member, node, places.moved))
-    verdicts.push({ check: partsCheck, level: 'warning', node: node.name, message });
+  for (const problem of await lackingParts(member, node, places.moved))
+    verdicts.push({ check: partsCheck, level: 'warning', node: node.name, problem });
   if (unknown.length > 0) {
-    const message = `its machine cannot resolve ${unknown.join(', ')}: add the names to DNS or /etc/hosts before the nodes start`;
-    verdicts.push({ check: 'names', level: 'warning', node: node.name, message });
+    const problem = `its machine cannot resolve ${unknown.join(', ')}`;
+    const advice = 'add the names to DNS or /etc/hosts before the nodes start';
+    verdicts.push({ check: 'names', level: 'warning', node: node.name, problem, separator: ': ', advice });
   }
   const neighbours = (probe.others ?? []).filter((name) => name !== occupant && !names.includes(name));
   return { needsData: !isRestored, machine, cookie, neighbours, occupant, verdicts };
@@ -223,14 +224,16 @@ async function runningVerdicts(
 ): Promise<readonly Verdict[]> {
   const { member, names } = subject;
   const rule = 'stop all nodes and keep them stopped during the restore';
-  if (occupant === undefined) return mayRun(probe) ? [blocker(subject, 'down', `its broker is running: ${rule}`)] : [];
+  if (occupant === undefined)
+    return mayRun(probe)
+      ? [blocker(subject, 'down', { problem: 'its broker is running', separator: ': ', advice: rule })]
+      : [];
   const use = await findUse(member, occupant, names);
   if (use === undefined) return [];
   const unit = occupant === member.name ? probe.unit : brokerUnit;
-  const advice = unit === undefined ? '' : `\nRun ${commandOnMachine(member.name, ['systemctl', 'stop', unit])}`;
-  return [
-    blocker(subject, 'down', `${occupant} is running and ${use}. If its data is to be replaced, ${rule}${advice}`),
-  ];
+  const stop = unit !== undefined && say`Run ${commandOnMachine(member.name, ['systemctl', 'stop', unit])}`;
+  const advice = lines(`If its data is to be replaced, ${rule}`, stop);
+  return [blocker(subject, 'down', { problem: `${occupant} is running and ${use}`, separator: '. ', advice })];
 }
 
 /** Says why the node would not find restored data, if it would not. */
@@ -238,10 +241,16 @@ export async function findMisplacedData(
   member: Member,
   node: BackedUpNode,
   places: DataPlaces,
-): Promise<string | undefined> {
+): Promise<Wording | undefined> {
   const location = (await findCustomBase(member)) === undefined ? await findCustomDataLocation(member) : '';
-  if (location === '') return partObstacles(node, places).join('\n') || undefined;
-  return `its data is not in the default location, so the node would not find the restored data: ${location}`;
+  if (location !== '')
+    return {
+      problem: `its data is not in the default location, so the node would not find the restored data: ${location}`,
+    };
+  // They share one blocker, in which the advice of each follows its problem.
+  const all = partObstacles(node, places);
+  const last = all.at(-1);
+  return last && { ...last, problem: [...all.slice(0, -1).map(messageOf), last.problem].join('\n') };
 }
 
 /** Warns about members that a machine's data lists but the backup lacks. */
@@ -251,6 +260,7 @@ export function newMemberVerdicts(
 ): readonly Verdict[] {
   const newMembers = [...new Set(members)].filter((name) => !nodes.some((node) => node.name === name));
   if (newMembers.length === 0) return [];
-  const message = `current members missing from the backup: ${newMembers.join(', ')}. The restored nodes will not know them: stop and reset them before they rejoin`;
-  return [{ check: 'names', level: 'warning', message }];
+  const problem = `current members missing from the backup: ${newMembers.join(', ')}. The restored nodes will not know them`;
+  const advice = 'stop and reset them before they rejoin';
+  return [{ check: 'names', level: 'warning', problem, separator: ': ', advice }];
 }

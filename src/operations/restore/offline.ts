@@ -1,4 +1,5 @@
 import { commandOnMachine, commandToType } from '../../advice.js';
+import { messageOf } from '../../checks/finding.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import { hideInReport } from '../../hide-secrets.js';
 import { readManifest } from '../../runs/backup-files/backup-directory.js';
@@ -133,7 +134,7 @@ function nextSteps(survey: OfflineSurvey, options: RestoreOptions): string {
         [missingFilesCheck, partsCheck, 'names'].includes(check) ||
         (check === 'files' && !hasPart(options, 'configuration')),
     )
-    .map(({ node, message }) => (node === undefined ? message : `${node}: ${message}`));
+    .map((verdict) => `${verdict.node === undefined ? '' : `${verdict.node}: `}${messageOf(verdict)}`);
   const start = `The node with the newest copy must start first, so start the cluster with: ${commandToType('start-cluster')}`;
   return [...lines, ...(hasPart(options, 'data') ? [start] : stepsAfterFiles(survey, options))].join('\n');
 }

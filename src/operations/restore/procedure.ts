@@ -8,7 +8,7 @@ import { nodeContext, turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
 import { applyOverrides } from '../../runs/preflight/preflight.js';
-import type { NodePlan } from '../../runs/records/plan.js';
+import { type NodePlan, withoutPackages } from '../../runs/records/plan.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
 import { missingFileVerdicts } from './missing-files.js';
@@ -52,7 +52,7 @@ export const restore: Procedure<RestorePlan> = {
       ? await filesToRestore(selected, manifest, isDamaged ? undefined : backupDir)
       : []) {
       if (files instanceof CliError) {
-        verdicts.push({ check: 'reach', level: 'blocker', node: member.name, message: files.message });
+        verdicts.push({ check: 'reach', level: 'blocker', node: member.name, problem: files.message });
         continue;
       }
       details.push(
@@ -138,16 +138,8 @@ const withNodes = (options: RestoreOptions, selected: readonly Member[]): Restor
     ? { ...options, nodes: selected.map(({ name }) => name) }
     : options;
 
-export const nodePlan = (name: string, isToDo: boolean, { nodes }: Manifest): NodePlan => ({
-  name,
-  standing: isToDo ? 'to-do' : 'done',
-  from: nodes.find((node) => node.name === name)?.rabbitmq ?? '',
-  installed: '',
-  changes: [],
-  leaders: 0,
-  packages: [],
-  held: false,
-});
+export const nodePlan = (name: string, isToDo: boolean, { nodes }: Manifest): NodePlan =>
+  withoutPackages(name, isToDo ? 'to-do' : 'done', nodes.find((node) => node.name === name)?.rabbitmq ?? '');
 
 /** Verifies all nodes again, to catch changes that the server accepted but silently ignored. */
 async function verifyRestored(engine: Engine<RestorePlan>): Promise<void> {

@@ -47,9 +47,9 @@ export async function backupVerdicts(
   const absent: Verdict = {
     check: 'names',
     level: 'warning',
-    message: `the backup has nodes that are not members: ${missing.join(', ')}`,
+    problem: `the backup has nodes that are not members: ${missing.join(', ')}`,
   };
-  const ok = (check: string, message: string): Verdict => ({ check, level: 'ok', message });
+  const ok = (check: string, problem: string): Verdict => ({ check, level: 'ok', problem });
   return [
     ...fileVerdicts,
     ...(missing.length > 0 ? [absent] : [ok('names', 'every node in the backup is a member')]),
@@ -74,23 +74,23 @@ async function versionVerdicts(
         },
       );
       if (runningVersion instanceof CliError)
-        return [{ check, level: 'blocker', node: name, message: runningVersion.message }];
+        return [{ check, level: 'blocker', node: name, problem: runningVersion.message }];
       if (backupVersion === '' || seriesOf(runningVersion) === seriesOf(backupVersion)) return [];
       const mismatch = `runs ${runningVersion}, but the backup is from ${backupVersion}`;
       if (selected.some((member) => member.name === name)) {
-        const message = `${mismatch}: settings from another release series may prevent it from starting`;
-        return [{ check, level: 'blocker', node: name, message, override: 'version-skew' }];
+        const problem = `${mismatch}: settings from another release series may prevent it from starting`;
+        return [{ check, level: 'blocker', node: name, problem, override: 'version-skew' }];
       }
       // Definitions from an older series are fine: an upgrade by migration to a new cluster imports them too.
       return compareVersions(runningVersion, backupVersion) < 0
-        ? [{ check, level: 'warning', node: name, message: `${mismatch}: it may not support all of the definitions` }]
+        ? [{ check, level: 'warning', node: name, problem: `${mismatch}: it may not support all of the definitions` }]
         : [];
     }),
   );
   const verdicts = found.flat();
   return verdicts.length > 0
     ? verdicts
-    : [{ check, level: 'ok', message: 'all node versions are compatible with the backup' }];
+    : [{ check, level: 'ok', problem: 'all node versions are compatible with the backup' }];
 }
 
 /** The run's lock does not count as a definition. */
@@ -149,7 +149,7 @@ export async function planRestoreImport(
         ? 'the backup was taken during migrate-queues: the record and the temporary objects of that migration are not restored'
         : [],
     )
-    .map((message): Verdict => ({ check: 'definitions', level: 'warning', message }));
+    .map((problem): Verdict => ({ check: 'definitions', level: 'warning', problem }));
   return { preview, warnings };
 }
 
@@ -176,8 +176,8 @@ export async function addedFileVerdicts(
   const known = new Set([...files.map(({ path }) => path), ...leftOut]);
   const current = await listConfigurationFiles(member, { withSecrets: false });
   const added = current.files.map(({ path }) => path).filter((path) => !known.has(path));
-  const message = `files not in the backup are kept and apply at the next start: ${added.join(', ')}`;
-  return added.length === 0 ? [] : [{ check: 'files', level: 'warning', node: member.name, message }];
+  const problem = `files not in the backup are kept and apply at the next start: ${added.join(', ')}`;
+  return added.length === 0 ? [] : [{ check: 'files', level: 'warning', node: member.name, problem }];
 }
 
 /** Blocks an import that changes the current user's password or removes its administrator tag: the run could not finish. */
@@ -194,22 +194,23 @@ export async function lockoutVerdicts(cluster: Cluster, { changed }: ImportPrevi
     !(await fitsLogin(currentUser.object.fields, (await cluster.answering()).login));
   if (!losesTag && !losesPassword) return [];
   const change = losesTag ? 'no administrator tag' : 'a different password hash, which does not match this login';
-  const message = `the backup gives the logged-in user ${name} ${change}: the restore could not finish. Log in as another administrator with --username`;
-  return [{ check: 'definitions', level: 'blocker', message }];
+  const problem = `the backup gives the logged-in user ${name} ${change}: the restore could not finish`;
+  const advice = 'Log in as another administrator with --username';
+  return [{ check: 'definitions', level: 'blocker', problem, separator: '. ', advice }];
 }
 
 /** Warns about objects that will still differ from the backup, and about passwords that the import resets. */
 export function definitionVerdicts({ changed, kept }: ImportPreview): readonly Verdict[] {
   const check = 'definitions';
   const users = changed.filter(
-    ({ object, fields }) => object.kind === 'users' && fieldsText(fields).includes('password'),
+    ({ object, fields }) => object.kind === 'users' && fields.some(({ field }) => isPassword(field)),
   );
   return [
     ...kept.map(
       ({ object, fields }): Verdict => ({
         check,
         level: 'warning',
-        message: `${objectText(object)} already exists and will not be changed: ${fieldsText(fields)}`,
+        problem: `${objectText(object)} already exists and will not be changed: ${fieldsText(fields)}`,
       }),
     ),
     ...(users.length === 0
@@ -218,7 +219,7 @@ export function definitionVerdicts({ changed, kept }: ImportPreview): readonly V
           {
             check,
             level: 'warning' as const,
-            message: `these users get their password from the backup: ${[...users].map(({ object }) => object.name).join(', ')}`,
+            problem: `these users get their password from the backup: ${[...users].map(({ object }) => object.name).join(', ')}`,
           },
         ]),
   ];

@@ -87,33 +87,32 @@ async function lookAhead(
 export function linesByNodes(
   entries: readonly (readonly [string, readonly string[] | undefined])[],
 ): readonly string[] {
-  const texts = entries.flatMap(([node, lines = []]) =>
-    lines.length === 0 ? [] : { node, message: lines.join('\n') },
+  const all = entries.map(([node, lines = []]) => ({ node, lines }));
+  return groupByMessage(all, ({ lines }) => lines).flatMap(({ said, nodes }) =>
+    said.lines
+      .flatMap((line) => line.split('\n'))
+      .map((line, at) => (at === 0 ? `${nodes.join(', ')}: ${line}` : `  ${line}`)),
   );
-  return groupByMessage(texts, ({ message }) => message).flatMap(({ said, nodes }) => {
-    const [headline, ...rest] = said.message.split('\n');
-    return [`${nodes.join(', ')}: ${headline}`, ...rest.map((line) => `  ${line}`)];
-  });
 }
 
 /** The work on a machine needs root, and systemd to keep the broker down. `reach` reports a broker that is not found. */
 export const machine: Check = (survey, options) => {
   if (!changesMachines(options)) return [];
-  const message =
+  const problem =
     'systemd does not run its broker, or the login has no root. --put, --hook-stopped and --reboot need both';
   // `reach` refuses the main program of a container.
   const turns = pendingMembers(survey, options).filter(({ probe }) => probe?.runner !== 'container');
   if (turns.length === 0) return [];
   const found = turns
     .filter(({ probe }) => probe?.runner === 'itself' || probe?.withoutRoot)
-    .map(({ name }): RunFinding => ({ level: 'blocker', node: name, message }));
+    .map(({ name }): RunFinding => ({ level: 'blocker', node: name, problem }));
   const seenAll = turns.every(({ probe }) => probe !== undefined);
   return toVerdicts('machine', found, 'systemd runs every broker, and the login has root', seenAll);
 };
 
 /** Each boot imports the definitions that the settings name. */
 function loadDefinitions(survey: Survey, options: RunOptions): ReturnType<Check> {
-  const message =
+  const problem =
     'imports definitions at each start: users, permissions and policies in that file replace later changes';
   const found = pendingMembers(survey, options)
     .filter(({ files }) => {
@@ -121,6 +120,6 @@ function loadDefinitions(survey: Survey, options: RunOptions): ReturnType<Check>
       const skips = settings.some(({ name, value }) => name.endsWith('.skip_if_unchanged') && value === 'true');
       return !skips && settings.some(({ name }) => /(^|\.)(load_definitions|definitions\.import_backend)$/.test(name));
     })
-    .map(({ name }): RunFinding => ({ level: 'warning', node: name, message }));
+    .map(({ name }): RunFinding => ({ level: 'warning', node: name, problem }));
   return toVerdicts('load-definitions', found, '');
 }

@@ -15,11 +15,7 @@ export const rebootCheck: Check = async (survey, options: RestartOptions) => {
     reached.map(async (one) => ({ ...one, ...(await identify(one.member.node.host)) })),
   );
   const turns = pendingMembers(survey, options).map(({ name }) => name);
-  const found = machines
-    .filter(({ name }) => turns.includes(name))
-    .flatMap((machine) =>
-      obstacles(machine, machines).map((message): RunFinding => ({ level: 'blocker', node: machine.name, message })),
-    );
+  const found = machines.filter(({ name }) => turns.includes(name)).flatMap((machine) => obstacles(machine, machines));
   return toVerdicts('reboot', found, 'each reboot takes down only one node', reached.length === survey.members.length);
 };
 
@@ -32,19 +28,24 @@ interface Identity {
 
 type Machine = MemberSurvey & Identity;
 
-function obstacles({ name, probe, bootId, addresses }: Machine, all: readonly Machine[]): readonly string[] {
+function obstacles({ name, probe, bootId, addresses }: Machine, all: readonly Machine[]): readonly RunFinding[] {
+  const blocker = (problem: string, advice: string) => [
+    { level: 'blocker', node: name, problem, separator: '. ', advice } as const,
+  ];
   const others = all.filter((other) => other.name !== name);
   const sharing = [
     ...new Set([...(probe?.others ?? []), ...others.flatMap((other) => (other.bootId === bootId ? other.name : []))]),
   ];
-  if (sharing.length > 0) return [`a reboot would also stop ${joinNames(sharing)} on the same machine. Omit --reboot`];
+  if (sharing.length > 0)
+    return blocker(`a reboot would also stop ${joinNames(sharing)} on the same machine`, 'Omit --reboot');
   const wayOut = 'or leave this node out with --nodes';
-  if (bootId === localBootId()) return [`rabbitctl itself runs on its machine. Run it from another machine, ${wayOut}`];
+  if (bootId === localBootId())
+    return blocker('rabbitctl itself runs on its machine', `Run it from another machine, ${wayOut}`);
   // Many machines share the address of a container bridge.
   const behind = others.filter(({ client, addresses: own }) => addresses.includes(client) && !own.includes(client));
   if (behind.length === 0) return [];
   const names = joinNames(behind.map((other) => other.name));
-  return [`rabbitctl reaches ${names} through its machine. Use another jump host (ssh.jump), ${wayOut}`];
+  return blocker(`rabbitctl reaches ${names} through its machine`, `Use another jump host (ssh.jump), ${wayOut}`);
 }
 
 /** Runs without sudo, which would drop SSH_CONNECTION. */

@@ -1,4 +1,6 @@
 // What a restart has done on a machine. The record is on that machine's disk, because a reboot erases the job units.
+// A new broker process counts only if the record is complete. It also holds the file of `--put`, which may have secrets
+// and therefore is in no plan. `rolling-upgrade --put` uses it too.
 
 import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import type { Member } from '../../cluster/runs/member.js';

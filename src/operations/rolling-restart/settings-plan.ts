@@ -33,7 +33,7 @@ export async function planSettings(surveyed: MemberSurvey, name: string, content
     const others = surveyed.probe?.others ?? [];
     const shared: RunFinding = {
       level: 'warning',
-      message: `the same machine also runs ${joinNames(others)}, which may read the file at its next start`,
+      problem: `the same machine also runs ${joinNames(others)}, which may read the file at its next start`,
     };
     const findings = [...plan.findings, ...(others.length > 0 ? [shared] : [])];
     return { ...plan, findings: findings.map((finding) => ({ ...finding, node: surveyed.name })) };
@@ -47,7 +47,7 @@ export async function planSettings(surveyed: MemberSurvey, name: string, content
 export function compareSettings(node: SettingsOnNode, name: string, content: string): SettingsPlan {
   const path = placeOf(node, name);
   const obstacle = obstacleTo(node, name, path);
-  if (obstacle !== undefined) return { isSame: false, lines: [], findings: [{ level: 'blocker', message: obstacle }] };
+  if (obstacle !== undefined) return { isSame: false, lines: [], findings: [obstacle] };
   const before = node.files.get(path);
   const isSame = before === content;
   const changes = settingChanges(name === 'advanced.config', before ?? '', content);
@@ -66,7 +66,7 @@ export function compareSettings(node: SettingsOnNode, name: string, content: str
     .filter((one) => one.path === path)
     .map(({ name, by, key }): RunFinding => {
       const how = key === undefined ? 'sets it too, and is read later' : `replaces all of ${key}`;
-      return { level: 'warning', message: `${name} in the new file has no effect: ${by} ${how}` };
+      return { level: 'warning', problem: `${name} in the new file has no effect: ${by} ${how}` };
     });
   return { file: { path, changes }, isSame, lines, findings };
 }
@@ -76,21 +76,39 @@ function changeText({ name, from, to }: SettingChange): string {
   return to === undefined ? `- ${name} = ${from}` : `~ ${name} = ${from} → ${to}`;
 }
 
-function obstacleTo(node: SettingsOnNode, name: string, path: string): string | undefined {
+function obstacleTo(node: SettingsOnNode, name: string, path: string): RunFinding | undefined {
+  const blocker = (problem: string, advice: string): RunFinding => ({
+    level: 'blocker',
+    problem,
+    separator: '. ',
+    advice,
+  });
   const { main, more, advanced, files, links } = node;
   const unresolved = [main, more, advanced].find((one) => !/^\/[^$`]*$/.test(one));
-  if (unresolved !== undefined) return `rabbitctl cannot resolve the path ${unresolved}. Write it as an absolute path`;
+  if (unresolved !== undefined)
+    return blocker(`rabbitctl cannot resolve the path ${unresolved}`, 'Write it as an absolute path');
   const known = [main, `${main}.config`, `${main}.conf`, advanced];
   const unknown = [...files.keys()].find((one) => !known.includes(one) && !isInDirectory(node, one));
   if (unknown !== undefined) {
-    return `the broker has read ${unknown}, which neither its unit nor rabbitmq-env.conf names. Name the paths of its settings there`;
+    return blocker(
+      `the broker has read ${unknown}, which neither its unit nor rabbitmq-env.conf names`,
+      'Name the paths of its settings there',
+    );
   }
   if (name === 'rabbitmq.conf' || name === 'advanced.config') {
     if (hasOldFormat(node)) {
-      return `${mainFile(node)} has the old format, so the broker would ignore ${name}. Convert that file, or choose a name for conf.d`;
+      return blocker(
+        `${mainFile(node)} has the old format, so the broker would ignore ${name}`,
+        'Convert that file, or choose a name for conf.d',
+      );
     }
   } else if (!/^[^*?[{]*\/\*(\.conf)?$/.test(more)) {
-    return `RABBITMQ_CONFIG_FILES is ${more}, so the broker may not read ${name}. Let it name a directory, or DIRECTORY/*.conf`;
+    return blocker(
+      `RABBITMQ_CONFIG_FILES is ${more}, so the broker may not read ${name}`,
+      'Let it name a directory, or DIRECTORY/*.conf',
+    );
   }
-  return links.includes(path) ? `${path} is a symlink. Change its target, or replace it with a file` : undefined;
+  return links.includes(path)
+    ? blocker(`${path} is a symlink`, 'Change its target, or replace it with a file')
+    : undefined;
 }

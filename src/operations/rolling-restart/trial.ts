@@ -1,4 +1,3 @@
-import { errorWithHint } from '../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
@@ -7,11 +6,11 @@ import { CliError } from '../../errors.js';
 import type { Engine, RunConsole } from '../../runs/engine/engine.js';
 import { nothingToDo, type Plan } from '../../runs/records/plan.js';
 import { strictHider } from '../../runs/trial/config-files.js';
-import { notTried, toTrialVerdicts } from '../../runs/trial/judge.js';
+import { failedTrial, findingsOn, toTrialVerdicts } from '../../runs/trial/judge.js';
 import { explainInterruption, runTrial, type TrialRequest } from '../../runs/trial/run-trial.js';
 import type { RestartPlan } from './options.js';
 
-/** A restart needs no download, so its trial is part of the plan. */
+/** A restart needs no download, so its trial is part of the plan, and a failure leaves no open run. */
 export async function tryRestart(
   { print, signal }: RunConsole,
   { members }: RunNodes,
@@ -48,7 +47,7 @@ async function restartTrialVerdicts(
         signal,
         note: (line) => note(member.name, line),
       });
-      return found.map((finding) => ({ ...finding, message: hide(finding.message), node: member.name }));
+      return findingsOn(member.name, found, hide);
     }),
   ).catch(explainInterruption);
   return toTrialVerdicts(ofNodes.flat(), plan.options);
@@ -59,6 +58,6 @@ async function tryMember({ node }: Member, request: TrialRequest): Promise<reado
     return (await runTrial(node, request)).findings;
   } catch (error) {
     if (!(error instanceof CliError) || request.signal.aborted) throw error;
-    return notTried(`the boot could not be checked: ${errorWithHint(error)}`).findings;
+    return failedTrial('the boot', error);
   }
 }

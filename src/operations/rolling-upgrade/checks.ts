@@ -1,3 +1,4 @@
+import { say } from '../../advice.js';
 import { reachAndInstall } from '../../checks/preflight/all-at-once.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { capacity, disk, shape } from '../../checks/preflight/capacity.js';
@@ -24,7 +25,7 @@ import { khepri } from '../../checks/preflight/khepri.js';
 import { metadataFiles } from '../../checks/preflight/metadata-files.js';
 import { reach, withoutSsh } from '../../checks/preflight/reach.js';
 import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
-import type { Check, Verdict } from '../../checks/preflight/verdict.js';
+import { type Check, type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
 import { lastingVersions, packages, path, sharedPackages, versions } from '../../checks/preflight/versions.js';
 import { upgradeCommand } from '../../cluster/runs/command-line.js';
 
@@ -90,7 +91,7 @@ function orAllAtOnce(check: Check, counterpart?: Check): Check {
     if (options.byEngine || !verdicts.some(isSolvable)) return verdicts;
     const remaining = await counterpart?.(survey, { ...options, kind: 'upgrade-all-at-once' });
     if (remaining?.some(({ level }) => level === 'blocker')) return verdicts;
-    const advice = `Or upgrade with one outage of the whole cluster: ${upgradeCommand(options, fullStop, ['plan'])}`;
-    return verdicts.map((one) => (isSolvable(one) ? { ...one, message: `${one.message}\n${advice}` } : one));
+    const advice = say`Or upgrade with one outage of the whole cluster: ${upgradeCommand(options, fullStop, ['plan'])}`;
+    return verdicts.map((one) => (isSolvable(one) ? withAdvice(one, advice) : one));
   };
 }

@@ -1,4 +1,4 @@
-import { commandOnMachine } from '../../advice.js';
+import { commandOnMachine, say } from '../../advice.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { packageSystems } from '../../machines/packages/package-systems.js';
 import { unfinishedRun } from '../../runs/records/journal.js';
@@ -20,6 +20,7 @@ export function leftoverHoldWarnings(stateDirectory: string, plan: Plan): readon
   const releases = Object.entries(packageSystems).map(([name, { unholdArgv }], index) =>
     commandOnMachine(index === 0 ? 'each of these machines' : `machines with ${name}`, unholdArgv),
   );
-  const message = `run ${before.run} never finished and left rabbitmq-server held on ${names.join(', ')}. This run leaves it held, too. Release the hold ${releases.join(', or ')}`;
-  return [{ check: 'lock', level: 'warning', message }];
+  const problem = `run ${before.run} never finished and left rabbitmq-server held on ${names.join(', ')}. This run leaves it held, too`;
+  const advice = say`Release the hold ${releases.reduce((all, one) => say`${all}, or ${one}`)}`;
+  return [{ check: 'lock', level: 'warning', problem, separator: '. ', advice }];
 }

@@ -39,10 +39,9 @@ export async function planWithFile(
       const plan = await planSettings(surveyed, basename(put), content);
       plans.set(node, plan);
       if (plan.isSame || initialProgress(surveyed, own) !== 'done') return plan.findings;
-      const restart = commandToType('rolling-restart', [], { put, nodes: node });
-      return [
-        { level: 'blocker', node, message: `is already upgraded, so only a restart can install the file: ${restart}` },
-      ];
+      const problem = 'is already upgraded, so only a restart can install the file';
+      const advice = commandToType('rolling-restart', [], { put, nodes: node });
+      return [{ level: 'blocker', node, problem, separator: ': ', advice }];
     });
     return toVerdicts('settings', (await Promise.all(found)).flat(), 'no other file overrides the new settings');
   };

@@ -1,4 +1,4 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, say, type Text } from '../../advice.js';
 import { parseJson, printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listNodes } from '../../api/nodes.js';
@@ -59,7 +59,7 @@ export const declareShardedQueue: ClusterProcedure<ShardingPlan> = {
     if (sharded.bindings.length === 0) return { plan: unchanged, verdicts: existing };
     const away = members
       .filter((name) => !nodes.includes(name))
-      .map((node): RunFinding => ({ level: 'warning', node, message: 'is down or drained, and gets no shard' }));
+      .map((node): RunFinding => ({ level: 'warning', node, problem: 'is down or drained, and gets no shard' }));
     const details = [
       `In vhost "${wanted.vhost}":`,
       ...(sharded.exchange === undefined ? [] : [`  + exchange ${wanted.name} (${hashExchangeType})`]),
@@ -123,7 +123,7 @@ function missingParts(
 
 async function checkPlugin(api: ManagementApi, members: readonly QueryableMember[]): Promise<readonly RunFinding[]> {
   const plugin = 'rabbitmq_consistent_hash_exchange';
-  const message = `the plugin ${plugin} is disabled\nTo enable it: ${commandToType('plugins enable', [plugin], { 'all-nodes': true })}`;
+  const advice = say`To enable it: ${commandToType('plugins enable', [plugin], { 'all-nodes': true })}`;
   const nodes = await listNodes(api, ['name', 'running', 'enabled_plugins']);
   const found: RunFinding[] = [];
   for (const { name, node } of members) {
@@ -138,7 +138,7 @@ async function checkPlugin(api: ManagementApi, members: readonly QueryableMember
     if (overview === undefined && row?.enabled_plugins === undefined)
       found.push(notChecked('the node does not answer over HTTP', name));
     else if (!overview?.exchange_types?.some((type) => type.name === hashExchangeType))
-      found.push({ level: 'blocker', node: name, message });
+      found.push({ level: 'blocker', node: name, problem: `the plugin ${plugin} is disabled`, advice });
   }
   return found;
 }
@@ -149,26 +149,27 @@ function checkExisting(
   missing: ShardLayout,
 ): readonly RunFinding[] {
   const { vhost, name, shards: count = 0 } = wanted;
-  const blocker = (message: string): readonly RunFinding[] => [{ level: 'blocker', message }];
+  const blocker = (problem: string, advice: Text): readonly RunFinding[] => [{ level: 'blocker', problem, advice }];
   const sameOrRename = 'Give the options that it was declared with, or choose another name.';
   if (exchange !== undefined && exchange.type !== hashExchangeType)
-    return blocker(`exchange ${name} exists with the type ${exchange.type}\nChoose another name.`);
+    return blocker(`exchange ${name} exists with the type ${exchange.type}`, 'Choose another name.');
   if (exchange !== undefined && !sameArguments(exchange.arguments, argumentsOf(wanted.exchangeArguments)))
-    return blocker(`exchange ${name} exists with the arguments ${printJson(exchange.arguments)}\n${sameOrRename}`);
+    return blocker(`exchange ${name} exists with the arguments ${printJson(exchange.arguments)}`, sameOrRename);
   for (const shard of shards) {
     const actual = { 'x-queue-type': shard.type, ...shard.arguments };
     if ((parseShardName(shard.name)?.number ?? 0) > count)
       return blocker(
-        `${shard.name} exists, and the number of shards cannot be reduced\nTo delete the sharded queue first: ${commandToType('delete-sharded-queue', ['run', name], { vhost })}`,
+        `${shard.name} exists, and the number of shards cannot be reduced`,
+        say`To delete the sharded queue first: ${commandToType('delete-sharded-queue', ['run', name], { vhost })}`,
       );
     if (!shard.durable || shard.auto_delete)
-      return blocker(`${shard.name} exists as a temporary queue\nChoose another name.`);
+      return blocker(`${shard.name} exists as a temporary queue`, 'Choose another name.');
     if (!sameArguments(actual, argumentsOf(wanted.queueArguments)))
-      return blocker(`${shard.name} exists with the arguments ${printJson(actual)}\n${sameOrRename}`);
+      return blocker(`${shard.name} exists with the arguments ${printJson(actual)}`, sameOrRename);
   }
   if (bindings.length === 0 || missing.bindings.length === 0) return [];
   return [
-    { level: 'warning', message: 'some keys move to the new shards, so their new messages can overtake older ones' },
+    { level: 'warning', problem: 'some keys move to the new shards, so their new messages can overtake older ones' },
   ];
 }
 

@@ -1,4 +1,4 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, say, type Text } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import type { Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
@@ -44,10 +44,11 @@ export const deleteShardedQueue: ClusterProcedure<ShardingPlan> = {
     const unchanged = { cluster, options, members: members.map(({ name }) => name), nodes: [] };
     const found = await readTopology(api, wanted);
     if (found.shards.length === 0 || (found.exchange?.type ?? hashExchangeType) !== hashExchangeType) {
-      const message = `vhost "${wanted.vhost}" has no sharded queue ${wanted.name}\nCheck the name and -p, or add --if-exists.`;
+      const problem = `vhost "${wanted.vhost}" has no sharded queue ${wanted.name}`;
+      const advice = 'Check the name and -p, or add --if-exists.';
       return {
         plan: unchanged,
-        verdicts: wanted.conditional ? [] : [{ check: 'existing', level: 'blocker', message }],
+        verdicts: wanted.conditional ? [] : [{ check: 'existing', level: 'blocker', problem, advice }],
       };
     }
     const statistics = new Map(
@@ -64,7 +65,7 @@ export const deleteShardedQueue: ClusterProcedure<ShardingPlan> = {
       ...shards.map((shard) => `  - queue ${contentOf(shard)}`),
     ];
     const bindings = found.otherBindings.map(
-      (binding): RunFinding => ({ level: 'blocker', message: `${bindingProblem(binding)}\n${unbindHint(binding)}` }),
+      (binding): RunFinding => ({ level: 'blocker', problem: bindingProblem(binding), advice: unbindHint(binding) }),
     );
     const references = checkReferences(await readReferences(api, wanted), mayLose);
     return {
@@ -143,19 +144,19 @@ function recordLayout({ vhost, name }: ShardingOptions, { exchange, shards, bind
 }
 
 function checkContent(shard: Queue, mayLose: boolean): readonly RunFinding[] {
-  const warning = (message: string) => [{ level: 'warning', message } as const];
+  const warning = (problem: string) => [{ level: 'warning', problem } as const];
   if (isEmpty(shard)) return shard.consumers ? warning(`the consumers of ${shard.name} will be cancelled`) : [];
   if (mayLose) return warning(`${contentOf(shard)}; its messages will be lost`);
   if (shard.consumers) return warning(`${contentOf(shard)}; the run waits for its consumers`);
   const consumers = shard.consumers === 0 ? ' and has no consumer' : ', and its number of consumers is unknown';
-  return [{ level: 'blocker', override: 'message-loss', message: `${contentOf(shard)}${consumers}` }];
+  return [{ level: 'blocker', override: 'message-loss', problem: `${contentOf(shard)}${consumers}` }];
 }
 
 function checkReferences(references: readonly string[], mayLose: boolean): readonly RunFinding[] {
   if (references.length === 0) return [];
-  const message = referenceProblem(references);
-  if (mayLose) return [{ level: 'warning', message }];
-  return [{ level: 'blocker', override: 'message-loss', message: `${message}\nChange or delete these objects first.` }];
+  const problem = referenceProblem(references);
+  if (mayLose) return [{ level: 'warning', problem }];
+  return [{ level: 'blocker', override: 'message-loss', problem, advice: 'Change or delete these objects first.' }];
 }
 
 function referenceProblem(references: readonly string[]): string {
@@ -166,7 +167,7 @@ function referenceProblem(references: readonly string[]): string {
 const bindingProblem = ({ source, destination }: Binding): string =>
   `exchange ${source} routes messages to ${destination}, and the deletion would cut this route`;
 
-function unbindHint(binding: Binding): string {
+function unbindHint(binding: Binding): Text {
   const { vhost, source, destination, routing_key: key } = binding;
   const table = Object.keys(binding.arguments ?? {}).length > 0 ? printJson(binding.arguments) : undefined;
   const command =
@@ -180,7 +181,7 @@ function unbindHint(binding: Binding): string {
           'routing-key': key,
           arguments: table,
         });
-  return `Delete the binding first: ${command}`;
+  return say`Delete the binding first: ${command}`;
 }
 
 const mayLoseMessages = ({ plan }: Engine): boolean => plan.options.overrides.includes('message-loss');

@@ -1,4 +1,4 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, say } from '../../advice.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
 import type { StartingNode } from '../../checks/survey/start-order.js';
@@ -20,14 +20,16 @@ export async function cookieWarnings(nodes: readonly StartingNode[]): Promise<re
       .filter((other, index) => hashes[index] !== hashes[own] || !listsAsMember(machine, other.name))
       .filter((other) => machine?.givenUp?.includes(other.name))
       .map(({ name: node }): Verdict => {
-        const message = `was given up by ${name}, and must stay down. Remove it from the config file, or start only the survivor: ${commandToType('start-node', [name])}`;
-        return { check: 'cookie', level: 'blocker', node, message };
+        const problem = `was given up by ${name}, and must stay down`;
+        const advice = say`Remove it from the config file, or start only the survivor: ${commandToType('start-node', [name])}`;
+        return { check: 'cookie', level: 'blocker', node, problem, separator: '. ', advice };
       }),
   );
   if (shutOut.length > 0) return shutOut;
   if (groups.length < 2) return [];
-  const message = `the Erlang cookie files differ: one is on ${groups.join(', another on ')}. Such nodes cannot connect, unless their settings give the cookie. Copy one .erlang.cookie to all machines first (owned by the broker's user, mode 400)`;
-  return [{ check: 'cookie', level: 'warning', message }];
+  const problem = `the Erlang cookie files differ: one is on ${groups.join(', another on ')}. Such nodes cannot connect, unless their settings give the cookie`;
+  const advice = "Copy one .erlang.cookie to all machines first (owned by the broker's user, mode 400)";
+  return [{ check: 'cookie', level: 'warning', problem, separator: '. ', advice }];
 }
 
 /** An equal cookie does not prove a join. Khepri does not update the file of members. */

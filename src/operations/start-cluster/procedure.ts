@@ -18,7 +18,7 @@ import { isRetryableAfterStart, waitUntil, withTimeLimit } from '../../runs/engi
 import { lockedBy } from '../../runs/lock/run-lock.js';
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
 import { preflight } from '../../runs/preflight/preflight.js';
-import type { NodePlan } from '../../runs/records/plan.js';
+import { type NodePlan, withoutPackages } from '../../runs/records/plan.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { verify } from '../../runs/steps/verify.js';
 import { launchStartJobs, stopEnd, stopStatus } from '../stop-cluster/rollback.js';
@@ -117,9 +117,7 @@ const hasRestoredData = (machine: StoppedMachine | undefined): boolean =>
 /** An unreachable node is left out of the plan. */
 function nodePlan(node: StartingNode | undefined): readonly NodePlan[] {
   if (node === undefined || node.problem !== undefined) return [];
-  const { name, runs, version } = node;
-  const defaults = { installed: '', changes: [], leaders: 0, packages: [], held: false };
-  return [{ name, standing: runs ? 'done' : 'to-do', from: version, ...defaults }];
+  return [withoutPackages(node.name, node.runs ? 'done' : 'to-do', node.version)];
 }
 
 /** Waits until each started node sees all the others. Then compares with the baseline if a node answers over HTTP. */
@@ -196,7 +194,7 @@ async function start(context: NodeContext): Promise<void> {
         if (!(error instanceof TimedOut)) throw error;
         const incident = await diagnoseNode(context.engine.cluster, member.name);
         if (incident?.cause === 'paused')
-          throw new CheckFailed(`${member.name} ${incident.message}`, { node: member.name, hint: incident.advice });
+          throw new CheckFailed(`${member.name} ${incident.problem}`, { node: member.name, hint: incident.advice });
         throw new CheckFailed(
           `the Erlang runtime of ${member.name} is running, but the RabbitMQ application was stopped`,
           {

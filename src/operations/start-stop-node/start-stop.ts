@@ -1,7 +1,7 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, say } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { explainFailedBoot } from '../../checks/failed-boot.js';
-import { joinNames, queueName } from '../../checks/finding.js';
+import { joinNames, messageOf, queueName } from '../../checks/finding.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
 import { deletedMetadata } from '../../checks/metadata-files.js';
 import { brokerFindings } from '../../checks/preflight/reach.js';
@@ -96,15 +96,15 @@ export async function startNode(input: BrokerCommandInput): Promise<Result> {
 
 /** Keeps the exit code of a start that has failed or still runs. */
 function incidentError(incident: Incident, cause?: CheckFailed | TimedOut): CheckFailed | TimedOut {
-  const { node, message } = incident;
+  const { node, problem } = incident;
   const facts = { node, hint: explanation(incident), cause };
   return cause instanceof TimedOut
-    ? new TimedOut(`${node} ${message}. Its start continues in the background`, facts)
-    : new CheckFailed(`${node} ${message}`, facts);
+    ? new TimedOut(`${node} ${problem}. Its start continues in the background`, facts)
+    : new CheckFailed(`${node} ${problem}`, facts);
 }
 
 function noteIncident({ note }: BrokerCommandInput, incident: Incident): void {
-  for (const line of `warning: ${incident.node} ${incident.message}\n${explanation(incident)}`.split('\n')) note(line);
+  for (const line of `warning: ${incident.node} ${incident.problem}\n${explanation(incident)}`.split('\n')) note(line);
 }
 
 /** Stops the broker of one node, member or not. Other brokers on its machine keep running. */
@@ -113,8 +113,8 @@ export async function stopNode(input: BrokerCommandInput): Promise<Result> {
   if (isKnownDown(probe)) return brokerResult(input, member, probe, 'stopped', 'already stopped');
   if (probe.unverified) input.note(`${member.name}: ${unverifiedMessage}`);
   if (probe.metadataFiles === 'deleted') {
-    const { message, advice } = deletedMetadata(member.name);
-    throw new CheckFailed(`${member.name} ${message}`, { node: member.name, hint: advice });
+    const { problem, advice } = deletedMetadata(member.name);
+    throw new CheckFailed(`${member.name} ${problem}`, { node: member.name, hint: advice });
   }
   const checksQuorum = !probe.unverified && input.flags['allow-unavailable-queues'] !== true;
   if (checksQuorum) await assertNotQuorumCritical(member);
@@ -172,7 +172,7 @@ async function findBroker(
   );
   if (held !== undefined && !(action === 'start' && mayStartDuringRun(held, name))) throw lockedBy(held);
   const probe = await member.service.probe();
-  const hint = `Specify the command that ${action}s it: ${action === 'start' ? commandToType('start-node', [name], { 'start-command': 'COMMAND' }) : commandToType('stop-node', [name], { 'stop-command': 'COMMAND' })}`;
+  const hint = say`Specify the command that ${action}s it: ${action === 'start' ? commandToType('start-node', [name], { 'start-command': 'COMMAND' }) : commandToType('stop-node', [name], { 'stop-command': 'COMMAND' })}`;
   const { name: machine, container } = member.node.host;
   const blocker = brokerFindings({ name, machine, container, probe, action }, options, hint).find(
     ({ level }) => level === 'blocker',
@@ -180,7 +180,7 @@ async function findBroker(
   if (blocker === undefined) return { member, probe };
   const incident = probe.service === 'unknown' ? await diagnoseNode(cluster, name) : undefined;
   if (incident?.cause === 'renamed') throw incidentError(incident);
-  throw new CheckFailed(`${name}: ${blocker.message.trim()}`, { node: name });
+  throw new CheckFailed(`${name}: ${messageOf(blocker).trim()}`, { node: name });
 }
 
 /** Throws if stopping the node would break a majority. Skipped if RabbitMQ is not running there. */

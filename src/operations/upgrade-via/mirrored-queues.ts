@@ -1,11 +1,11 @@
 // Plans the steps that end the mirroring before the hop to 4.x.
 
-import { commandToType } from '../../advice.js';
+import { commandToType, say } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
 import type { ObjectFilter } from '../../checks/features.js';
 import { joinNames, queueName } from '../../checks/finding.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
+import { type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -48,15 +48,16 @@ export async function planMirroredQueues(
     kind === 'queues' ? queues.has(`${vhost}\0${name}`) : 'ha-mode' in asRecord(definition);
   const withoutSteps = (...verdicts: readonly Verdict[]) => ({ steps: [], verdicts, covers });
   if (from === undefined) {
-    const message = '--migrate-queues has no effect: this upgrade path has no hop from 3.x to 4.x';
-    return options.migrateQueues ? withoutSteps({ check, level: 'warning', message }) : withoutSteps();
+    const problem = '--migrate-queues has no effect: this upgrade path has no hop from 3.x to 4.x';
+    return options.migrateQueues ? withoutSteps({ check, level: 'warning', problem }) : withoutSteps();
   }
-  if (policies.length === 0) return withoutSteps({ check, level: 'ok', message: 'no policy has ha-mode' });
+  if (policies.length === 0) return withoutSteps({ check, level: 'ok', problem: 'no policy has ha-mode' });
   if (!options.migrateQueues) return withoutSteps(mirroringBlocker(policies));
   const open = await readMigrations(cluster);
   if (open.length > 0) {
-    const message = `the migration of ${joinNames(open.map(({ vhost }) => vhost))} is unfinished. End it first: ${commandToType('migrate-queues status')}`;
-    return withoutSteps({ check, level: 'blocker', message });
+    const problem = `the migration of ${joinNames(open.map(({ vhost }) => vhost))} is unfinished`;
+    const advice = say`End it first: ${commandToType('migrate-queues status')}`;
+    return withoutSteps({ check, level: 'blocker', problem, advice, separator: '. ' });
   }
   const migrations = [];
   for (const vhost of new Set(policies.filter(({ convertible }) => convertible.length > 0).map(({ vhost }) => vhost)))
@@ -70,7 +71,7 @@ export async function planMirroredQueues(
     verdicts: [
       ...migrations.flatMap(({ verdicts }) => verdicts),
       ...policies.flatMap(routingBlocker),
-      ...policies.flatMap(lackWarnings).map((message): Verdict => ({ check, level: 'warning', message })),
+      ...policies.flatMap(lackWarnings).map((problem): Verdict => ({ check, level: 'warning', problem })),
     ],
     covers,
     queueTypes: new Map(migrations.flatMap(({ step, defaultQueueType: type }) => (type ? [[step.vhost, type]] : []))),
@@ -87,12 +88,12 @@ function mirroringBlocker(policies: readonly MirroringPolicy[]): Verdict {
   const queues = new Set(
     policies.flatMap(({ vhost, convertible }) => convertible.map((name) => queueName(vhost, name))),
   );
-  const lines = [
+  const problem = [
     `RabbitMQ 4 has no mirrored queues, and refuses ha-mode: ${joinNames(policies.map(policyName))}`,
     ...(queues.size > 0 ? [`Mirrored queues: ${joinNames([...queues])}`] : []),
-    `Add --migrate-queues to convert them during the upgrade, or do it yourself first: ${commandToType('migrate-queues plan')}`,
-  ];
-  return { check, level: 'blocker', override: 'deprecated-features', message: lines.join('\n') };
+  ].join('\n');
+  const advice = say`Add --migrate-queues to convert them during the upgrade, or do it yourself first: ${commandToType('migrate-queues plan')}`;
+  return { check, level: 'blocker', override: 'deprecated-features', problem, advice };
 }
 
 async function planVhost(cluster: Cluster, runNodes: RunNodes, options: MigrationRunOptions, from: string) {
@@ -110,9 +111,8 @@ async function planVhost(cluster: Cluster, runNodes: RunNodes, options: Migratio
     outageSeconds: predictedSeconds,
     details,
   };
-  const ownRun = `\n--pattern, --drop and --into belong to a migration of its own, before this upgrade: ${commandToType('migrate-queues plan', [], { vhost })}`;
-  const withOwnRun = (verdict: Verdict) =>
-    /--(pattern|drop|into)\b/.test(verdict.message) ? { ...verdict, message: verdict.message + ownRun } : verdict;
+  const ownRun = say`--pattern, --drop and --into belong to a migration of its own, before this upgrade: ${commandToType('migrate-queues plan', [], { vhost })}`;
+  const withOwnRun = (verdict: Verdict) => (verdict.rule === 'selection' ? withAdvice(verdict, ownRun) : verdict);
   // Earlier steps enable the plugin and the feature flags. The boot definitions are checked once for the whole way.
   const own = verdicts.filter(({ check }) => !['plugins', 'flags', 'boot-definitions'].includes(check));
   const lacksPlugin = !verdicts.some(({ check, level }) => check === 'plugins' && level === 'ok');
@@ -143,13 +143,16 @@ export function longerOutage(
 ): readonly Verdict[] {
   const { predictedSeconds: now = 0 } = parseMigration(plan.task);
   if (now <= Math.max(2 * confirmed, confirmed + 60)) return [];
-  const message = `the backlog has grown: the outage would last about ${duration(now)}, and the plan said ${duration(confirmed)}\nLet the backlog shrink, or confirm this migration by itself: ${commandToType('migrate-queues run', [], { vhost })}`;
-  return [{ check, level: 'blocker', message }];
+  const problem = `the backlog has grown: the outage would last about ${duration(now)}, and the plan said ${duration(confirmed)}`;
+  const advice = say`Let the backlog shrink, or confirm this migration by itself: ${commandToType('migrate-queues run', [], { vhost })}`;
+  return [{ check, level: 'blocker', problem, advice }];
 }
 
 /** Only the operator can tell whether the exchanges may get another policy. */
 export function routingBlocker(policy: MirroringPolicy): readonly Verdict[] {
   if (policy.hidden.length === 0) return [];
-  const message = `without the ${policyName(policy)}, its exchanges may get a lower policy that changes their routing: ${joinNames(policy.hidden)}\nSettle which policy these exchanges should have, then limit the mirroring policy with --apply-to queues`;
-  return [{ check, level: 'blocker', message }];
+  const problem = `without the ${policyName(policy)}, its exchanges may get a lower policy that changes their routing: ${joinNames(policy.hidden)}`;
+  const advice =
+    'Settle which policy these exchanges should have, then limit the mirroring policy with --apply-to queues';
+  return [{ check, level: 'blocker', problem, advice }];
 }

@@ -1,5 +1,5 @@
 import type { ObjectFilter } from '../../checks/features.js';
-import { khepriObstacle } from '../../checks/flag-guard.js';
+import { khepriProblem } from '../../checks/flag-guard.js';
 import { withSettingsFile } from '../../checks/preflight/advised-settings.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';
@@ -76,7 +76,7 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
     const found = await preflight(later(forecast.survey), forecast.options, own);
     return [...(index === 0 ? firstHop.verdicts : []), ...found, ...erlangJump(forecast)].map((verdict) =>
       hops.length > 1 && hopChecks.has(verdict.check) && !verdict.unchecked
-        ? { ...verdict, message: `for ${hops[index]?.to}, ${verdict.message}` }
+        ? { ...verdict, hop: hops[index]?.to }
         : verdict,
     );
   });
@@ -132,9 +132,7 @@ export async function planWay(cluster: Cluster, runNodes: RunNodes, options: Run
     steps.some((step) => step.state === 'restart' && !step.put) ||
     (intoFour !== undefined && needsKhepri(hops.at(-1)?.to ?? ''));
   const triesFirst = convertsFirst || flagsFirst?.flags.includes('khepri_db') === true;
-  const remaining = withoutContradiction(verdicts).filter(
-    ({ message }) => !(message.includes('plugin rabbitmq_amqp1_0') && restartsInTime),
-  );
+  const remaining = withoutContradiction(verdicts).filter(({ rule }) => !(rule === 'amqp10-plugin' && restartsInTime));
   const rollout = await rolloutOf(remaining, options, convertsFirst ? today : undefined);
   return { plan, verdicts: withSettingsFile(remaining, rollout), firstHop: firstHop.plan, triesFirst };
 }
@@ -242,13 +240,19 @@ const directly = (today: Survey, last: Survey): Survey => ({
 async function khepriForTarget(today: Survey, hops: readonly Hop[], options: RunOptions): Promise<readonly Verdict[]> {
   const hop = hops.find(({ to }) => needsKhepri(to));
   if (hop === undefined || hasKhepri(today)) return [];
-  const blocker = (message: string): Verdict => ({ check: 'khepri', level: 'blocker', message });
+  const blocker = (found: Pick<Verdict, 'problem' | 'advice'>): Verdict => ({
+    check: 'khepri',
+    level: 'blocker',
+    separator: '. ',
+    ...found,
+  });
   if (options.khepri && hop !== hops[0]) return [];
   const members = answeringMembers(today.members).map(({ member }) => member);
-  const obstacle = khepriObstacle(flagMembersOf(today, hop === hops[0] ? undefined : hop.from));
-  const missing = `${hop.to} keeps metadata only in Khepri, and khepri_db is off. Add --khepri to enable it on ${hop.from}. That cannot be undone`;
+  const obstacle = khepriProblem(flagMembersOf(today, hop === hops[0] ? undefined : hop.from));
+  const missing = `${hop.to} keeps metadata only in Khepri, and khepri_db is off`;
+  const advice = `Add --khepri to enable it on ${hop.from}. That cannot be undone`;
   return [
-    ...(options.khepri ? [] : [blocker(missing)]),
+    ...(options.khepri ? [] : [blocker({ problem: missing, advice })]),
     ...(obstacle === undefined ? [] : [blocker(obstacle)]),
     ...toVerdicts('khepri', await retainedLoss(members), ''),
   ];
@@ -257,8 +261,9 @@ async function khepriForTarget(today: Survey, hops: readonly Hop[], options: Run
 function erlangJump({ survey, erlang }: HopForecast): readonly Verdict[] {
   const [before, after] = [majorOf(erlangBefore(survey)), majorOf(erlang)];
   if (!(after - before > erlangReach)) return [];
-  const message = `the nodes run Erlang ${before} and ${after} side by side, and Erlang supports only a difference of ${erlangReach} releases. Add a repository with Erlang ${after - erlangReach} for the version before`;
-  return [{ check: 'erlang', level: 'warning', message }];
+  const problem = `the nodes run Erlang ${before} and ${after} side by side, and Erlang supports only a difference of ${erlangReach} releases`;
+  const advice = `Add a repository with Erlang ${after - erlangReach} for the version before`;
+  return [{ check: 'erlang', level: 'warning', problem, advice, separator: '. ' }];
 }
 
 /** A check has passed only if it has passed for every step. */

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
-import { commandToType } from '../../advice.js';
-import { joinNames } from '../../checks/finding.js';
+import { commandToType, say } from '../../advice.js';
+import { joinNames, messageOf } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -74,8 +74,9 @@ async function takeSteps(engine: Engine): Promise<ClosingWords> {
 /** The operator has confirmed the settings that the file of `--put` had then. */
 function changedFile({ putStamp, options }: Plan, part: Plan): readonly Verdict[] {
   if (part.putStamp === undefined || part.putStamp === putStamp) return [];
-  const message = `${options.put} has changed since the plan was made. Abort this upgrade, and repeat its command: ${commandToType('rolling-upgrade', ['abort'])}`;
-  return [{ check: 'settings', level: 'blocker', message }];
+  const problem = `${options.put} has changed since the plan was made`;
+  const advice = say`Abort this upgrade, and repeat its command: ${commandToType('rolling-upgrade', ['abort'])}`;
+  return [{ check: 'settings', level: 'blocker', problem, advice, separator: '. ' }];
 }
 
 /** Returns the lock of this run's open part, if any. Throws Paused if another run has the cluster. */
@@ -127,7 +128,7 @@ async function replacePolicies({ cluster, emit }: Engine, step: PoliciesStep): P
   const policies = await remainingPolicies(cluster, step);
   for (const policy of policies) {
     const [blocker] = routingBlocker(policy);
-    if (blocker !== undefined) throw new CheckFailed(blocker.message);
+    if (blocker !== undefined) throw new CheckFailed(messageOf(blocker));
     if (policy.convertible.length === 0) continue;
     throw new CheckFailed(`the ${policyName(policy)} still mirrors queues: ${joinNames(policy.convertible)}`, {
       hint: `Convert them, then resume: ${commandToType('migrate-queues plan', [], { vhost: policy.vhost, policy: policy.policy.name })}`,

@@ -1,5 +1,6 @@
 // Puts the advised settings and a corrected boot file into an order that works.
 
+import { lines, say } from '../../advice.js';
 import { type Rollout, restartWith } from '../../checks/preflight/advised-settings.js';
 import { mirrorSync } from '../../checks/preflight/cluster-health.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
@@ -9,16 +10,15 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { denyGlobalQos, relaxCheck } from '../migrate-queues/plan/client-checks.js';
 import { rolloutByUpgrade } from '../rolling-upgrade/plan.js';
 
-const correctsBootFile = ({ message }: Verdict): boolean => message.includes('--boot-file');
+const correctsBootFile = ({ rule }: Verdict): boolean => rule === 'boot-file';
 
 /** A hop or restart before the conversion would apply corrected boot definitions too early. */
 export function afterBoot(verdict: Verdict, options: RunOptions, version: string | false | undefined): Verdict {
   if (!correctsBootFile(verdict)) return verdict;
-  const [problem, ...remedy] = verdict.message.split('\n');
   const first = version
-    ? `Upgrade to ${version} before you type the commands below: ${upgradeCommand(options, { to: version, via: 'auto', erlang: false, 'migrate-queues': false, khepri: false })}`
-    : `Roll out the settings before you type the commands below: ${restartWith(options.put ?? '', options.syncMirrors)}`;
-  return { ...verdict, message: [problem, first, ...remedy].join('\n') };
+    ? say`Upgrade to ${version} before you type the commands below: ${upgradeCommand(options, { to: version, via: 'auto', erlang: false, 'migrate-queues': false, khepri: false })}`
+    : say`Roll out the settings before you type the commands below: ${restartWith(options.put ?? '', options.syncMirrors)}`;
+  return { ...verdict, advice: lines(first, verdict.advice) };
 }
 
 /**

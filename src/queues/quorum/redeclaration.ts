@@ -54,6 +54,9 @@ export interface ClientAdvice {
   readonly advice?: string;
 }
 
+/** True if `relaxedCheckSetting` can help clients that declare without a type. */
+export const canRelaxUntyped = (version: string): boolean => hasFeature(version, 'queue_type_of_vhost_over_http');
+
 /** Returns the outcome for each kind of client, and the way that suits it. `context` is the state after the run. */
 export const adviseClients = (context: RedeclarationContext): readonly ClientAdvice[] =>
   declarations.map((declaration) => {
@@ -74,7 +77,7 @@ function wayFor(declaration: Declaration, version: string): Pick<ClientAdvice, '
     return redeclarationOutcome(declaration, { version }) === 'accepted'
       ? { way: 'in place' }
       : upgrade('Remove these arguments');
-  if (hasFeature(version, 'queue_type_of_vhost_over_http'))
+  if (canRelaxUntyped(version))
     return { way: 'in place', advice: `Convert all durable queues of the virtual host, or set ${relax}` };
   return hasFeature(version, 'default_queue_type')
     ? {

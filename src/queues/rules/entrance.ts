@@ -2,7 +2,7 @@
 // A consumer such as Celery retries by publishing to the exchange of its delivery, so the way must outlast the move.
 
 import { createHash } from 'node:crypto';
-import { commandToType } from '../../advice.js';
+import { commandToType, say, type Text } from '../../advice.js';
 import { AccessRefused, LoginRefused } from '../../api/errors.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listVhostPermissions, type Permission } from '../../api/permissions.js';
@@ -90,13 +90,19 @@ export async function visiblePermissions(
 export const permits = (pattern: string | undefined, name: string): boolean | undefined =>
   patternMatches(pattern || '^$', name);
 
-/** Returns a warning, with its remedy, for each user who may consume from a queue and publish, but not to its entrance. */
+interface Warning {
+  readonly level: 'warning';
+  readonly problem: string;
+  readonly advice: Text;
+}
+
+/** Returns a warning for each user who may consume from a queue and publish, but not to its entrance. */
 export function refusedRetries(
   permissions: readonly Permission[],
   vhost: string,
   queues: readonly string[],
   exchangeOf = (queue: string) => entranceOf(queue),
-): readonly string[] {
+): readonly Warning[] {
   return permissions.flatMap(({ user = '', configure = '', write = '', read = '' }) => {
     if (write === '' || write === '^$') return [];
     const closed = queues
@@ -111,16 +117,15 @@ export function refusedRetries(
     const grant = commandToType('set_permissions', [user, configure, `${write}|${added}`, read], { vhost });
     const advice =
       more.length === 0
-        ? `Grant it: ${grant}`
+        ? say`Grant it: ${grant}`
         : `Extend its write pattern to ${entranceOf('QUEUE')} for each of its queues.`;
-    return [
-      `user ${user} ${lacks} the permission to write to exchange ${first}${others}. If its consumers retry to the exchange of a delivery, as Celery does, they lose the message\n${advice}`,
-    ];
+    const problem = `user ${user} ${lacks} the permission to write to exchange ${first}${others}. If its consumers retry to the exchange of a delivery, as Celery does, they lose the message`;
+    return [{ level: 'warning', problem, advice }];
   });
 }
 
 /** Warns of a policy that would federate entrances: the same queue upstream has an entrance of the same name. */
-export function federatedEntrances(policies: readonly Policy[], queues: readonly string[]): readonly string[] {
+export function federatedEntrances(policies: readonly Policy[], queues: readonly string[]): readonly Warning[] {
   const ranked = policies
     .map(withDefaults)
     .filter((policy) => ['all', 'exchanges'].includes(policy['apply-to']))
@@ -130,8 +135,9 @@ export function federatedEntrances(policies: readonly Policy[], queues: readonly
   );
   return [...new Set(winners)]
     .filter(({ definition }) => hasFederationKey(definition))
-    .map(
-      ({ name }) =>
-        `policy ${name} would federate the exchange ${entranceOf('QUEUE')}, so messages that are moved upstream would arrive here too\nExclude the names that end in ${suffix} from its pattern.`,
-    );
+    .map(({ name }) => ({
+      level: 'warning',
+      problem: `policy ${name} would federate the exchange ${entranceOf('QUEUE')}, so messages that are moved upstream would arrive here too`,
+      advice: `Exclude the names that end in ${suffix} from its pattern.`,
+    }));
 }

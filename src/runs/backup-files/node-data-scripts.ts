@@ -112,6 +112,6 @@ fi
 grep -E '^ *(export +)?(RABBITMQ_)?MNESIA_(BASE|DIR)=' "$env_file" 2>/dev/null
 service_environment | grep -E '^RABBITMQ_MNESIA_(BASE|DIR)='
 if [ -L "$home/mnesia" ]; then echo "$home/mnesia is a symlink"; fi
-if [ -d "$home/mnesia" ] && [ "$(stat -c %d "$home")" != "$(stat -c %d "$home/mnesia")" ]; then echo "$home/mnesia is a file system of its own"; fi
+if [ -d "$home/mnesia" ] && [ "$(stat -c %d "$home")" != "$(stat -c %d "$home/mnesia")" ]; then echo mounted; fi
 exit 0
 `;

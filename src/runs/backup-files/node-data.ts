@@ -112,7 +112,7 @@ export async function listPreviousData(
 }
 
 /** Returns why, according to its settings, the node's data is not in the packages' default location. Empty if it is. */
-export async function findCustomDataLocation(member: Member): Promise<string> {
+export async function findCustomDataLocation(member: Member, { allowsMount = false } = {}): Promise<string> {
   const stdout = await readDataLocation(member);
   const defaults = [`MNESIA_BASE=${dataHome}/mnesia`, `MNESIA_DIR=${dataHome}/mnesia/${member.name}`];
   const isDefault = (line: string) =>
@@ -120,7 +120,8 @@ export async function findCustomDataLocation(member: Member): Promise<string> {
   return stdout
     .trim()
     .split('\n')
-    .filter((line) => line !== '' && !isDefault(line))
+    .filter((line) => line !== '' && !isDefault(line) && !(allowsMount && line === 'mounted'))
+    .map((line) => (line === 'mounted' ? `${dataHome}/mnesia is a file system of its own` : line))
     .join(', ');
 }
 

@@ -97,28 +97,24 @@ export interface BackupParts {
 export async function verifyBackupParts(directory: string, parts: BackupParts): Promise<readonly Verdict[]> {
   const blockers: Verdict[] = [];
   for (const { file, node, verify: prove } of filesToVerify(parts)) {
-    const blocker = (check: string, message: string): Verdict => ({
-      check,
-      level: 'blocker',
-      message,
-      ...(node !== undefined && { node }),
-    });
+    const blocker = { level: 'blocker', ...(node !== undefined && { node }) } as const;
     const [changed] = await findDamagedFiles(directory, [file]);
     if (changed !== undefined) {
-      blockers.push(blocker('checksums', changed));
+      blockers.push({ check: 'checksums', ...blocker, problem: changed });
       continue;
     }
     try {
       await prove(join(directory, file.path));
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
-      blockers.push(blocker('archives', `${error.message}. It was already damaged when backed up: use another backup`));
+      const problem = `${error.message}. It was already damaged when backed up`;
+      blockers.push({ check: 'archives', ...blocker, problem, separator: ': ', advice: 'use another backup' });
     }
   }
   if (blockers.length > 0) return blockers;
   return [
-    { check: 'checksums', level: 'ok', message: 'all files match their checksums' },
-    { check: 'archives', level: 'ok', message: 'all files were read in full and can be restored' },
+    { check: 'checksums', level: 'ok', problem: 'all files match their checksums' },
+    { check: 'archives', level: 'ok', problem: 'all files were read in full and can be restored' },
   ];
 }
 

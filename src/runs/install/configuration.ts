@@ -63,19 +63,22 @@ export function planConfiguration({ machine, files }: Configured, members: reado
     lines: [],
     files: new Map([...template, ...own].filter(hasEffect)),
   };
-  const report: Report = (level, message) => result.findings.push({ node: machine.node, level, message });
+  const report: Report = (level, problem, advice, separator = ': ') =>
+    result.findings.push({ node: machine.node, level, problem, separator, advice });
   for (const reference of reachableFrom(result.files)) {
     const { path, role } = reference;
     const [present, source] = [own.get(path), template.get(path)];
     if (role === 'variable') {
       report(
         'warning',
-        `${path} has a variable or wildcard and is not copied: if the broker needs it, put it on the machine`,
+        `${path} has a variable or wildcard and is not copied`,
+        'if the broker needs it, put it on the machine',
       );
     } else if (role === 'data' && present !== undefined && present.kind !== 'empty-directory') {
       report(
         'blocker',
-        `its data directory ${path} is not empty, and --install never overwrites data: move the data away`,
+        `its data directory ${path} is not empty, and --install never overwrites data`,
+        'move the data away',
       );
     } else if (role === 'data' || role === 'output') {
       result.actions.push({ action: 'directory', path });
@@ -88,7 +91,7 @@ export function planConfiguration({ machine, files }: Configured, members: reado
       result.lines.push(`${path}: already there and kept${differs ? ', although the members differ' : ''}`);
     } else if (role === 'identity' || (source !== undefined && source.kind !== 'file')) {
       const what = role === 'identity' ? "a node's own certificate or private key" : notCopied[source?.kind ?? 'key'];
-      report('blocker', `${path} is missing, and rabbitctl does not copy ${what}: put it on the machine`);
+      report('blocker', `${path} is missing, and rabbitctl does not copy ${what}`, 'put it on the machine');
     } else if (source !== undefined) {
       result.actions.push({ action: 'write', path, file: source });
       result.lines.push(`${path}: ${describeCopy(path, source)}`);
@@ -103,20 +106,23 @@ export function planConfiguration({ machine, files }: Configured, members: reado
   if (kept !== undefined && withNodeName(kept, machine) !== kept) {
     report(
       'blocker',
-      `its ${environmentFile} does not give the node its name: set NODENAME=${machine.node} there, and USE_LONGNAME=true for a long name`,
+      `its ${environmentFile} does not give the node its name`,
+      `set NODENAME=${machine.node} there, and USE_LONGNAME=true for a long name`,
     );
   }
   for (const { path, text } of settingsIn(result.files)) {
     if (!/(MNESIA|QUORUM|STREAM)_(BASE|DIR)=[^#\n]*[$`]/.test(text)) continue;
     report(
       'blocker',
-      `a data directory in ${path} has a variable, so rabbitctl cannot check that it is empty: put that file on the machine, with the full path`,
+      `a data directory in ${path} has a variable, so rabbitctl cannot check that it is empty`,
+      'put that file on the machine, with the full path',
     );
   }
   if (admitsRemoteGuest(result.files)) {
     report(
       'warning',
-      `its loopback_users setting lets anyone log in as the administrator guest, password guest, ${members.length > 0 ? 'until the node has joined' : 'until that user is changed'}: set default_pass, or keep its client and management ports closed until then`,
+      `its loopback_users setting lets anyone log in as the administrator guest, password guest, ${members.length > 0 ? 'until the node has joined' : 'until that user is changed'}`,
+      'set default_pass, or keep its client and management ports closed until then',
     );
   }
   return result;
@@ -136,7 +142,7 @@ export function admitsRemoteGuest(files: Files): boolean {
   );
 }
 
-type Report = (level: RunFinding['level'], message: string) => void;
+type Report = (level: RunFinding['level'], problem: string, advice?: string, separator?: string) => void;
 
 interface AdaptedFile extends FileEntry {
   readonly from?: string;
@@ -192,11 +198,17 @@ function checkCopy({ path, role }: Reference, file: AdaptedFile, others: readonl
   for (const line of adapted?.unmatched ?? []) {
     report(
       'blocker',
-      `${path}:${line} has an address of ${from}, and no single address of this node matches it: ${remedy}`,
+      `${path}:${line} has an address of ${from}, and no single address of this node matches it`,
+      remedy,
     );
   }
   for (const line of adapted?.doubtful ?? []) {
-    report('warning', `${path}:${line} is copied unchanged, but may apply only to ${from}. If it does, ${remedy}`);
+    report(
+      'warning',
+      `${path}:${line} is copied unchanged, but may apply only to ${from}`,
+      `If it does, ${remedy}`,
+      '. ',
+    );
   }
   const partsOf = (text: string) =>
     new Set(path === pluginsFile ? pluginsIn(text) : role === 'settings' ? effectiveLines(text) : [text]);
@@ -211,12 +223,15 @@ function checkCopy({ path, role }: Reference, file: AdaptedFile, others: readonl
   if (role === 'settings' && differing.some(isNodeSpecific)) {
     report(
       'blocker',
-      `the members have different listeners or names in ${path}, and the values for this node are unknown: ${remedy}`,
+      `the members have different listeners or names in ${path}, and the values for this node are unknown`,
+      remedy,
     );
   } else if (differing.length > 0) {
     report(
       'warning',
-      `the members differ in ${path}, and the node gets the file of ${from}. For other content, ${remedy}`,
+      `the members differ in ${path}, and the node gets the file of ${from}`,
+      `For other content, ${remedy}`,
+      '. ',
     );
   }
 }

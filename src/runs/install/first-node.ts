@@ -29,40 +29,43 @@ export async function keepFirstNode(context: NodeContext): Promise<void> {
 async function addAdministrator(member: QueryableMember): Promise<void> {
   const { login } = member.node;
   const username = (await login?.username()) ?? 'guest';
-  if (login === undefined || username === 'guest') throw new UsageError(noLogin);
+  if (login === undefined || username === 'guest') throw new UsageError(`${noLogin}: ${loginAdvice}`);
   const command = (await userExists(member, username)) ? 'change_password' : 'add_user';
   await runCtlOrThrow(member, [command, username], await login.password());
   await runCtlOrThrow(member, ['set_user_tags', username, 'administrator']);
   await runCtlOrThrow(member, ['set_permissions', username, '.*', '.*', '.*']);
 }
 
-const noLogin =
-  'the new cluster needs an administrator other than guest: log in with --username and a password, or set them in the config file. The run creates that user';
+const noLogin = 'the new cluster needs an administrator other than guest';
+const loginAdvice = 'log in with --username and a password, or set them in the config file. The run creates that user';
 
 /** Checks that rabbitctl will be able to log in to a first node with these files. Throws if the password is unavailable. */
 export async function loginFindings({ name, node }: QueryableMember, files: Files): Promise<readonly RunFinding[]> {
   const { login, api } = node;
   const username = (await login?.username()) ?? 'guest';
-  const problems: string[] = [];
+  const findings: RunFinding[] = [];
+  const block = (problem: string, advice: string) =>
+    findings.push({ node: name, level: 'blocker', problem, separator: ': ', advice });
   if (login === undefined || username === 'guest') {
-    problems.push(noLogin);
+    block(noLogin, loginAdvice);
   } else if (username.startsWith('-')) {
-    problems.push(`the node tool would read the user name ${username} as an option: choose another one`);
+    block(`the node tool would read the user name ${username} as an option`, 'choose another one');
   } else if (!/^\S(.*\S)?$/.test(await login.password())) {
-    problems.push(
-      `the password of ${username} is empty, has several lines, or begins or ends with a space: choose another one`,
+    block(
+      `the password of ${username} is empty, has several lines, or begins or ends with a space`,
+      'choose another one',
     );
   }
   if (!/\brabbitmq_(\w+_)?management\b/.test(files.get(pluginsFile)?.content ?? '')) {
-    problems.push(`its ${pluginsFile} lacks rabbitmq_management: add that plugin`);
+    block(`its ${pluginsFile} lacks rabbitmq_management`, 'add that plugin');
   }
-  const findings = problems.map((message): RunFinding => ({ node: name, level: 'blocker', message }));
   const isDefault = /^http:\/\/[^/]*:15672\/?$/.test(api.url);
   if (
     isDefault ||
     [...files.values()].some(({ content }) => /^\s*management\.|\{\s*rabbitmq_management/m.test(content))
   )
     return findings;
-  const message = `rabbitctl will connect to ${api.url}, but a new node serves plain HTTP on port 15672. Unless a proxy forwards there, change the URL or put a rabbitmq.conf on the machine`;
-  return [...findings, { node: name, level: 'warning', message }];
+  const problem = `rabbitctl will connect to ${api.url}, but a new node serves plain HTTP on port 15672`;
+  const advice = 'Unless a proxy forwards there, change the URL or put a rabbitmq.conf on the machine';
+  return [...findings, { node: name, level: 'warning', problem, separator: '. ', advice }];
 }

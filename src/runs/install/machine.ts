@@ -162,13 +162,15 @@ export function planHostNames(joining: InstallTarget, machines: readonly Install
       const known = machine.resolved.get(host);
       const address = known ?? chooseAddress(other, machines);
       if (address === undefined) {
-        const message = `the address of ${host} is not clear (it has ${other.addresses.join(', ') || 'none'}): add ${host} to DNS, or to /etc/hosts on one of the machines`;
-        findings.push({ node, level: 'blocker', message });
+        const problem = `the address of ${host} is not clear (it has ${other.addresses.join(', ') || 'none'})`;
+        const advice = `add ${host} to DNS, or to /etc/hosts on one of the machines`;
+        findings.push({ node, level: 'blocker', problem, separator: ': ', advice });
       } else if (known === undefined) entries.push({ node, host, address });
       else if (other !== machine && !other.addresses.map(withoutPrefix).includes(known)) {
-        const message = `its machine resolves ${host} to ${known}, which is not an address of ${host}: check DNS and /etc/hosts there`;
+        const problem = `its machine resolves ${host} to ${known}, which is not an address of ${host}`;
+        const advice = 'check DNS and /etc/hosts there';
         // A foreign address can be correct behind NAT.
-        findings.push({ node, level: isLoopback(known) ? 'blocker' : 'warning', message });
+        findings.push({ node, level: isLoopback(known) ? 'blocker' : 'warning', problem, separator: ': ', advice });
       }
     }
   }

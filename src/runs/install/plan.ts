@@ -1,7 +1,7 @@
-import { commandToType } from '../../advice.js';
-import { errorWithHint } from '../../checks/finding.js';
+import { commandToType, say } from '../../advice.js';
+import type { Wording } from '../../checks/finding.js';
 import { newClusterErlang } from '../../checks/preflight/erlang.js';
-import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
+import { type RunFinding, toVerdicts, type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
 import { pinWarnings } from '../../checks/preflight/versions.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
@@ -19,7 +19,7 @@ import {
 } from '../../machines/packages/package-manager.js';
 import type { PlanResult } from '../engine/procedure.js';
 import { packagesText } from '../progress/words.js';
-import type { NodePlan, Plan } from '../records/plan.js';
+import { type Plan, withoutPackages } from '../records/plan.js';
 import { type Configured, readConfiguration } from './configuration.js';
 import { readFiles } from './files.js';
 import { loginFindings } from './first-node.js';
@@ -29,18 +29,7 @@ import { claimFile, type InstallTarget, planHostNames, readMachine } from './mac
 /** Plans a cluster whose first node is not installed yet. */
 export function planNewCluster(cluster: Cluster, runNodes: RunNodes, options: RunOptions): Promise<PlanResult> {
   const names = [...runNodes.members, ...runNodes.outsiders].map(({ name }) => name);
-  const nodes = names.map(
-    (name): NodePlan => ({
-      name,
-      standing: 'to-do',
-      from: '',
-      installed: '',
-      changes: [],
-      leaders: 0,
-      packages: [],
-      held: false,
-    }),
-  );
+  const nodes = names.map((name) => withoutPackages(name, 'to-do'));
   const plan = { cluster: cluster.name, options: { ...options, nodes: names }, nodes, members: names.slice(0, 1) };
   return withInstallation({ plan, verdicts: [] }, runNodes, names);
 }
@@ -80,8 +69,8 @@ async function planInstallation(plan: Plan, runNodes: RunNodes, bare: readonly s
   const machines = inspected.map(({ machine }) => machine);
   const targets = inspected.filter(({ member }) => bare.includes(member.name));
   const refusals = targets.flatMap(({ machine }): readonly RunFinding[] => {
-    const message = whyNotInstallable(machine, plan);
-    return message === undefined ? [] : [{ node: machine.node, level: 'blocker', message }];
+    const reason = whyNotInstallable(machine, plan);
+    return reason === undefined ? [] : [{ node: machine.node, level: 'blocker', ...reason }];
   });
   const verdicts: Verdict[] = [...toVerdicts('bare-machine', refusals, 'no machine to install has RabbitMQ data')];
   const [first] = targets;
@@ -141,20 +130,40 @@ async function planInstallation(plan: Plan, runNodes: RunNodes, bare: readonly s
 function whyNotInstallable(
   { node, claim, data, isSupported }: InstallTarget,
   { members, nodes }: Plan,
-): string | undefined {
+): Wording | undefined {
   const [first = ''] = members;
   if (claim !== undefined) {
-    return `run ${claim.run} is installing its machine: resume or abort that run. If its journal is lost, remove ${claimFile} there`;
+    return {
+      problem: `run ${claim.run} is installing its machine`,
+      separator: ': ',
+      advice: `resume or abort that run. If its journal is lost, remove ${claimFile} there`,
+    };
   }
   if (nodes.some(({ name, standing }) => name === node && standing === 'half-way')) {
-    return `is still listed as a member. If its data is lost, first remove it: ${commandToType('remove-node', [node])}`;
+    return {
+      problem: 'is still listed as a member',
+      separator: '. ',
+      advice: say`If its data is lost, first remove it: ${commandToType('remove-node', [node])}`,
+    };
   }
   if (data !== undefined) {
-    return `its machine is not bare: ${data}. --install never overwrites data\nTo see what the node would lose by joining as it is: ${commandToType('add-node', ['plan', node], { node: first, 'sync-cookie': true })}`;
+    return {
+      problem: `its machine is not bare: ${data}. --install never overwrites data`,
+      advice: say`To see what the node would lose by joining as it is: ${commandToType('add-node', ['plan', node], { node: first, 'sync-cookie': true })}`,
+    };
   }
-  if (!isSupported) return 'its machine lacks apt or systemd: install and start RabbitMQ yourself, and omit --install';
+  if (!isSupported)
+    return {
+      problem: 'its machine lacks apt or systemd',
+      separator: ': ',
+      advice: 'install and start RabbitMQ yourself, and omit --install',
+    };
   if (hostOf(node).includes('.') === hostOf(first).includes('.')) return undefined;
-  return `long and short node names cannot be mixed: give its name in the same form as ${first}`;
+  return {
+    problem: 'long and short node names cannot be mixed',
+    separator: ': ',
+    advice: `give its name in the same form as ${first}`,
+  };
 }
 
 interface WantedPackages {
@@ -226,13 +235,13 @@ async function checkPackages({ name, node }: Member, { packages, version, held }
     ];
     return { name, held: isNewer || held, lines, findings: pinWarnings(name, pinnedDowngrades(policy, packages)) };
   } catch (error) {
-    const { level, message } = toBlocker(error);
-    const remedy = 'Give the machine a repository with these versions.';
-    return { name, held, lines: [], findings: [{ node: name, level, message: `${message}\n${remedy}` }] };
+    const blocker = withAdvice(toBlocker(error), 'Give the machine a repository with these versions.');
+    return { name, held, lines: [], findings: [{ ...blocker, node: name }] };
   }
 }
 
 function toBlocker(error: unknown): RunFinding {
   if (!(error instanceof CliError)) throw error;
-  return { level: 'blocker', message: errorWithHint(error), ...(error.node !== undefined && { node: error.node }) };
+  const { message, hint, node } = error;
+  return { level: 'blocker', problem: message, advice: hint, ...(node !== undefined && { node }) };
 }

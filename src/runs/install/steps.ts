@@ -1,4 +1,5 @@
 import { explainFailedBoot } from '../../checks/failed-boot.js';
+import { messageOf } from '../../checks/finding.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
@@ -162,7 +163,7 @@ umask 277; cd /var/lib/rabbitmq || exit
 `);
 
 function throwBlockers({ member }: NodeContext, findings: readonly RunFinding[]): void {
-  const messages = findings.filter(({ level }) => level === 'blocker').map(({ message }) => message);
+  const messages = findings.filter(({ level }) => level === 'blocker').map(messageOf);
   if (messages.length > 0) throw new CheckFailed(messages.join('\n'), { node: member.name });
 }
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { commandToType } from '../../advice.js';
 import { listFeatureFlags } from '../../api/feature-flags.js';
-import { joinNames, queueNames } from '../../checks/finding.js';
+import { joinNames, messageOf, queueNames } from '../../checks/finding.js';
 import { cookieFindings } from '../../checks/preflight/joining-node.js';
 import { inspectMachine, readNodeData, surveyJoiningNodes } from '../../checks/survey/joining-and-leaving.js';
 import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/views.js';
@@ -219,7 +219,7 @@ async function assertCookieCanChange(context: NodeContext): Promise<void> {
     if (joining.problem !== undefined) throw joining.problem;
     if (joining.runs) await assertAlone(context);
     const blocker = cookieFindings(joining, true).find(({ level }) => level === 'blocker');
-    if (blocker !== undefined) throw new Paused(state, blocker.message, { node: member.name });
+    if (blocker !== undefined) throw new Paused(state, messageOf(blocker), { node: member.name });
   }
 }
 

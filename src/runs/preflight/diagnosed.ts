@@ -1,6 +1,6 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, lines, say } from '../../advice.js';
 import { goneForGoodAdvice } from '../../checks/lost-majority.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
+import { type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { collectFacts } from '../../diagnosis/collect-facts.js';
@@ -28,13 +28,15 @@ export async function withDiagnosis(
   return verdicts.flatMap((verdict) => {
     // In a larger cluster, `membership` names the way out.
     if (lacksMajority(verdict) && side?.members.length === 2 && side.names.length === 1)
-      return [{ ...verdict, message: `${verdict.message}\n${goneForGoodAdvice(side.names, side.members)}` }];
+      return [withAdvice(verdict, goneForGoodAdvice(side.names, side.members))];
     const { check, node = '' } = verdict;
     const incident = symptoms.includes(verdict) ? diagnose(node, facts) : undefined;
     if (incident === undefined || !(concernsCluster(incident) || incident.cause === 'boot-failure')) return [verdict];
     if (symptoms.find((symptom) => symptom.node === node) !== verdict) return [];
     const removal =
-      kind === 'remove-node' ? `\nTo remove it instead, first stop it: ${commandToType('stop-node', [node])}` : '';
-    return [{ check, level: 'blocker', node, message: `${incident.message}\n${explanation(incident)}${removal}` }];
+      kind === 'remove-node' && say`To remove it instead, first stop it: ${commandToType('stop-node', [node])}`;
+    return [
+      { check, level: 'blocker', node, problem: incident.problem, advice: lines(explanation(incident), removal) },
+    ];
   });
 }

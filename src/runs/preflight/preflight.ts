@@ -1,3 +1,5 @@
+import { say } from '../../advice.js';
+import { messageOf } from '../../checks/finding.js';
 import { type Check, uncheckedBlocker, type Verdict } from '../../checks/preflight/verdict.js';
 import {
   customDataBase,
@@ -148,10 +150,11 @@ export async function preflight(
 /** Turns overridden blockers into warnings that name the override. */
 export function applyOverrides(verdicts: readonly Verdict[], { overrides }: RunOptions): readonly Verdict[] {
   return verdicts.map((verdict) => {
-    const { level, override, message } = verdict;
+    const { level, override, problem, advice } = verdict;
     if (level !== 'blocker' || override === undefined || !overrides.includes(override)) return verdict;
-    const end = message.includes('\n') ? '\n' : ' ';
-    return { ...verdict, level: 'warning', message: `${message}${end}(overridden by --allow-${override})` };
+    const note = `${messageOf(verdict).includes('\n') ? '\n' : ' '}(overridden by --allow-${override})`;
+    if (advice === undefined) return { ...verdict, level: 'warning', problem: `${problem}${note}` };
+    return { ...verdict, level: 'warning', advice: say`${advice}${note}` };
   });
 }
 

@@ -1,5 +1,5 @@
+import { lines } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
-import { errorWithHint } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { type Baseline, takeBaseline } from '../../checks/survey/baseline.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -24,7 +24,8 @@ export function withBaseline<P extends Plan>(
     level: 'blocker',
     unchecked: true,
     lasting: 'transient',
-    message: `the state of the cluster could not be recorded for the comparison after the run: ${errorWithHint(read)}\nRepeat the command when every member answers.`,
+    problem: `the state of the cluster could not be recorded for the comparison after the run: ${read.message}`,
+    advice: lines(read.hint, 'Repeat the command when every member answers.'),
   };
   return { ...planned, verdicts: [...verdicts, blocker] };
 }

@@ -1,5 +1,5 @@
 import { groupByMessage } from '../../checks/finding.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
+import type { StoredVerdict } from '../../checks/preflight/verdict.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { type Paint, painter } from '../../format/colours.js';
 import type { RunEvent } from '../records/event.js';
@@ -12,7 +12,7 @@ import { ShownWarnings } from './shown-warnings.js';
 /** Collects the messages of brief progress. A verdict about several nodes appears once, with all their names. */
 export class BriefMessages {
   readonly #lines: string[] = [];
-  readonly #verdicts: Verdict[] = [];
+  readonly #verdicts: StoredVerdict[] = [];
   /** The feature flags that the present step has enabled. They share one line. */
   readonly #flags: string[] = [];
   readonly #paint: Paint;

@@ -1,6 +1,6 @@
 import { asRecord } from '../../api/shapes.js';
 import { type Grouped, groupByMessage } from '../../checks/finding.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
+import { type StoredVerdict, toStored, type Verdict } from '../../checks/preflight/verdict.js';
 import { runTitle } from '../../cluster/runs/run-kind.js';
 import { overrides } from '../../cluster/runs/run-options.js';
 import { counted, folded, paragraph } from '../../format/prose.js';
@@ -37,7 +37,7 @@ export function planJson(plan: Plan, verdicts: readonly Verdict[]): Json {
     .filter(([name, value]) => name === 'commands' || asRecord(value).argv !== undefined)
     .map(([name, value]) => [name, value && redactPrograms(value)]);
   const options = { ...plan.options, ...Object.fromEntries(programs) };
-  return plainJson({ version: 1, blocked, ...fields, options, verdicts });
+  return plainJson({ version: 1, blocked, ...fields, options, verdicts: verdicts.map(toStored) });
 }
 
 /** Every list in a hook or in the custom commands is an argv. */
@@ -75,7 +75,7 @@ const fewWarnings = 5;
 
 /** Lists the passed checks, those without data and the warnings. The blockers come last, where the reader's eye rests. */
 export function verdictsText(verdicts: readonly Verdict[]): string {
-  const withLevel = (level: Verdict['level']) => verdicts.filter((verdict) => verdict.level === level);
+  const withLevel = (level: Verdict['level']) => verdicts.filter((verdict) => verdict.level === level).map(toStored);
   const blockers = blockersIn(verdicts);
   const all = groupByMessage(
     withLevel('warning').filter(({ unchecked }) => !unchecked),
@@ -104,8 +104,8 @@ export function verdictsText(verdicts: readonly Verdict[]): string {
 }
 
 /** Checks with the same reason share a line. */
-function uncheckedLines(verdicts: readonly Verdict[]): readonly string[] {
-  const checksOf = (some: readonly Verdict[]) => [...new Set(some.map(({ check }) => check))];
+function uncheckedLines(verdicts: readonly StoredVerdict[]): readonly string[] {
+  const checksOf = (some: readonly StoredVerdict[]) => [...new Set(some.map(({ check }) => check))];
   const lines = groupByMessage(verdicts, ({ message }) => message).flatMap(({ said, nodes }) => {
     const check = checksOf(verdicts.filter(({ message }) => message === said.message)).join(', ');
     return verdictLines({ said: { ...said, check }, nodes });
@@ -114,15 +114,12 @@ function uncheckedLines(verdicts: readonly Verdict[]): readonly string[] {
 }
 
 /** Merges identical blockers across nodes. The plan and the final summary both count them this way. */
-export const blockersIn = (verdicts: readonly Verdict[]): readonly Grouped<Verdict>[] =>
-  groupByMessage(
-    verdicts.filter(({ level }) => level === 'blocker'),
-    verdictKey,
-  );
+export const blockersIn = (verdicts: readonly Verdict[]): readonly Grouped<StoredVerdict>[] =>
+  groupByMessage(verdicts.filter(({ level }) => level === 'blocker').map(toStored), verdictKey);
 
-const verdictKey = ({ check, message }: Verdict) => [check, message];
+const verdictKey = ({ check, message }: StoredVerdict) => [check, message];
 
-export function verdictLines({ said, nodes }: Grouped<Verdict>): readonly string[] {
+export function verdictLines({ said, nodes }: Grouped<StoredVerdict>): readonly string[] {
   const { check, message, lasting, override, level } = said;
   const mark = level === 'blocker' ? '✗' : said.unchecked ? '?' : '!';
   const [first = '', ...more] = message.split('\n');

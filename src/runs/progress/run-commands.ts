@@ -17,8 +17,8 @@ export function runCommands(
     const words = run === undefined ? [] : [run];
     const options = { node, ...Object.fromEntries(allowed.map((name) => [`allow-${name}`, true])) };
     // Its subcommands are commands of their own, so no option may precede them.
-    if (command === 'migrate-queues') return commandToType(`${command} ${action}`, words, options);
-    return commandToType(command, [action, ...words], options);
+    if (command === 'migrate-queues') return String(commandToType(`${command} ${action}`, words, options));
+    return String(commandToType(command, [action, ...words], options));
   };
   return { resume: line('resume', overrides), abort: line('abort', overrides), status: line('status', []) };
 }

@@ -1,18 +1,22 @@
 import { fstatSync } from 'node:fs';
-import type { Verdict } from '../../checks/preflight/verdict.js';
+import { messageOf } from '../../checks/finding.js';
+import { type StoredVerdict, toStored, type Verdict } from '../../checks/preflight/verdict.js';
 import { hideSecrets } from '../../hide-secrets.js';
 import type { RunEvent } from '../records/event.js';
 
 /** Remembers the warnings that one command has printed. A blocker is never held back. */
 export class ShownWarnings {
   readonly #shown = new Set<string>();
+  /** The plan of several hops begins a warning with its hop, and the hop's own plan does not. */
+  readonly #withoutHop = new Map<string, string>();
 
   /** If plans go to another file than events, each of the two gets every warning once. */
   constructor(readonly plansAreApart = false) {}
 
   /** Returns a plan's verdicts without the warnings that were shown before, and counts the rest as shown. */
   add(verdicts: readonly Verdict[]): readonly Verdict[] {
-    return verdicts.filter((verdict) => this.#isNewVerdict(verdict, this.plansAreApart ? 'plan' : ''));
+    for (const one of verdicts) this.#withoutHop.set(hideSecrets(toStored(one).message), hideSecrets(messageOf(one)));
+    return verdicts.filter((verdict) => this.#isNewVerdict(toStored(verdict), this.plansAreApart ? 'plan' : ''));
   }
 
   /** True if the event repeats a warning. Otherwise it counts as shown from now on. */
@@ -22,9 +26,8 @@ export class ShownWarnings {
     return event.event === 'warning' && !this.#isNew([event.run, event.node, event.message]);
   }
 
-  #isNewVerdict({ level, check, node, message }: Verdict, scope: string): boolean {
-    // The plan of several hops begins a warning with its hop, and the hop's own plan does not.
-    const text = hideSecrets(message).replace(/^for \d[^\s,]*, /, '');
+  #isNewVerdict({ level, check, node, message }: StoredVerdict, scope: string): boolean {
+    const text = this.#withoutHop.get(hideSecrets(message)) ?? hideSecrets(message);
     return level !== 'warning' || this.#isNew([scope, check, node, text]);
   }
 

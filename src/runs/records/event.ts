@@ -1,4 +1,4 @@
-import type { Verdict } from '../../checks/preflight/verdict.js';
+import { type StoredVerdict, toStored, type Verdict } from '../../checks/preflight/verdict.js';
 import type { FaultTolerance } from '../../checks/survey/queue-copies.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { RunKind } from '../../cluster/runs/run-kind.js';
@@ -21,7 +21,7 @@ export type RunEventBody =
       readonly nodes: readonly string[];
       readonly resumed: boolean;
     }
-  | ({ readonly event: 'verdict' } & Verdict)
+  | ({ readonly event: 'verdict' } & StoredVerdict)
   /** Written before the state begins: its step may or may not have run. */
   | { readonly event: 'state'; readonly node?: string; readonly state: StateName }
   | {
@@ -77,8 +77,10 @@ export type RunEventBody =
       readonly asleep?: number;
       readonly moved?: MovedMessages;
       /** What the run last found wrong with the applications, or could not check. */
-      readonly applicationWarnings?: readonly Verdict[];
+      readonly applicationWarnings?: readonly StoredVerdict[];
     };
+
+export const verdictEvent = (verdict: Verdict): RunEventBody => ({ event: 'verdict', ...toStored(verdict) });
 
 /** The result of `move-messages`. After a fault, the number can be an estimate. */
 export interface MovedMessages {

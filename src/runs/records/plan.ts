@@ -99,3 +99,8 @@ export const startsNewVersion = (now: InstalledPackages, node: NodePlan): boolea
 /** True if all work in the plan is already done. */
 export const nothingToDo = ({ nodes, toDo = [] }: Plan): boolean =>
   toDo.length === 0 && nodes.every(({ standing }) => standing === 'done');
+
+/** The plan of a node whose packages the run has not read. */
+export function withoutPackages(name: string, standing: NodeProgress, from = '', leaders: number | null = 0): NodePlan {
+  return { name, standing, from, installed: '', changes: [], leaders, packages: [], held: false };
+}

@@ -1,3 +1,4 @@
+import { toStored } from '../../checks/preflight/verdict.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { CliError, FileError, Interrupted, Locked } from '../../errors.js';
@@ -54,7 +55,7 @@ export async function execute(engine: Engine, resumed: boolean): Promise<RunResu
   const { error: _, ...fields } = ended;
   const { seconds, waited, asleep } = engine.stopwatch;
   const nodes = Object.fromEntries(progress);
-  const warnings = engine.warnings?.length ? { applicationWarnings: engine.warnings } : {};
+  const warnings = engine.warnings?.length ? { applicationWarnings: engine.warnings.map(toStored) } : {};
   emit({ event: 'ended', ...fields, ...warnings, nodes, seconds, waited, ...(asleep > 0 && { asleep }) });
   return { ...ended, waited };
 }

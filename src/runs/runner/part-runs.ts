@@ -1,6 +1,7 @@
 // Starts, resumes and aborts the runs that are parts of another run. That run has the machine's lock and the user's
 // confirmation.
 
+import { messageOf } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
@@ -15,7 +16,7 @@ import type { OperationSpec } from '../engine/operation-spec.js';
 import type { Abort, PlanResult } from '../engine/procedure.js';
 import { isPlanMissing } from '../lock/run-lock.js';
 import { blockersIn, planText } from '../progress/plan-text.js';
-import type { RunResult } from '../records/event.js';
+import { type RunResult, verdictEvent } from '../records/event.js';
 import { newRunId } from '../records/journal.js';
 import { nothingToDo, type Plan } from '../records/plan.js';
 import { planAbort, rollBackAndRelease } from './abort-run.js';
@@ -50,7 +51,7 @@ export async function startPart(whole: Engine, part: NewPart): Promise<RunResult
   const verdicts = [...checked.verdicts, ...tried];
   const blockers = blockersIn(verdicts).length;
   if (blockers > 0) {
-    for (const verdict of verdicts.filter(isBlocker)) whole.emit({ event: 'verdict', ...verdict });
+    for (const verdict of verdicts.filter(isBlocker)) whole.emit(verdictEvent(verdict));
     const overrides = verdicts.filter(isBlocker).flatMap(({ override }) => override ?? []);
     const hint = [
       'This step has changed nothing. Remove the blockers above and resume, which repeats the checks.',
@@ -93,7 +94,7 @@ async function planWhenSettled(
     const mayPass = waitedMs < statisticsLagMs || blockers.every(({ lasting }) => lasting === 'transient');
     const [first] = blockers;
     if (first === undefined || !mayPass || waitedMs >= timeout * 1000) return planned;
-    emit({ event: 'waiting', state, reason: `${first.check}: ${first.message.split('\n')[0]}` });
+    emit({ event: 'waiting', state, reason: `${first.check}: ${messageOf(first).split('\n')[0]}` });
     await stopwatch.waiting(() => clock.sleep(5000, signal));
   }
 }

@@ -1,10 +1,9 @@
-import { commandToType } from '../../advice.js';
+import { commandHere, commandToType } from '../../advice.js';
 import { heartbeatIntervalMs, isDeadHere, type LockRecord } from '../../cluster/runs/lock-record.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, Interrupted, Locked } from '../../errors.js';
 import { visible } from '../../format/visible.js';
 import { hideSecrets } from '../../hide-secrets.js';
-import { quoteWords } from '../../ssh/quote.js';
 import type { Engine, RunConsole } from '../engine/engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
 import { lockedBy } from '../lock/run-lock.js';
@@ -63,7 +62,7 @@ export async function findResumableRun(
 function describePrograms({ programs }: OperationSpec, plan: Plan): readonly string[] {
   const { hookBefore, hookAfter, commands } = plan.options;
   const line = (option: string, argv: readonly string[] | undefined, where: string | undefined) =>
-    argv ? [visible(`--${option}, on ${where === 'local' ? 'this machine' : 'the nodes'}: ${quoteWords(argv)}`)] : [];
+    argv ? [visible(`--${option}, on ${where === 'local' ? 'this machine' : 'the nodes'}: ${commandHere(argv)}`)] : [];
   return [
     ...line('hook-before', hookBefore?.argv, hookBefore?.where),
     ...line('hook-after', hookAfter?.argv, hookAfter?.where),

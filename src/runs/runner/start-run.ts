@@ -11,7 +11,7 @@ import { readBlockingLock } from '../lock/lock-kind.js';
 import { lockedBy } from '../lock/run-lock.js';
 import { blockersIn, planJson, planText } from '../progress/plan-text.js';
 import { openRenderer } from '../progress/renderer.js';
-import { exitCodeOf, type RunEvent, type RunResult } from '../records/event.js';
+import { exitCodeOf, type RunEvent, type RunResult, verdictEvent } from '../records/event.js';
 import { discardRun, newRunId } from '../records/journal.js';
 import { nothingToDo, type Plan } from '../records/plan.js';
 import { missingTrialWarnings, trialVerdicts } from '../trial/upgrade-trial.js';
@@ -68,7 +68,7 @@ export async function runPlan(
   try {
     await engine.lock.take(engine.plan);
     try {
-      for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
+      for (const verdict of verdicts) engine.emit(verdictEvent(verdict));
       for (const override of plan.options.overrides) {
         engine.emit({ event: 'override', override, message: `--allow-${override} was given` });
       }
@@ -112,9 +112,7 @@ function endWithoutRunning(
   const stamp = () => ({ version: 1 as const, time: new Date(console.clock.now()).toISOString(), run });
   const nodes = Object.fromEntries(plan.nodes.map(({ name, standing }) => [name, standing]));
   const events: RunEvent[] = [
-    ...(console.renderer === 'ndjson'
-      ? verdicts.map((verdict) => ({ ...stamp(), event: 'verdict' as const, ...verdict }))
-      : []),
+    ...(console.renderer === 'ndjson' ? verdicts.map((verdict) => ({ ...stamp(), ...verdictEvent(verdict) })) : []),
     { ...stamp(), event: 'ended', ...ended, nodes, seconds: 0, waited: 0 },
   ];
   for (const event of events) renderer.event(event);
@@ -180,12 +178,12 @@ async function withTrial(console: RunConsole, { members }: RunNodes, planned: Pl
   const details = [
     ...(plan.details ?? []),
     'A trial downloads the packages to a temporary directory in memory on each node, and removes them again.',
-    ...tried.filter(({ level }) => level === 'ok').map(({ node, message }) => `  ${node}: ${message}`),
+    ...tried.filter(({ level }) => level === 'ok').map(({ node, problem }) => `  ${node}: ${problem}`),
   ];
   return { plan: { ...plan, details }, verdicts: [...verdicts, ...tried] };
 }
 
 /** Reports a held lock as a blocker. A node that the holding run took out of service is not a fault to repair. */
 function lockVerdict(held: LockRecord): Verdict {
-  return { check: 'lock', level: 'blocker', message: lockedBy(held).message };
+  return { check: 'lock', level: 'blocker', problem: lockedBy(held).message };
 }

@@ -1,6 +1,7 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, type Text } from '../../advice.js';
 import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
 import { enableFlagsText } from '../../checks/features.js';
+import { messageOf } from '../../checks/finding.js';
 import { type FlagMember, flagObstacle, khepriObstacle, readFlagMembers } from '../../checks/flag-guard.js';
 import { riskyFlag } from '../../checks/old-queues.js';
 import { retainedLoss } from '../../checks/preflight/khepri.js';
@@ -52,8 +53,8 @@ async function enableKhepri(engine: Engine, timeout: number, options: FlagOption
   if (!options.khepri && !(asks && (await engine.confirm(khepriQuestion)))) return adviseFlags(engine, names);
   const [loss] = engine.plan.options.overrides.includes('retained-loss') ? [] : await retainedLoss(engine.members);
   if (loss !== undefined) {
-    if (!options.khepri) return warnLeftDisabled(engine, names, `The reason: ${loss.message}`);
-    throw new CheckFailed(loss.message, { accept: { override: 'retained-loss', lead: 'To accept the loss' } });
+    if (!options.khepri) return warnLeftDisabled(engine, names, `The reason: ${messageOf(loss)}`);
+    throw new CheckFailed(messageOf(loss), { accept: { override: 'retained-loss', lead: 'To accept the loss' } });
   }
   // The question and the count may have taken long.
   if (await isAllowed()) await enable(engine, 'khepri_db', timeout);
@@ -73,7 +74,7 @@ async function membersAllow(
   engine: Engine,
   names: readonly string[],
   options: FlagOptions,
-  obstacleIn: (members: readonly FlagMember[]) => string | undefined,
+  obstacleIn: (members: readonly FlagMember[]) => Text | undefined,
 ): Promise<boolean> {
   const members = await readMembers(engine);
   const obstacle = obstacleIn(members);
@@ -103,7 +104,7 @@ async function adviseFlags(engine: Engine, names: readonly string[]): Promise<vo
   warnLeftDisabled(engine, names, enableFlagsText(flags, await readMembers(engine)));
 }
 
-function warnLeftDisabled(engine: Engine, names: readonly string[], text: string): void {
+function warnLeftDisabled(engine: Engine, names: readonly string[], text: Text): void {
   engine.emit({ event: 'warning', message: `feature flags left disabled: ${names.join(', ')}. ${text}` });
 }
 

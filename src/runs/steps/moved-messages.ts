@@ -17,10 +17,7 @@ export async function checkRetries(
   const [permissions, policies] = await Promise.all([visiblePermissions(api, vhost), listPolicies(api, vhost)]);
   const warnings = [...refusedRetries(permissions ?? [], vhost, queues), ...federatedEntrances(policies, queues)];
   const unknown = `only an administrator can see whether consumers may write to ${exchangeFor(queues)}`;
-  return [
-    ...warnings.map((message): RunFinding => ({ level: 'warning', message })),
-    ...(permissions ? [] : [notChecked(unknown)]),
-  ];
+  return [...warnings, ...(permissions ? [] : [notChecked(unknown)])];
 }
 
 export async function checkAmqp10Clients(
@@ -29,7 +26,7 @@ export async function checkAmqp10Clients(
 ): Promise<readonly RunFinding[]> {
   const use = await findAmqp10Use(cluster, vhosts);
   if (use === undefined) return [];
-  return [use.isKnown ? { level: 'warning', message: use.text } : notChecked(use.text)];
+  return [use.isKnown ? { level: 'warning', problem: use.text } : notChecked(use.text)];
 }
 
 export const entranceLines = (queues: readonly string[]): readonly string[] =>

@@ -1,4 +1,4 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, say } from '../../advice.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import { notChecked, type Verdict } from '../../checks/preflight/verdict.js';
 import {
@@ -14,6 +14,7 @@ import { counted } from '../../format/prose.js';
 import { isLinkQueue } from '../../queues/link-queues.js';
 import { type Engine, Paused } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
+import { verdictEvent } from '../records/event.js';
 
 /** Time in ms after which a missing queue counts as deleted. A queue may be briefly unlisted after a rebalance. */
 const missingGraceMs = 10_000;
@@ -41,7 +42,7 @@ export async function verify(engine: Engine, timeout: number): Promise<void> {
       before = withoutQueues(before, gone);
     }
     const blocker = compareBaseline(before, now).find(({ level }) => level === 'blocker');
-    return blocker === undefined || { reason: blocker.message, left: gone.length + now.leaderless.length };
+    return blocker === undefined || { reason: blocker.problem, left: gone.length + now.leaderless.length };
   };
   let reason = '';
   const report = (why: string) => {
@@ -60,8 +61,8 @@ export async function verify(engine: Engine, timeout: number): Promise<void> {
     return;
   }
   const verdicts = compareBaseline(before, { ...now, messages: await countSettled(engine, before, now) });
-  for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
-  const blockers = verdicts.filter(({ level }) => level === 'blocker').map(({ message }) => message);
+  for (const verdict of verdicts) engine.emit(verdictEvent(verdict));
+  const blockers = verdicts.filter(({ level }) => level === 'blocker').map(({ problem }) => problem);
   if (blockers.length > 0) throw new Paused('verify', blockers.join('; '), acceptance(missing));
 }
 
@@ -106,13 +107,15 @@ function acceptance(missing: string | undefined): ErrorFacts {
   return { accept: { override: 'missing-queues', lead: 'If these queues were deleted on purpose' } };
 }
 
+const checkQueues = () =>
+  say`Check the queues: ${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })}`;
+
 function notCompared({ plan }: Engine): { readonly event: 'note' | 'warning'; readonly message: string } {
   if (plan.options.kind === 'start-cluster') {
     const reason = 'only stop-cluster records it, if it can read it, and only until the nodes are started again';
     return { event: 'note', message: `not compared with the previous state: ${reason}` };
   }
-  const list = commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true });
-  const message = `not compared with the previous state, so a missing queue would go unnoticed: this machine has no record of that state, because the run was taken over or its plan could not read it. Check the queues: ${list}`;
+  const message = `not compared with the previous state, so a missing queue would go unnoticed: this machine has no record of that state, because the run was taken over or its plan could not read it. ${checkQueues()}`;
   return { event: 'warning', message };
 }
 
@@ -123,7 +126,7 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
   const leaderless = missingFrom(after.leaderless, before.leaderless).map(nameOf);
   const members = missingFrom(before.members, after.members);
   const blocker = (names: readonly string[], what: string): Verdict[] =>
-    names.length === 0 ? [] : [{ check, level: 'blocker', message: `${what}: ${joinNames(names)}` }];
+    names.length === 0 ? [] : [{ check, level: 'blocker', problem: `${what}: ${joinNames(names)}` }];
   const versions = [...new Set(Object.values(after.versions))];
   const amount = (noun: string, now: number | null, then: number | null) =>
     `${now === null ? `an unknown number of ${noun}s` : counted(now, noun)}${now === then ? '' : ` (before the run: ${then ?? 'unknown'})`}`;
@@ -142,9 +145,9 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
     ...mirrorWarnings(before, after),
     ...idleNodeWarnings(before, after),
     ...(versions.length > 1
-      ? [{ check, level: 'warning', message: `members run ${versions.join(' and ')}` } as const]
+      ? [{ check, level: 'warning', problem: `members run ${versions.join(' and ')}` } as const]
       : []),
-    { check, level: 'ok', message: summary },
+    { check, level: 'ok', problem: summary },
   ];
 }
 
@@ -153,32 +156,35 @@ function messageDropWarnings(before: Baseline, after: Baseline): readonly Verdic
   if (after.messages === null || before.messages === null)
     return [{ check: 'verify', ...notChecked('the number of messages before or after the run is unknown') }];
   if (after.messages >= (before.messages - (before.inFlight ?? 0)) / 2) return [];
-  const message = `the durable queues hold ${counted(after.messages, 'message')}, down from ${before.messages}. Consumers may have taken them, and a restart drops transient ones. Check the queues: ${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })}`;
-  return [{ check: 'verify', level: 'warning', message }];
+  const problem = `the durable queues hold ${counted(after.messages, 'message')}, down from ${before.messages}. Consumers may have taken them, and a restart drops transient ones`;
+  const advice = checkQueues();
+  return [{ check: 'verify', level: 'warning', problem, separator: '. ', advice }];
 }
 
 /** Such a queue is not missing, but its messages went with it. */
 function linkWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
   const names = missingFrom(before.queues, after.queues).filter(isLinkQueue).map(nameOf);
   if (names.length === 0) return [];
-  const message = `federation links have given up these upstream queues, with any messages that waited in them: ${joinNames(names)}`;
-  return [{ check: 'verify', level: 'warning', message }];
+  const problem = `federation links have given up these upstream queues, with any messages that waited in them: ${joinNames(names)}`;
+  return [{ check: 'verify', level: 'warning', problem }];
 }
 
 /** Warns about newly unsynchronised mirrors. Those on the nodes restarted last are still empty. */
 function mirrorWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
   const names = missingFrom(after.unsynchronised ?? [], before.unsynchronised ?? []).map(nameOf);
   if (names.length === 0) return [];
-  const message = `some mirrors of ${joinNames(names)} are no longer synchronised. When the queue can be blocked for a while: ${commandToType('sync_queue', ['NAME'], { vhost: 'VHOST' })}`;
-  return [{ check: 'verify', level: 'warning', message }];
+  const problem = `some mirrors of ${joinNames(names)} are no longer synchronised`;
+  const advice = say`When the queue can be blocked for a while: ${commandToType('sync_queue', ['NAME'], { vhost: 'VHOST' })}`;
+  return [{ check: 'verify', level: 'warning', problem, separator: '. ', advice }];
 }
 
 /** Warns about nodes that no longer lead any queue. Ignores nodes that led only a few, where this can be chance. */
 function idleNodeWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
   const idle = after.members.filter((name) => (before.leaders[name] ?? 0) >= 3 && (after.leaders[name] ?? 0) === 0);
   if (idle.length === 0) return [];
-  const message = `${joinNames(idle)} ${idle.length === 1 ? 'leads' : 'lead'} no queue any more: ${commandToType('rebalance-leaders')}`;
-  return [{ check: 'verify', level: 'warning', message }];
+  const problem = `${joinNames(idle)} ${idle.length === 1 ? 'leads' : 'lead'} no queue any more`;
+  const advice = commandToType('rebalance-leaders');
+  return [{ check: 'verify', level: 'warning', problem, separator: ': ', advice }];
 }
 
 function nameOf(identity: string): string {

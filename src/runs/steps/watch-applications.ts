@@ -1,3 +1,4 @@
+import { lines } from '../../advice.js';
 import { listLogFiles, readRefusals } from '../../checks/applications/read-refusals.js';
 import {
   continuesAfter,
@@ -9,11 +10,12 @@ import {
 import { refusalAdvice } from '../../checks/applications/refusal-advice.js';
 import { readLastingUsage, readUsage, type Usage } from '../../checks/applications/usage.js';
 import { missingConsumers, usageWarnings } from '../../checks/applications/usage-changes.js';
-import { joinNames } from '../../checks/finding.js';
+import { joinNames, messageOf } from '../../checks/finding.js';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
 import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import { asUnknown, CliError, Interrupted } from '../../errors.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
+import { verdictEvent } from '../records/event.js';
 import { type ApplicationNotes, loadNotes, saveNotes } from './application-notes.js';
 import { isInClosedVhost, isRepeated, overAt, withoutLockOuts } from './new-refusals.js';
 
@@ -144,8 +146,9 @@ function withOldRefusals(notes: ApplicationNotes, logs: Logs): ApplicationNotes 
 
 function refusalWarnings(refusals: readonly Refusal[]): readonly RunFinding[] {
   if (refusals.length === 0) return [];
-  const lines = ['clients were refused during the run:', refusalsText(refusals), ...refusalAdvice(refusals)];
-  return [{ level: 'warning', message: lines.join('\n') }];
+  const problem = `clients were refused during the run:\n${refusalsText(refusals)}`;
+  const remedies = refusalAdvice(refusals);
+  return [{ level: 'warning', problem, advice: remedies.length === 0 ? undefined : lines(...remedies) }];
 }
 
 function unreadWarnings(unread: ReadonlyMap<string, string>): readonly RunFinding[] {
@@ -156,9 +159,9 @@ function unreadWarnings(unread: ReadonlyMap<string, string>): readonly RunFindin
 
 /** Shows a warning when it first appears. The last lines of the run repeat those that remain. */
 function report(engine: Engine, findings: readonly RunFinding[]): void {
-  const shown = new Set(engine.warnings?.map(({ message }) => message));
+  const shown = new Set(engine.warnings?.map(messageOf));
   engine.warnings = findings.map((finding) => ({ check: 'applications', ...finding }));
-  for (const warning of engine.warnings) if (!shown.has(warning.message)) engine.emit({ event: 'verdict', ...warning });
+  for (const warning of engine.warnings) if (!shown.has(messageOf(warning))) engine.emit(verdictEvent(warning));
 }
 
 function refusedClients({ plan: { options } }: Engine, refusals: readonly Refusal[]): Paused {

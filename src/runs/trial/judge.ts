@@ -3,6 +3,7 @@ import { reasonInLog } from '../../checks/boot-failures.js';
 import { crashReasons } from '../../checks/crash-reasons.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { CliError } from '../../errors.js';
 import { andMore } from '../../first-few.js';
 import { counted } from '../../format/prose.js';
 import { hideSecrets, isSecretSetting } from '../../hide-secrets.js';
@@ -35,10 +36,19 @@ export interface TrialRecord {
   readonly isOfRun?: boolean | undefined;
 }
 
-const untried = (reason: string): RunFinding => ({ level: 'warning', message: `not tried: ${hideSecrets(reason)}` });
-
 /** The result of a trial that says nothing about the broker. */
-export const notTried = (reason: string): TrialResult => ({ boots: undefined, findings: [untried(reason)] });
+export function notTried(reason: string, advice?: string): TrialResult {
+  const problem = `not tried: ${hideSecrets(reason)}`;
+  return { boots: undefined, findings: [{ level: 'warning', problem, advice: advice && hideSecrets(advice) }] };
+}
+
+/** A failure of the trial itself says nothing about the broker, so it does not block. */
+export const failedTrial = (subject: string, { message, hint }: CliError): readonly RunFinding[] =>
+  notTried(`${subject} could not be checked: ${message}`, hint).findings;
+
+/** Names the node of a trial's findings, and hides secrets in them. They advise no command. */
+export const findingsOn = (node: string, findings: readonly RunFinding[], hide: Hide): readonly RunFinding[] =>
+  findings.map((one) => ({ ...one, node, problem: hide(one.problem), advice: one.advice && hide(`${one.advice}`) }));
 
 /** Converts the findings of trials to the verdicts of a run. */
 export function toTrialVerdicts(findings: readonly RunFinding[], options: RunOptions): readonly Verdict[] {
@@ -70,17 +80,18 @@ export function judgeTrial(record: TrialRecord): TrialResult {
   if (eventsOf(record, 'finished').length === 0) {
     if (record.cutOff) gaps.push(`the rest of the definitions, because the trial ${record.cutOff.text}`);
     else {
-      const message = `${broker} boots, but then stops${explainBootFailure(record.console, files, hide)}`;
-      faults.push({ level: 'blocker', message });
+      const advice = explainBootFailure(record.console, files, hide);
+      faults.push({ level: 'blocker', problem: `${broker} boots, but then stops`, advice });
     }
   }
   const objects = record.steps.reduce((sum, { action, groups }) => sum + (action === 'import' ? groups.length : 0), 0);
   const accepted =
     objects > 0 && gaps.length + faults.length === 0 ? ` and accepts ${counted(objects, 'definition')}` : '';
-  const message = `${broker} boots on Erlang ${booted[2]} with this configuration${accepted} (tried in ${Math.round(record.seconds)} s)`;
-  const passed = faults.some(({ level }) => level === 'blocker') ? [] : [{ level: 'ok' as const, message }];
+  const problem = `${broker} boots on Erlang ${booted[2]} with this configuration${accepted} (tried in ${Math.round(record.seconds)} s)`;
+  const passed = faults.some(({ level }) => level === 'blocker') ? [] : [{ level: 'ok' as const, problem }];
   const outside = eventsOf(record, 'outside').map(([, feature]) => `${feature}, because the trial has no network`);
-  return { boots: true, findings: [...passed, ...faults, ...[...outside, ...gaps].map(untried)] };
+  const untried = [...outside, ...gaps].flatMap((reason) => notTried(reason).findings);
+  return { boots: true, findings: [...passed, ...faults, ...untried] };
 }
 
 const parametersOf = ({ steps }: TrialRecord): readonly Definition[] =>
@@ -95,21 +106,21 @@ function judgeFailure(record: TrialRecord, files: readonly ConfigFile[], hide: H
   const broker = version === undefined ? 'the installed RabbitMQ' : `RabbitMQ ${version}`;
   const failed: TrialResult = {
     boots: false,
-    findings: [{ level: 'blocker', message: `${broker} does not boot${details}` }],
+    findings: [{ level: 'blocker', problem: `${broker} does not boot`, advice: details }],
   };
   if (refusesConfigText(console, files)) return failed;
   if (cutOff?.isTime === false) return notTried(`the boot did not finish, because the trial ${cutOff.text}`);
   const texts = [console, ...files.map(({ content }) => content.replace(/^\s*[#%].*/gm, ''))];
   const hidden = hiddenMounts.find((mount) => texts.some((text) => namesPath(text, mount)));
-  if (hidden !== undefined) return notTried(`the trial cannot see the mount ${hidden}, and its boot failed${details}`);
+  if (hidden !== undefined) return notTried(`the trial cannot see the mount ${hidden}, and its boot failed`, details);
   const needsNetwork = /BOOT FAILED.*\b(enetunreach|ehostunreach|nxdomain|econnrefused)\b/s.test(console);
   if (needsNetwork && eventsOf(record, 'configured').length > 0) {
-    return notTried(`the boot needs a service that the trial cannot reach${details}`);
+    return notTried(`the boot needs a service that the trial cannot reach`, details);
   }
   const option = version === undefined && !record.isOfRun ? '--timeout SECONDS' : '--state-timeout trial=SECONDS';
   // The trial has a low priority, so a busy machine can starve a good boot.
   if (cutOff && !console.includes('BOOT FAILED')) {
-    return notTried(`${broker} was still booting when the trial ${cutOff.text} (to raise it: ${option})${details}`);
+    return notTried(`${broker} was still booting when the trial ${cutOff.text} (to raise it: ${option})`, details);
   }
   return failed;
 }
@@ -124,7 +135,8 @@ function namesPath(text: string, path: string): boolean {
 const missingPlugins = (record: TrialRecord, broker: string): readonly RunFinding[] =>
   eventsOf(record, 'missing-plugin').map(([, name, file]) => ({
     level: record.version === undefined ? 'warning' : 'blocker',
-    message: `${broker} boots without the enabled plugin ${name}, which is missing or incompatible\nInstall a build of the plugin for this version, or remove it from ${file}.`,
+    problem: `${broker} boots without the enabled plugin ${name}, which is missing or incompatible`,
+    advice: `Install a build of the plugin for this version, or remove it from ${file}.`,
   }));
 
 /** Whether the trial's broker ran out of time or resources. That is no fault of the object. */
@@ -137,7 +149,7 @@ const isOverload = (reason: string): boolean =>
  */
 function refusals(record: TrialRecord, broker: string, hide: Hide): readonly RunFinding[] {
   const listed = new Set<Definition>();
-  const namesByHeadline = new Map<string, string[]>();
+  const byHeadline = new Map<string, { isHarmless: boolean; names: string[] }>();
   for (const [, stepIndex, index, reason] of eventsOf(record, 'refused')) {
     const step = record.steps[Number(stepIndex)];
     if (step === undefined || isOverload(reason)) continue;
@@ -147,14 +159,16 @@ function refusals(record: TrialRecord, broker: string, hide: Hide): readonly Run
     for (const object of step.groups[Number(index)]?.filter((one) => !listed.has(one)) ?? []) {
       // A warning about the import must not hide that a client is refused too.
       if (!record.isPatch || step.action === 'declare') listed.add(object);
-      if (!namesByHeadline.has(headline)) namesByHeadline.set(headline, []);
-      namesByHeadline.get(headline)?.push(describeObject(step.section, object));
+      if (!byHeadline.has(headline))
+        byHeadline.set(headline, { isHarmless: record.isPatch && step.action === 'import', names: [] });
+      byHeadline.get(headline)?.names.push(describeObject(step.section, object));
     }
   }
-  return [...namesByHeadline].map(([headline, names]) => ({
-    level: record.isPatch && headline.startsWith('in an import') ? 'warning' : 'blocker',
-    message: `${broker} refuses ${counted(names.length, 'object')} ${headline}\n${firstObjects(names)}\nChange or delete each object, and update the applications that declare it.`,
-    names,
+  return [...byHeadline].map(([headline, { isHarmless, names }]) => ({
+    level: isHarmless ? 'warning' : 'blocker',
+    problem: `${broker} refuses ${counted(names.length, 'object')} ${headline}\n${firstObjects(names)}`,
+    advice: 'Change or delete each object, and update the applications that declare it.',
+    objects: names.map((name) => ({ kind: 'definition', name })),
   }));
 }
 
@@ -165,9 +179,9 @@ function firstObjects(names: readonly string[]): string {
 
 /**
  * Explains a failed boot: one line for each setting at fault, with its place and the remedy, and then the broker's own
- * lines. Every line starts with a newline.
+ * lines.
  */
-function explainBootFailure(console: string, files: readonly ConfigFile[], hide: (text: string) => string): string {
+function explainBootFailure(console: string, files: readonly ConfigFile[], hide: Hide): string | undefined {
   const lines = brokerLines(console);
   const text = lines.join('\n');
   const faults = [
@@ -182,13 +196,12 @@ function explainBootFailure(console: string, files: readonly ConfigFile[], hide:
   const quoted = [...new Set(hide(text).replace(aftermath, '$1').split('\n'))]
     .slice(0, 20)
     .map((line) => `  ${line.slice(0, 300)}`);
-  return [
+  const explanation = [
     ...faults,
     ...(reason === undefined ? [] : [`Likely cause: ${reason}.`]),
     ...(lines.length === 0 ? [] : ['The broker says:', ...quoted]),
-  ]
-    .map((line) => `\n${line}`)
-    .join('');
+  ];
+  return explanation.join('\n') || undefined;
 }
 
 /** Whether the broker refuses a file's syntax, a key or a value's type. No missing mount, network or memory explains that. */

@@ -1,3 +1,4 @@
+import { messageOf } from '../../checks/finding.js';
 import type { Node } from '../../cluster/cluster.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { CheckFailed, DataError, Interrupted, Unavailable } from '../../errors.js';
@@ -111,7 +112,7 @@ export async function checkConfig({ node, flags, signal, outputFormat, note }: C
     signal,
     note: (line) => note(`${node.name}: ${line}`),
   }).catch(explainInterruption);
-  const messages = findings.map(({ message }) => message);
+  const messages = findings.map(messageOf);
   // A broker may boot and then stop.
   const fails = findings.some(({ level }) => level === 'blocker');
   if (boots === true && !fails) {

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { exportDefinitions } from '../../api/definitions.js';
 import { parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
-import { errorWithHint } from '../../checks/finding.js';
+import type { Wording } from '../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import type { Member } from '../../cluster/runs/member.js';
@@ -16,11 +16,12 @@ import { seriesOf } from '../../versions/capabilities.js';
 import { verifyDefinitionsText } from '../backup-files/verify.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { blockersIn } from '../progress/plan-text.js';
+import { verdictEvent } from '../records/event.js';
 import type { NodePlan } from '../records/plan.js';
 import { withoutLock } from '../steps/before-nodes.js';
 import { definitionSteps } from './agent.js';
 import { strictHider } from './config-files.js';
-import { notTried, toTrialVerdicts } from './judge.js';
+import { failedTrial, findingsOn, notTried, toTrialVerdicts } from './judge.js';
 import { explainInterruption, runTrial, type TrialRequest } from './run-trial.js';
 import { requirementsScript } from './sandbox-scripts.js';
 
@@ -33,7 +34,7 @@ export async function passTrial(engine: Engine): Promise<void> {
   await runClusterState(engine, 'trial', async () => {
     const note = (node: string, message: string) => engine.emit({ event: 'note', node, message });
     const verdicts = await engine.stopwatch.waiting(() => trialVerdicts(engine, note));
-    for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
+    for (const verdict of verdicts) engine.emit(verdictEvent(verdict));
     const blockers = blockersIn(verdicts).length;
     if (blockers === 0) return;
     throw new Paused('trial', `the trial of the new version found ${counted(blockers, 'blocker')}`, {
@@ -65,7 +66,7 @@ export async function trialVerdicts(
         signal,
         note: (line) => note?.(member.name, line),
       });
-      return found.map((finding) => ({ ...finding, message: hide(finding.message), node: member.name }));
+      return findingsOn(member.name, found, hide);
     }),
   ).catch(explainInterruption);
   return toTrialVerdicts([...findings, ...ofNodes.flat()], plan.options);
@@ -83,28 +84,34 @@ export async function missingTrialWarnings(
     .filter(({ name }) => !unreached.some(({ node }) => node === name));
   const ofNodes = await Promise.all(
     due.map(async (member): Promise<readonly Verdict[]> => {
-      const message = await trialObstacle(member, signal);
-      return message === undefined ? [] : [{ check: 'trial', level: 'warning', node: member.name, message }];
+      const obstacle = await trialObstacle(member, signal);
+      return obstacle === undefined ? [] : [{ check: 'trial', level: 'warning', node: member.name, ...obstacle }];
     }),
   );
   return ofNodes.flat();
 }
 
-async function trialObstacle({ node }: Member, signal: AbortSignal): Promise<string | undefined> {
+async function trialObstacle({ node }: Member, signal: AbortSignal): Promise<Wording | undefined> {
   try {
     const { code, stderr } = await runAsRoot(node.host, ['sh', '-c', requirementsScript], { deadline: 60_000, signal });
     if (code === 0) return undefined;
     if (node.host.container) return noTrialInContainer;
     const reason = stderr.trim().split('\n').at(-1) || `the check of the machine ended with exit code ${code}`;
-    return `there will be no trial: ${reason}\nThe new version first boots after the node has stopped. Test its configuration elsewhere.`;
+    return noTrial(reason);
   } catch (error) {
     if (!(error instanceof CliError) || signal.aborted) throw error;
-    return node.host.container ? noTrialInContainer : `there may be no trial: ${errorWithHint(error)}`;
+    return node.host.container
+      ? noTrialInContainer
+      : { problem: `there may be no trial: ${error.message}`, advice: error.hint };
   }
 }
 
-const noTrialInContainer =
-  'there will be no trial: its container cannot isolate one\nThe new version first boots after the node has stopped. Test its configuration elsewhere.';
+const noTrial = (reason: string): Wording => ({
+  problem: `there will be no trial: ${reason}`,
+  advice: 'The new version first boots after the node has stopped. Test its configuration elsewhere.',
+});
+
+const noTrialInContainer = noTrial('its container cannot isolate one');
 
 async function readSteps({ cluster, plan, signal }: TrialScope) {
   const deadline = (plan.options.timeouts.export ?? defaultTimeouts.export) * 1000;
@@ -118,7 +125,7 @@ async function readSteps({ cluster, plan, signal }: TrialScope) {
     return { steps: definitionSteps(tried), findings: [] };
   } catch (error) {
     if (!(error instanceof CliError) || signal.aborted) throw error;
-    return { steps: [], findings: unchecked('the definitions', error) };
+    return { steps: [], findings: failedTrial('the definitions', error) };
   }
 }
 
@@ -128,10 +135,6 @@ function withoutMirroringPolicies(definitions: Readonly<Record<string, unknown>>
     Array.isArray(objects) ? objects.filter((object) => !printJson(object).includes('"ha-mode"')) : objects;
   return { ...definitions, policies: without(definitions.policies), parameters: without(definitions.parameters) };
 }
-
-/** A failure of the trial itself says nothing about the new version, so it does not block. */
-const unchecked = (subject: string, error: CliError): readonly RunFinding[] =>
-  notTried(`${subject} could not be checked: ${errorWithHint(error)}`).findings;
 
 async function tryMember(
   { node, packages }: Member,
@@ -151,7 +154,7 @@ async function tryMember(
   } catch (error) {
     if (!(error instanceof CliError) || request.signal.aborted) throw error;
     if (isCustom && node.host.container) return notTried('a trial cannot boot another image').findings;
-    if (!isCustom) return unchecked('the boot', error);
+    if (!isCustom) return failedTrial('the boot', error);
     return notTried(
       `with --packages command, a trial needs root and the files from ${anyPackageSystem}: ${error.message}`,
     ).findings;

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { withSettingsFile } from '../../../src/checks/preflight/advised-settings.js';
-import type { Verdict } from '../../../src/checks/preflight/verdict.js';
+import { toStored, type Verdict } from '../../../src/checks/preflight/verdict.js';
 
 const advice = (level: Verdict['level'], setting: string): Verdict => ({
   check: 'c',
   level,
-  message: 'm',
+  problem: 'm',
   settings: [setting],
 });
 
@@ -24,14 +24,14 @@ function typed(message = '', before?: string) {
 
 test('all settings go into one file, whose commands follow the blocker', () => {
   const verdicts = [advice('warning', 'b = true'), advice('blocker', 'a = true'), advice('warning', 'b = true')];
-  const [first, blocker, last] = withSettingsFile(verdicts);
+  const [first, blocker, last] = withSettingsFile(verdicts).map(toStored);
   const [[name, content] = []] = typed(blocker?.message);
   expect([first?.message, last?.message, content]).toEqual(['m', 'm', 'a = true\nb = true\n']);
   expect(blocker?.message.split('\n').at(-1)).toBe(`  rabbitctl rolling-restart --put ${name}`);
-  expect(withSettingsFile([...verdicts, advice('warning', 'c = true')])[1]?.message).not.toContain(name);
+  expect(withSettingsFile([...verdicts, advice('warning', 'c = true')]).map(toStored)[1]?.message).not.toContain(name);
 });
 
 test('the file of --put gets the further settings, even if its last line has no end', () => {
-  const [verdict] = withSettingsFile([advice('blocker', 'a = true')], { put: 'my own.conf' });
+  const [verdict] = withSettingsFile([advice('blocker', 'a = true')], { put: 'my own.conf' }).map(toStored);
   expect(typed(verdict?.message, 'x = 1')).toEqual([['my own.conf', 'x = 1\na = true\n']]);
 });

@@ -96,3 +96,13 @@ test('warns about an unknown feature, and skips versions that cannot report feat
   expect(await deprecatedFeatures(old, upgradeTo('3.13.7'))).toEqual([]);
   expect(await deprecatedFeatures(three(uses('global_qos')), restart())).toEqual([]);
 });
+
+test('the upgrade that converts mirrored queues keeps the options of the run', async () => {
+  const cluster = three({ ...uses('classic_queue_mirroring'), version: '3.13.7' });
+  const options = upgradeTo('4.2.5', { erlang: '27', nodes: ['rabbit@mq1'] });
+  const [line] = verdictLines(await deprecatedFeatures(cluster, options));
+  expect(line).toMatch(
+    /do this: rabbitctl rolling-upgrade --to 4\.2\.5 --erlang 27 --via auto .*--migrate-queues.* plan/,
+  );
+  expect(line).not.toContain('--nodes');
+});

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { erlang } from '../../../src/checks/preflight/erlang.js';
+import { toStored } from '../../../src/checks/preflight/verdict.js';
 import { type Facts, restart, three, upgradeTo, verdictLines } from './surveys.js';
 
 const runs = (version: string): Facts => ({ overview: { rabbitmq_version: '4.0.5', erlang_version: version } });
@@ -73,7 +74,7 @@ test('skips a node without a turn', async () => {
 });
 
 test.each(['4.2.9', '4.3.3', '4.3.99', '5.0.0'])('no option starts %s on Erlang 26', async (target) => {
-  const [verdict] = await erlang(three(runs('26.2.5.11')), upgradeTo(target));
+  const [verdict] = (await erlang(three(runs('26.2.5.11')), upgradeTo(target))).map(toStored);
   expect(verdict).toMatchObject({ level: 'blocker', message: expect.stringContaining('needs 27.0 or later') });
   expect(verdict?.override).toBeUndefined();
 });

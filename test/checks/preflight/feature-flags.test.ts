@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { flags } from '../../../src/checks/preflight/features.js';
 import { khepri, retainedLoss } from '../../../src/checks/preflight/khepri.js';
+import { toStored } from '../../../src/checks/preflight/verdict.js';
 import { NotPermitted } from '../../../src/errors.js';
 import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
@@ -90,7 +91,12 @@ test.each([
   [{ code: 70 }, ['rabbit@mq3 has an unknown number']],
 ])('retained messages that the nodes count as %j', async (answer, texts) => {
   const found = await retainedLoss(three({ tools: { eval: answer } }).members.map(({ member }) => member));
-  expect(found).toEqual(
-    texts.map((text) => ({ level: 'blocker', override: 'retained-loss', message: expect.stringContaining(text) })),
+  expect(found.map((one) => toStored({ check: 'khepri', ...one }))).toEqual(
+    texts.map((text) => ({
+      check: 'khepri',
+      level: 'blocker',
+      override: 'retained-loss',
+      message: expect.stringContaining(text),
+    })),
   );
 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { joiningNodeChecks } from '../../../src/checks/preflight/joining-node.js';
+import { toStored } from '../../../src/checks/preflight/verdict.js';
 import type { JoiningNode, MachineView } from '../../../src/checks/survey/joining-and-leaving.js';
 import type { Survey } from '../../../src/checks/survey/survey.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
@@ -26,7 +27,7 @@ const newcomer = (more: Partial<JoiningNode> = {}): JoiningNode => ({
 const survey = { members: [{ overview: { rabbitmq_version: '4.0.5' } }] } as unknown as Survey;
 
 const check = async (name: string, joiningNode: JoiningNode, options: RunOptions = restart()) =>
-  (await joiningNodeChecks([joiningNode])[name]?.(survey, options)) ?? [];
+  (await joiningNodeChecks([joiningNode])[name]?.(survey, options))?.map(toStored) ?? [];
 const levels = async (...args: Parameters<typeof check>) => (await check(...args)).map(({ level }) => level);
 
 test('an empty standalone node may join', async () => {

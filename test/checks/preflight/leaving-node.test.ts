@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { leavingNodeChecks } from '../../../src/checks/preflight/leaving-node.js';
+import { toStored } from '../../../src/checks/preflight/verdict.js';
 import type { LeavingNode } from '../../../src/checks/survey/joining-and-leaving.js';
 import type { QueueCopies } from '../../../src/checks/survey/queue-copies.js';
 import type { Survey } from '../../../src/checks/survey/survey.js';
@@ -23,7 +24,7 @@ const survey = (conf = '') =>
   ({ members: [{ name: 'rabbit@mq1', files: { 'rabbitmq.conf': conf } }] }) as unknown as Survey;
 
 const check = async (name: string, leavingNode: LeavingNode, conf?: string) =>
-  (await leavingNodeChecks(leavingNode)[name]?.(survey(conf), restart())) ?? [];
+  (await leavingNodeChecks(leavingNode)[name]?.(survey(conf), restart()))?.map(toStored) ?? [];
 
 test('an empty node may leave', async () => {
   for (const name of Object.keys(leavingNodeChecks(leaver())).filter((one) => one !== 'consumers')) {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { mirrors, quorum } from '../../../src/checks/preflight/cluster-health.js';
+import { toStored } from '../../../src/checks/preflight/verdict.js';
 import { Unavailable } from '../../../src/errors.js';
 import { failedCheck, member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
@@ -39,7 +40,7 @@ test('suggests commands that add replicas: one per node, for quorum queues, a st
     const answers = { [critical]: failedCheck({ queues: names.map(({ name, type }) => queue(name, '/', type)) }) };
     const queues = names.map((entry) => ({ ...entry, members: members(1) }));
     const facts = [member('rabbit@mq1', { answers }), ...[mq2, mq3].map((name = '') => member(name))];
-    const [found] = await quorum(survey(facts, { queues }), restart());
+    const [found] = (await quorum(survey(facts, { queues }), restart())).map(toStored);
     return found?.message.split('\n').slice(2);
   };
   expect(await advice('quorum', 'quorum')).toEqual([`  rabbitctl grow ${mq2} all`, `  rabbitctl grow ${mq3} all`]);
@@ -59,7 +60,7 @@ test('suggests removing replicas on former members first', async () => {
     ...{ name: type === 'stream' ? 'log' : 'q', vhost: '/', type },
     members: ['rabbit@mq1', 'rabbit@mq2', 'rabbit@gone'],
   }));
-  const [found] = await quorum(three({ answers }, { queues }), restart());
+  const [found] = (await quorum(three({ answers }, { queues }), restart())).map(toStored);
   expect(found?.message.split('\n').slice(2, 4)).toEqual([
     '  rabbitctl shrink rabbit@gone',
     '  rabbitctl delete_replica log rabbit@gone',
@@ -82,7 +83,9 @@ test.each([
 
 test("RabbitMQ's internal Raft groups, which have no vhost, are a structural problem only with two nodes", async () => {
   const answers = { [critical]: failedCheck({ queues: [queue('rabbit_stream_coordinator', '(not applicable)', '')] }) };
-  const [two] = await quorum(survey([member('rabbit@mq1', { answers }), member('rabbit@mq2')]), restart());
+  const [two] = (await quorum(survey([member('rabbit@mq1', { answers }), member('rabbit@mq2')]), restart())).map(
+    toStored,
+  );
   expect(two).toMatchObject({ lasting: 'structural' });
   expect(two?.message).toContain(': rabbit_stream_coordinator\n');
   const [others] = await quorum(three({ answers }), restart());

@@ -18,7 +18,7 @@ it.each([
   const probe = { service, processes, systemctlFailure, instance: undefined, startedAt: undefined, registered: false };
   const broker = { name: 'rabbit@mq1', machine: 'mq1', probe, ...(action && { action }) };
   expect(brokerFindings(broker, { packages: 'apt' } as RunOptions)).toMatchObject([
-    { level, message: expect.stringContaining(systemctlFailure) },
+    { level, problem: expect.stringContaining(systemctlFailure) },
   ]);
   expect(brokerFindings(broker, { packages: 'command' } as RunOptions)).toEqual([]);
 });

@@ -1,6 +1,6 @@
 import { ApiRefused } from '../../../src/api/errors.js';
 import type { ManagementApi } from '../../../src/api/management-api.js';
-import type { Verdict } from '../../../src/checks/preflight/verdict.js';
+import { toStored, type Verdict } from '../../../src/checks/preflight/verdict.js';
 import type { MemberSurvey, MemberTopic, Survey } from '../../../src/checks/survey/survey.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
@@ -123,7 +123,7 @@ export const problem = (what: MemberTopic, error: CliError) => ({ problems: [{ w
 
 /** `blocker rabbit@mq1: words` or `warning: words`; with the override where there is one. */
 export const verdictLines = (verdicts: readonly Verdict[]): readonly string[] =>
-  verdicts.map(({ level, node, message, override }) => {
+  verdicts.map(toStored).map(({ level, node, message, override }) => {
     const suffix = override === undefined ? '' : ` [${override}]`;
     return `${level}${node === undefined ? '' : ` ${node}`}: ${message}${suffix}`;
   });

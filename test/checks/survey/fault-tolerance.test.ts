@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { redundancy } from '../../../src/checks/preflight/cluster-health.js';
+import { toStored } from '../../../src/checks/preflight/verdict.js';
 import {
   computeFaultTolerance,
   type MembershipChange,
@@ -55,7 +56,8 @@ test('the check suggests how to get a spare replica', async () => {
   const survey = (members: readonly string[]) =>
     ({ queues: [{ name: 'log', vhost: 'shop', type: 'stream', members, online: members }] }) as unknown as Survey;
   const change = { before: [...three, 'd'], after: three };
-  const found = async (...members: readonly string[]) => (await redundancy('d', change)(survey(members), restart()))[0];
+  const found = async (...members: readonly string[]) =>
+    (await redundancy('d', change)(survey(members), restart())).map(toStored)[0];
   expect(await found('a', 'b', 'c', 'd')).toMatchObject({ level: 'ok' });
   const { level, message = '' } = (await found('a', 'd')) ?? {};
   expect(level).toBe('warning');

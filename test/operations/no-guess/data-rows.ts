@@ -206,8 +206,8 @@ export const dataRows = [
       change();
       const life = new Life(world.timeline, world.random.fork('advice'), thisSimulatedOwner(), {});
       const incident = await world.timeline.until(diagnoseNode(simulatedCluster(world, life), mq3));
-      scene.advice = incident?.advice ?? '';
-      return incident?.message ?? 'no incident';
+      scene.advice = String(incident?.advice ?? '');
+      return incident?.problem ?? 'no incident';
     },
     isTaken: ({ advice = '' }) => advice.includes('repair-node'),
     versions: [newerMember],

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { toStored } from '../../../src/checks/preflight/verdict.js';
 import type { QueryableMember } from '../../../src/cluster/runs/member.js';
 import { missingFileVerdicts } from '../../../src/operations/restore/missing-files.js';
 import type { BackedUpNode } from '../../../src/runs/backup-files/backup-directory.js';
@@ -26,7 +27,7 @@ it.each([
   const path = join(place, name);
   if (content !== undefined) writeFileSync(path, content);
   const node = { name: member.name, configuration: { path: 'saved.tar.gz' }, files: [], leftOut: [path] };
-  expect(await missingFileVerdicts(place, member, node as unknown as BackedUpNode)).toMatchObject(
+  expect((await missingFileVerdicts(place, member, node as unknown as BackedUpNode)).map(toStored)).toMatchObject(
     levels.map((level) => ({ level, message: expect.stringContaining(path) })),
   );
 });

@@ -31,6 +31,6 @@ it('warns if an older backup defines queues of a type that its archives lack', a
     definitions: await hashBackupFile(place, 'definitions.json'),
   } as unknown as Manifest;
   expect(await lackingTypeVerdicts(place, manifest, new Set(['stream']))).toMatchObject([
-    { level: 'warning', message: expect.stringContaining('defines 1 quorum queue,') },
+    { level: 'warning', problem: expect.stringContaining('defines 1 quorum queue,') },
   ]);
 });

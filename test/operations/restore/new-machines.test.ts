@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { toStored } from '../../../src/checks/preflight/verdict.js';
 import type { StartingNode } from '../../../src/checks/survey/start-order.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import { cookieVerdicts, planCookies } from '../../../src/operations/restore/cookies.js';
@@ -49,7 +50,7 @@ it('start-cluster names the nodes whose cookies differ', async () => {
       hashes.map((hash, at) => ({ name: `mq${at}`, member: printing('', `cookie ${hash}`) }) as StartingNode),
     );
   expect(await warningsFor('a', 'a', '')).toEqual([]);
-  expect(await warningsFor('a', 'b', 'a')).toMatchObject([
+  expect((await warningsFor('a', 'b', 'a')).map(toStored)).toMatchObject([
     { message: expect.stringContaining('one is on mq0 and mq2, another on mq1.') },
   ]);
 });

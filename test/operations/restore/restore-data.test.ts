@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { toStored } from '../../../src/checks/preflight/verdict.js';
 import { restoreProgressText } from '../../../src/operations/restore/offline.js';
 import { newMemberVerdicts } from '../../../src/operations/restore/offline-survey.js';
 import { Journal, unfinishedRun } from '../../../src/runs/records/journal.js';
@@ -22,7 +23,7 @@ it('reports which nodes are restored, and that none may be started', () => {
 });
 
 it('reports members that are missing from the backup', () => {
-  expect(newMemberVerdicts(['a', 'b', 'b'], [{ name: 'a' }])).toMatchObject([
+  expect(newMemberVerdicts(['a', 'b', 'b'], [{ name: 'a' }]).map(toStored)).toMatchObject([
     { message: expect.stringContaining('missing from the backup: b.') },
   ]);
   expect(newMemberVerdicts(['a'], [{ name: 'a' }])).toEqual([]);

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { toStored } from '../../../src/checks/preflight/verdict.js';
 import type { Cluster } from '../../../src/cluster/cluster.js';
 import { previewImport } from '../../../src/definitions/import-preview.js';
 import { hashPassword } from '../../../src/definitions/password-hash.js';
@@ -18,7 +19,7 @@ async function verdictsFor(users: readonly object[]): Promise<readonly string[]>
   const outlook = previewImport(objects([boss, other]), objects(users));
   const answering = async () => ({ login: { username: async () => 'boss', password: async () => 'right' } });
   const verdicts = await lockoutVerdicts({ api, answering } as unknown as Cluster, outlook);
-  return verdicts.map(({ level, message }) => `${level}: ${message}`);
+  return verdicts.map(toStored).map(({ level, message }) => `${level}: ${message}`);
 }
 
 it('refuses a backup that changes the password or removes the tag of the logged-in user', async () => {

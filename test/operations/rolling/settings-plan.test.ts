@@ -1,4 +1,6 @@
 import { expect, it } from 'vitest';
+import { messageOf } from '../../../src/checks/finding.js';
+import { toStored } from '../../../src/checks/preflight/verdict.js';
 import type { SettingsOnNode } from '../../../src/checks/survey/next-boot.js';
 import { restartOptionsOf } from '../../../src/operations/rolling-restart/options.js';
 import { compareSettings } from '../../../src/operations/rolling-restart/settings-plan.js';
@@ -9,8 +11,7 @@ const nodeWith = (files: Readonly<Record<string, string>>, more: Partial<Setting
   ...more,
 });
 
-const messagesOf = (...input: Parameters<typeof compareSettings>) =>
-  compareSettings(...input).findings.map(({ message }) => message);
+const messagesOf = (...input: Parameters<typeof compareSettings>) => compareSettings(...input).findings.map(messageOf);
 
 it('lists added, changed and removed settings, and those of earlier files that the new one overrides', () => {
   const node = nodeWith({ 'rabbitmq.conf': 'heartbeat = 5', 'conf.d/20-a.conf': 'heartbeat = 60\nframe_max = 8192' });
@@ -53,7 +54,11 @@ it.each([
   ['a.conf', nodeWith({ 'elsewhere/main.conf': '' }), 'neither its unit nor rabbitmq-env.conf names'],
 ])('blocks %s where it would have no effect (%#)', (name, node, reason) => {
   const { file, findings } = compareSettings(node, name, 'heartbeat = 1');
-  expect([file, findings]).toEqual([undefined, [{ level: 'blocker', message: expect.stringContaining(reason) }]]);
+  const stored = findings.map((finding) => toStored({ check: 'settings', ...finding }));
+  expect([file, stored]).toEqual([
+    undefined,
+    [{ check: 'settings', level: 'blocker', message: expect.stringContaining(reason) }],
+  ]);
 });
 
 it.each([

@@ -29,7 +29,7 @@ export function openIncident(cause: SimulatedCause, khepri = false): Scene {
     const life = new Life(world.timeline, world.random.fork('diagnosis'), thisSimulatedOwner(), {});
     const incident = await world.timeline.until(diagnoseNode(simulatedCluster(world, life), broken));
     if (incident === undefined) return scene.use(action, fate);
-    const { remedy, message, evidence } = incident;
+    const { remedy, problem: message, evidence } = incident;
     if (remedy === undefined || remedy === 'start-cluster') throw new Error(`no repair for a node that ${message}`);
     return scene.useWith(action, { repair: { cause: incident.cause, remedy, message, evidence } }, fate);
   };

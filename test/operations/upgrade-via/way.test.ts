@@ -89,7 +89,10 @@ describe('the plan', () => {
 
   it('names --via if one hop is not enough', async () => {
     const { code, printed } = await open().useWith('plan', { kind: 'upgrade', via: undefined as never });
-    expect([code, printed]).toEqual([69, expect.stringContaining('rolling-upgrade --to 4.3.0 --via auto plan')]);
+    expect([code, printed]).toEqual([
+      69,
+      expect.stringMatching(/rolling-upgrade --to 4.3.0 --via auto .*--khepri plan/),
+    ]);
   });
 
   it('has all obstacles of later hops, and --yes removes none', async () => {

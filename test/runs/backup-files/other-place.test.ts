@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { findCustomBase, findCustomDataLocation } from '../../../src/runs/backup-files/node-data.js';
 import { member } from '../../checks/preflight/surveys.js';
 
-const placeBy = (stdout: string) =>
-  findCustomDataLocation(member('rabbit@mq1', { tools: { rabbitctl: { code: 0, stdout } } }).member);
+const placeBy = (stdout: string, allowsMount = false) =>
+  findCustomDataLocation(member('rabbit@mq1', { tools: { rabbitctl: { code: 0, stdout } } }).member, { allowsMount });
 
 it.each([
   'MNESIA_BASE=/var/lib/rabbitmq/mnesia',
@@ -11,6 +11,11 @@ it.each([
   "RABBITMQ_MNESIA_DIR='/var/lib/rabbitmq/mnesia/rabbit@mq1'",
 ])('%s is the default data location', async (line) => {
   expect(await placeBy(`${line}\n`)).toBe('');
+});
+
+it('a mount point is a custom location, except for a backup', async () => {
+  expect(await placeBy('mounted\n')).toBe('/var/lib/rabbitmq/mnesia is a file system of its own');
+  expect(await placeBy('mounted\n', true)).toBe('');
 });
 
 it.each(['MNESIA_BASE=/srv/rabbitmq', 'MNESIA_DIR=/var/lib/rabbitmq/mnesia/other@mq1'])(

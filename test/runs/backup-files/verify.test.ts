@@ -124,9 +124,9 @@ it('names a bad file, whether it changed later or was damaged from the start', a
       check: 'archives',
       level: 'blocker',
       node: 'rabbit@mq1',
-      message: expect.stringContaining('incorrect header check'),
+      problem: expect.stringContaining('incorrect header check'),
     },
-    { check: 'checksums', level: 'blocker', node: 'rabbit@mq3', message: expect.stringContaining('data.tar.gz') },
+    { check: 'checksums', level: 'blocker', node: 'rabbit@mq3', problem: expect.stringContaining('data.tar.gz') },
   ]);
 });
 

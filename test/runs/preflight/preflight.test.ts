@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { toStored } from '../../../src/checks/preflight/verdict.js';
 import type { Survey } from '../../../src/checks/survey/survey.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { Unavailable } from '../../../src/errors.js';
@@ -49,14 +50,14 @@ test('an override turns only its own blocker into a marked warning', async () =>
 });
 
 test('an override does not change other verdicts', () => {
-  const verdicts = [{ check: 'path', level: 'warning', message: 'words', override: 'unsupported-path' }] as const;
+  const verdicts = [{ check: 'path', level: 'warning', problem: 'words', override: 'unsupported-path' }] as const;
   expect(applyOverrides(verdicts, upgradeTo('4.0.9', { overrides: ['unsupported-path'] }))).toEqual(verdicts);
 });
 
 test('a check that fails to run is a blocker with a hint', async () => {
   const answers = { 'health/checks/alarms': new Unavailable('cut short', { hint: 'again', node: 'rabbit@mq1' }) };
   const verdicts = await preflight(three({ answers }), restart());
-  expect(verdicts.filter(({ check }) => check === 'alarms')).toEqual([
+  expect(verdicts.filter(({ check }) => check === 'alarms').map(toStored)).toEqual([
     {
       check: 'alarms',
       level: 'blocker',

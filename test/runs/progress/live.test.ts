@@ -223,7 +223,8 @@ it('escapes control characters in remote text and measures its width correctly',
 it('prints only messages before the start, without repeating the plan', () => {
   const terminal = new Terminal(100, 24);
   const warnings = new ShownWarnings();
-  warnings.add(new Script().verdicts().events.filter((event) => event.event === 'verdict'));
+  const events = new Script().verdicts().events.filter((event) => event.event === 'verdict');
+  warnings.add(events.map(({ message, ...verdict }) => ({ ...verdict, problem: message })));
   const view = open(terminal, warnings);
   play(
     view,

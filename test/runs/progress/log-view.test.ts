@@ -66,7 +66,7 @@ describe.each([true, false])('brief: %s', (isBrief) => {
   it('holds back a repeated warning, but not a blocker or the warning for another node', () => {
     const verdict = { check: 'config', level: 'warning', node: three[0], message: 'too large' } as const;
     const warnings = new ShownWarnings();
-    warnings.add([{ ...verdict, message: 'for 4.2.5, too large' }]);
+    warnings.add([{ check: 'config', level: 'warning', node: three[0], hop: '4.2.5', problem: 'too large' }]);
     const script = new Script();
     for (const _ of [1, 2])
       script
@@ -113,7 +113,7 @@ describe.each([true, false])('brief: %s', (isBrief) => {
 it('repeats a warning of the plan in a separate log, and a result of verify in a later hop', () => {
   const verdicts = ['config', 'verify'].map((check) => ({ check, level: 'warning' as const, message: 'odd' }));
   const warnings = new ShownWarnings(true);
-  warnings.add(verdicts);
+  warnings.add(verdicts.map(({ message, ...verdict }) => ({ ...verdict, problem: message })));
   const script = new Script();
   for (const verdict of verdicts) script.add({ event: 'verdict', ...verdict });
   const { lines } = play([...script.events, ...script.events.map((event) => ({ ...event, run: 'later' }))], {

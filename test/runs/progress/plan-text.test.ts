@@ -31,8 +31,8 @@ const plan: Plan = {
 };
 
 const fine: readonly Verdict[] = [
-  { check: 'path', level: 'ok', message: '4.0.5 → 4.0.9' },
-  { check: 'alarms', level: 'ok', message: 'none' },
+  { check: 'path', level: 'ok', problem: '4.0.5 → 4.0.9' },
+  { check: 'alarms', level: 'ok', problem: 'none' },
 ];
 
 it('shows the node order, a one-sentence summary and the final steps', () => {
@@ -55,22 +55,23 @@ rebalanced; the cluster is compared with its current state.
 it('lists blockers first, with their overrides, and merges identical ones', () => {
   const verdicts: readonly Verdict[] = [
     ...fine,
-    { check: 'disk', level: 'warning', node: 'rabbit@mq1', message: 'little room' },
-    { check: 'disk', level: 'warning', node: 'rabbit@mq2', message: 'little room' },
+    { check: 'disk', level: 'warning', node: 'rabbit@mq1', problem: 'little room' },
+    { check: 'disk', level: 'warning', node: 'rabbit@mq2', problem: 'little room' },
     {
       check: 'path',
       level: 'blocker',
       override: 'unsupported-path',
-      message: '4.0 → 4.3 is not supported\nGo 4.0 → 4.2 → 4.3.',
+      problem: '4.0 → 4.3 is not supported',
+      advice: 'Go 4.0 → 4.2 → 4.3.',
     },
     {
       check: 'quorum',
       level: 'blocker',
       override: 'unavailable-queues',
       lasting: 'structural',
-      message: 'q1 has 2 replicas',
+      problem: 'q1 has 2 replicas',
     },
-    { check: 'ssh', level: 'blocker', node: 'rabbit@mq3', message: 'not reached' },
+    { check: 'ssh', level: 'blocker', node: 'rabbit@mq3', problem: 'not reached' },
   ];
   const text = planText(specs[plan.options.kind], plan, verdicts);
   expect(text.slice(text.indexOf('2 checks'))).toBe(`2 checks passed: path, alarms
@@ -93,8 +94,8 @@ it.each([
   [4, 'there is a newer patch'],
   [5, '1 minor note, which -o json shows: path\n\n5 warnings'],
 ])('beside %i warnings, a minor one reads: %s', (count, expected) => {
-  const warnings = Array.from({ length: count }, (_, at) => ({ check: 'disk', level: 'warning', message: `${at}` }));
-  const minor = { check: 'path', level: 'warning', message: 'there is a newer patch', minor: true };
+  const warnings = Array.from({ length: count }, (_, at) => ({ check: 'disk', level: 'warning', problem: `${at}` }));
+  const minor = { check: 'path', level: 'warning', problem: 'there is a newer patch', minor: true };
   expect(planText(specs[plan.options.kind], plan, [...warnings, minor] as Verdict[])).toContain(expected);
 });
 
@@ -124,8 +125,12 @@ it('nodes with other packages are named', () => {
 });
 
 it('prints the plan as JSON', () => {
-  const json = planJson(plan, [...fine, { check: 'ssh', level: 'blocker', message: 'not reached' }]);
+  const json = planJson(plan, [...fine, { check: 'ssh', level: 'blocker', problem: 'not reached' }]);
   expect(json).toMatchObject({ version: 1, blocked: true, cluster: 'prod', options, members: plan.members });
   expect(json).not.toHaveProperty('baseline');
-  expect(planJson(plan, fine)).toMatchObject({ blocked: false, verdicts: fine, nodes: plan.nodes });
+  expect(planJson(plan, fine)).toMatchObject({
+    blocked: false,
+    verdicts: fine.map(({ problem, ...verdict }) => ({ ...verdict, message: problem })),
+    nodes: plan.nodes,
+  });
 });

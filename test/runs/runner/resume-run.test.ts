@@ -1,4 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
+import { toStored } from '../../../src/checks/preflight/verdict.js';
 import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
 import { CheckFailed, Locked } from '../../../src/errors.js';
 import { leftoverHoldWarnings } from '../../../src/operations/rolling-upgrade/leftover-holds.js';
@@ -149,7 +150,9 @@ it('resumes a run whose lock is gone only on explicit request', async () => {
   const [{ plan } = { plan: undefined }] = recordedRuns(one.stateDirectory);
   const now = plan?.nodes.map((node, index) => ({ ...node, held: index === 0 })) ?? [];
   const warned = plan && leftoverHoldWarnings(one.stateDirectory, { ...plan, nodes: now });
-  expect(warned).toMatchObject([{ level: 'warning', message: expect.stringContaining(`held on ${now[0]?.name}. `) }]);
+  expect(warned?.map(toStored)).toMatchObject([
+    { level: 'warning', message: expect.stringContaining(`held on ${now[0]?.name}. `) },
+  ]);
   expect(plan && leftoverHoldWarnings(one.stateDirectory, plan)).toEqual([]);
   expect(await use('resume --take-over')).toMatchObject({ code: 0 });
 });

@@ -1,13 +1,19 @@
-import { commandToType, settingCommands } from '../../../advice.js';
+import { commandToType, say, settingCommands } from '../../../advice.js';
 import { defaultQueueTypeOf, listVhosts } from '../../../api/vhosts.js';
 import { joinNames } from '../../../checks/finding.js';
 import { bootVerdicts } from '../../../checks/preflight/boot-definitions.js';
-import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
+import {
+  notChecked,
+  type RunFinding,
+  toVerdicts,
+  type Verdict,
+  withAdvice,
+} from '../../../checks/preflight/verdict.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import { listOf } from '../../../definitions/document.js';
-import { redeclarationOutcome, relaxedCheckSetting } from '../../../queues/quorum/redeclaration.js';
+import { canRelaxUntyped, redeclarationOutcome, relaxedCheckSetting } from '../../../queues/quorum/redeclaration.js';
 import { hasFeature } from '../../../versions/capabilities.js';
-import { about, finding } from './findings.js';
+import { about, advisingSelection, finding } from './findings.js';
 import { type MigrationSurvey, readSettings, type VhostSurvey } from './survey.js';
 import { convertedQueues, hasRelaxedNodes, type VhostPlan } from './vhost-plan.js';
 
@@ -31,8 +37,8 @@ export function clientFindings(
       'consumers use global prefetch, for which a quorum queue closes their connection',
       globalPrefetchAdvice(version),
     ).map(advising(denyGlobalQos, hasFeature(version, 'deprecated_features'))),
-    ...finding(untyped?.advice !== undefined, 'warning', `${refusalText(untyped?.outcome)}\n${untyped?.advice}`).map(
-      advising(relaxCheck, untyped?.advice?.includes(relaxedCheckSetting) === true),
+    ...finding(untyped?.advice !== undefined, 'warning', refusalText(untyped?.outcome), untyped?.advice).map(
+      untyped?.way === 'new virtual host' ? advisingSelection : advising(relaxCheck, canRelaxUntyped(version)),
     ),
     ...about(
       'warning',
@@ -54,8 +60,6 @@ const advising =
   (found: RunFinding): RunFinding =>
     applies ? { ...found, settings: [setting] } : found;
 
-const relaxCommands = (): string => settingCommands(relaxedCheckSetting, 'true');
-
 /** A broker that denies global_qos refuses no client (rabbit_channel, basic.qos). */
 const globalPrefetchAdvice = (version: string): string =>
   hasFeature(version, 'deprecated_features')
@@ -65,9 +69,9 @@ const globalPrefetchAdvice = (version: string): string =>
 /** Finds the users of global prefetch that are not connected now, such as a worker that is stopped for the window. */
 export function loggedPrefetchVerdicts({ globalPrefetch, version }: MigrationSurvey): readonly Verdict[] {
   const { logged = [], unread = [] } = globalPrefetch ?? {};
-  const message = `clients have used global prefetch, and a converted queue will refuse such consumers with error 540. Logged by ${joinNames(logged)}\n${globalPrefetchAdvice(version)}`;
+  const problem = `clients have used global prefetch, and a converted queue will refuse such consumers with error 540. Logged by ${joinNames(logged)}`;
   const found = [
-    ...finding(logged.length > 0, 'warning', message).map(
+    ...finding(logged.length > 0, 'warning', problem, globalPrefetchAdvice(version)).map(
       advising(denyGlobalQos, hasFeature(version, 'deprecated_features')),
     ),
     ...(hasFeature(version, 'deprecated_features')
@@ -120,24 +124,28 @@ export function nextBootVerdicts(
   ];
 }
 
-/** Returns the last lines of a run, if these migrated virtual hosts still refuse clients. Throws API errors. */
-export async function refusalReminder(cluster: Cluster, migrated: readonly string[]): Promise<readonly string[]> {
+/** Returns a warning for the end of a run, if these migrated virtual hosts still refuse clients. Throws API errors. */
+export async function refusalReminder(cluster: Cluster, migrated: readonly string[]): Promise<readonly RunFinding[]> {
   if (migrated.length === 0) return [];
   const vhosts = (await listVhosts(cluster.api)).filter(
     (vhost) => migrated.includes(vhost.name ?? '') && defaultQueueTypeOf(vhost) !== 'quorum',
   );
   if (vhosts.length === 0) return [];
   const { rabbitmq: version } = await cluster.version();
-  const canRelax = hasFeature(version, 'queue_type_of_vhost_over_http');
+  const canRelax = canRelaxUntyped(version);
   const relaxedCheck = canRelax && hasRelaxedNodes({ settings: await readSettings(cluster, []) });
-  const lines = vhosts.flatMap((vhost) => {
+  const [first, ...others] = vhosts.flatMap((vhost): readonly RunFinding[] => {
     const { name = '' } = vhost;
     const defaultQueueType = defaultQueueTypeOf(vhost);
     const outcome = redeclarationOutcome('no type', { version, defaultQueueType, relaxedCheck });
     if (outcome === 'accepted') return [];
     const setType = commandToType('update_vhost_metadata', [name], { 'default-queue-type': 'classic' });
     const needsType = canRelax && defaultQueueType === undefined && !hasFeature(version, 'implicit_classic_type');
-    return [`In ${name}, ${refusalText(outcome)}.${needsType ? ` They need a default type: ${setType}` : ''}`];
+    const advice = needsType ? say`They need a default type: ${setType}` : undefined;
+    return [{ level: 'warning', problem: `In ${name}, ${refusalText(outcome)}.`, advice, separator: ' ' }];
   });
-  return lines.length > 0 && canRelax && !relaxedCheck ? [...lines, `To accept them:\n${relaxCommands()}`] : lines;
+  if (first === undefined) return [];
+  const more = others.map(({ problem, advice }) => (advice ? say`${problem} ${advice}` : problem));
+  if (canRelax && !relaxedCheck) more.push(say`To accept them:\n${settingCommands(relaxedCheckSetting, 'true')}`);
+  return [more.reduce(withAdvice<RunFinding>, first)];
 }

@@ -1,8 +1,9 @@
-import { commandToType } from '../../../advice.js';
+import { commandToType, say } from '../../../advice.js';
 import type { ClusterNode } from '../../../api/nodes.js';
 import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import { counted } from '../../../format/prose.js';
 import { hasFeature } from '../../../versions/capabilities.js';
+import { finding } from './findings.js';
 import { knownPart, measuringBytes, measuringPrefix } from './speed.js';
 import type { MigrationSurvey } from './survey.js';
 import { convertedQueues, leastDiskBytes, type Selection, sizeText, type VhostPlan } from './vhost-plan.js';
@@ -49,9 +50,12 @@ const unfitNodes = ({ nodes }: MigrationSurvey): readonly RunFinding[] =>
   nodes.flatMap((node) => {
     const problem = problemOf(node);
     if (problem === undefined) return [];
-    return [
-      { level: 'blocker', node: node.name ?? '', message: `${problem}\nFor the remedy: ${commandToType('health')}` },
-    ];
+    return {
+      level: 'blocker',
+      node: node.name ?? '',
+      problem,
+      advice: say`For the remedy: ${commandToType('health')}`,
+    };
   });
 
 function problemOf({
@@ -77,12 +81,17 @@ function nodeWarnings({ nodes, hasStatistics, version }: MigrationSurvey): reado
     !hasStatistics &&
       !hasFeature(version, 'connection_lookup_across_nodes') &&
       `RabbitMQ ${version} cannot close connections over HTTP without statistics: disconnect the clients yourself, or the run pauses in lock-out`,
-  ].flatMap((message) => (message === false ? [] : [{ level: 'warning', message }]));
+  ].flatMap((problem) => (problem === false ? [] : [{ level: 'warning', problem }]));
 }
 
 function missingFlag({ disabledFlags }: MigrationSurvey): readonly RunFinding[] {
-  const message = `the feature flag quorum_queue is disabled\nEnable it: ${commandToType('enable_feature_flag', ['quorum_queue'])}`;
-  return disabledFlags.includes('quorum_queue') ? [{ level: 'blocker', message }] : [];
+  const advice = say`Enable it: ${commandToType('enable_feature_flag', ['quorum_queue'])}`;
+  return finding(
+    disabledFlags.includes('quorum_queue'),
+    'blocker',
+    'the feature flag quorum_queue is disabled',
+    advice,
+  );
 }
 
 /** `enabled_plugins` lacks a plugin that another one brought in, so the running applications count too. */
@@ -91,19 +100,14 @@ export function missingPlugin(
   plugin: string,
   alternative = plugin,
 ): readonly RunFinding[] {
-  const message = `${plugin} is not enabled\nEnable it: ${commandToType('plugins enable', [plugin], { 'all-nodes': true })}`;
+  const advice = say`Enable it: ${commandToType('plugins enable', [plugin], { 'all-nodes': true })}`;
   return nodes.flatMap(({ name = '', running, enabled_plugins = [], applications = [] }): readonly RunFinding[] => {
     const current = settings.find(({ node }) => node === name)?.applications ?? [];
     const present = [...enabled_plugins, ...applications.map((application) => application.name), ...current];
     if (running === false || present.includes(plugin) || present.includes(alternative)) return [];
-    if (present.length > 0) return [{ level: 'blocker', node: name, message }];
-    return [
-      {
-        level: 'warning',
-        node: name,
-        message: `it has no statistics, so rabbitctl could not check that ${plugin} is enabled`,
-      },
-    ];
+    if (present.length > 0) return [{ level: 'blocker', node: name, problem: `${plugin} is not enabled`, advice }];
+    const problem = `it has no statistics, so rabbitctl could not check that ${plugin} is enabled`;
+    return [{ level: 'warning', node: name, problem }];
   });
 }
 
@@ -111,27 +115,24 @@ function federation(survey: MigrationSurvey, into: string | undefined): readonly
   if (into === undefined) return [];
   if (hasFeature(survey.version, 'quorum_federation_from_classic'))
     return missingPlugin(survey, 'rabbitmq_federation', 'rabbitmq_queue_federation');
-  const message = `RabbitMQ ${survey.version} cannot federate quorum queues: consumers in ${into} get the old queues' messages only when you finish the migration`;
-  return [{ level: 'warning', message }];
+  const problem = `RabbitMQ ${survey.version} cannot federate quorum queues: consumers in ${into} get the old queues' messages only when you finish the migration`;
+  return [{ level: 'warning', problem }];
 }
 
 const authorisation = ({ settings }: MigrationSurvey, into: string | undefined): readonly RunFinding[] =>
   settings.flatMap(({ node, problem, externalAuthorisation: external = [] }): readonly RunFinding[] => {
     if (problem !== undefined) {
-      const message = `its settings could not be read: ${problem}\nIf LDAP, HTTP or OAuth 2 authorises clients, stop these clients yourself.`;
-      return [{ level: 'warning', node, message }];
+      const advice = 'If LDAP, HTTP or OAuth 2 authorises clients, stop these clients yourself.';
+      return [{ level: 'warning', node, problem: `its settings could not be read: ${problem}`, advice }];
     }
     if (external.length === 0) return [];
     const found = `authorises clients through ${external.join(', ')}, so removing permissions does not keep them out`;
-    return into === undefined
-      ? [{ level: 'blocker', node, message: `${found}\nMove the queues to a new virtual host with --into.` }]
-      : [
-          {
-            level: 'warning',
-            node,
-            message: `${found}\nGive them access to ${into} there, and end their access to the old virtual host before you finish.`,
-          },
-        ];
+    if (into === undefined) {
+      const advice = 'Move the queues to a new virtual host with --into.';
+      return [{ level: 'blocker', rule: 'selection', node, problem: found, advice }];
+    }
+    const advice = `Give them access to ${into} there, and end their access to the old virtual host before you finish.`;
+    return [{ level: 'warning', node, problem: found, advice }];
   });
 
 const notReported = (node: string, figure: string): RunFinding =>
@@ -141,8 +142,9 @@ const smallDisks = ({ nodes }: MigrationSurvey, bytes: number): readonly RunFind
   nodes.flatMap(({ name = '', disk_free: free, disk_free_limit: limit }) => {
     if (typeof free !== 'number' || typeof limit !== 'number') return [notReported(name, 'free disk space')];
     if (free - limit >= bytes) return [];
-    const message = `the move needs ${sizeText(bytes)} of disk, and ${sizeText(Math.max(0, free - limit))} are free above disk_free_limit: free up space, or let consumers shorten the queues`;
-    return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
+    const problem = `the move needs ${sizeText(bytes)} of disk, and ${sizeText(Math.max(0, free - limit))} are free above disk_free_limit`;
+    const advice = 'free up space, or let consumers shorten the queues';
+    return [{ level: 'blocker', node: name, problem, advice, separator: ': ', override: 'small-disk' }];
   });
 
 /** A quorum queue has an index entry for each message. Before 3.10 it also holds the bodies, unless it has a limit. */
@@ -162,8 +164,9 @@ const smallMemory = ({ nodes }: MigrationSurvey, bytes: number): readonly RunFin
   nodes.flatMap(({ name = '', mem_used: used, mem_limit: limit }) => {
     if (typeof used !== 'number' || typeof limit !== 'number') return [notReported(name, 'memory use')];
     if (limit - used >= bytes) return [];
-    const message = `the quorum queues need ${sizeText(bytes)} of memory, and ${sizeText(Math.max(0, limit - used))} are free below the watermark: let consumers shorten the queues`;
-    return [{ level: 'blocker', node: name, message, override: 'low-capacity' }];
+    const problem = `the quorum queues need ${sizeText(bytes)} of memory, and ${sizeText(Math.max(0, limit - used))} are free below the watermark`;
+    const advice = 'let consumers shorten the queues';
+    return [{ level: 'blocker', node: name, problem, advice, separator: ': ', override: 'low-capacity' }];
   });
 
 const leftovers = ({ vhostNames }: MigrationSurvey): readonly Verdict[] =>
@@ -172,5 +175,6 @@ const leftovers = ({ vhostNames }: MigrationSurvey): readonly Verdict[] =>
     .map((name) => ({
       check: 'speed',
       level: 'warning',
-      message: `virtual host ${name} holds the test messages of another measurement\nIf that has ended, delete it: ${commandToType('delete_vhost', [name])}`,
+      problem: `virtual host ${name} holds the test messages of another measurement`,
+      advice: say`If that has ended, delete it: ${commandToType('delete_vhost', [name])}`,
     }));

@@ -1,16 +1,37 @@
+import type { Text } from '../../../advice.js';
 import { joinNames } from '../../../checks/finding.js';
-import type { RunFinding } from '../../../checks/preflight/verdict.js';
+import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.js';
+import type { Override } from '../../../cluster/runs/run-options.js';
 
 /** One finding about all `objects`, or none if there are none. */
 export function about(
   level: RunFinding['level'],
   objects: readonly { readonly name?: string }[],
-  problem: string,
-  advice?: string,
+  summary: string,
+  advice?: Text,
 ): readonly RunFinding[] {
   const names = joinNames([...new Set(objects.map(({ name = '' }) => name))]);
-  return finding(objects.length > 0, level, `${problem}: ${names}${advice === undefined ? '' : `\n${advice}`}`);
+  return objects.length > 0 ? [{ level, summary, problem: `${summary}: ${names}`, advice }] : [];
 }
 
-export const finding = (applies: boolean, level: RunFinding['level'], message: string): readonly RunFinding[] =>
-  applies ? [{ level, message }] : [];
+export const finding = (
+  applies: boolean,
+  level: RunFinding['level'],
+  problem: string,
+  advice?: Text,
+): readonly RunFinding[] => (applies ? [{ level, problem, advice }] : []);
+
+/** Marks a finding that advises --pattern, --drop or --into, which an upgrade does not have. */
+export const advisingSelection = (found: RunFinding): RunFinding => ({ ...found, rule: 'selection' });
+
+export const inVhost = (vhost: string, verdict: Verdict): Verdict => ({
+  ...verdict,
+  vhost,
+  summary: verdict.summary ?? verdict.problem,
+  problem: `in ${vhost}, ${verdict.problem}`,
+});
+
+export const allowedBy =
+  (overrides: readonly Override[]) =>
+  (verdict: Verdict): Verdict =>
+    verdict.override && overrides.includes(verdict.override) ? { ...verdict, level: 'warning' } : verdict;

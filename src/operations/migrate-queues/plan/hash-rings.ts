@@ -10,6 +10,7 @@ import { CliError } from '../../../errors.js';
 import type { Routes } from '../../../queues/rules/routes.js';
 import { hashExchangeType } from '../../../queues/shards.js';
 import { binaryOf, linesFromAnyNode } from '../../../runs/steps/broker-calls.js';
+import { inVhost } from './findings.js';
 
 /** The bindings of one exchange, in the order of their buckets. */
 export type Ring = readonly Binding[];
@@ -27,6 +28,8 @@ interface Scope {
   readonly queues: readonly { readonly name: string }[];
 }
 
+const movedKeys = 'consistent-hash exchanges would send keys to other queues than before, which ends the order per key';
+
 /** Reads the rings that a migration changes. It starts the node tool only if there is one. */
 export async function readRings(cluster: Cluster, routes: Routes, { vhost, into, queues }: Scope): Promise<Rings> {
   const names = new Set<unknown>(queues.map(({ name }) => name));
@@ -37,7 +40,7 @@ export async function readRings(cluster: Cluster, routes: Routes, { vhost, into,
   );
   if (exchanges.length === 0) return { rings: [] };
   const problemOf = (lost: typeof exchanges, reason: string) =>
-    `consistent-hash exchanges would send keys to other queues than before, which ends the order per key: ${joinNames(lost.map(([name]) => name))}\n${reason}`;
+    `${movedKeys}: ${joinNames(lost.map(([name]) => name))}\n${reason}`;
   const lines = await askForBuckets(cluster, vhost);
   if (lines instanceof CliError)
     return { rings: [], problem: problemOf(exchanges, `Keeping them needs the node tool: ${lines.message}`) };
@@ -60,9 +63,10 @@ export async function readRings(cluster: Cluster, routes: Routes, { vhost, into,
 export function ringVerdicts(vhost: string, { rings, problem }: Rings, overrides: readonly Override[] = []): Verdict[] {
   const check = 'hash-keys';
   const level = overrides.includes('moved-keys') ? 'warning' : 'blocker';
-  if (problem !== undefined) return [{ check, level, override: 'moved-keys', message: `in ${vhost}, ${problem}` }];
-  const message = `in ${vhost}, the keys of consistent-hash exchanges stay with their queues`;
-  return rings.length === 0 ? [] : [{ check, level: 'ok', message }];
+  if (problem !== undefined)
+    return [inVhost(vhost, { check, level, override: 'moved-keys', summary: movedKeys, problem })];
+  const kept = 'the keys of consistent-hash exchanges stay with their queues';
+  return rings.length === 0 ? [] : [inVhost(vhost, { check, level: 'ok', problem: kept })];
 }
 
 const base64 = (text = ''): string => Buffer.from(text).toString('base64');

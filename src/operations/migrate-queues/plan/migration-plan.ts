@@ -6,6 +6,7 @@ import { federatedEntrances, refusedRetries } from '../../../queues/rules/entran
 import { checkAmqp10Clients } from '../../../runs/steps/moved-messages.js';
 import { loggedPrefetchVerdicts, nextBootVerdicts } from './client-checks.js';
 import { canMeasure, clusterVerdicts } from './cluster-checks.js';
+import { allowedBy } from './findings.js';
 import { readRings, ringVerdicts } from './hash-rings.js';
 import { measureRoundTrip, measureSpeed, referenceSpeed, type Speed } from './speed.js';
 import {
@@ -63,9 +64,9 @@ export async function planMigration(
   const verdicts = [...planned.verdicts, ...keys, ...toVerdicts('protocols', protocols, '')];
   const plan = { ...planned, verdicts: ahead === undefined ? withSettingsFile(verdicts) : verdicts };
   if (measure === undefined || speed.source === 'measured') return plan;
-  const message =
+  const problem =
     'the speed was not measured: that needs healthy nodes with the shovel plugin, quorum queues, and free disk and memory';
-  return { ...plan, verdicts: [...plan.verdicts, { check: 'speed', level: 'warning', message }] };
+  return { ...plan, verdicts: [...plan.verdicts, { check: 'speed', level: 'warning', problem }] };
 }
 
 /** The pure part of `planMigration`. */
@@ -91,10 +92,7 @@ export function planFromSurvey(
   const failed = new Set(found.filter(({ level }) => level !== 'ok').map(({ check }) => check));
   const verdicts = [...found.filter(affectsClients), ...found.filter((verdict) => !affectsClients(verdict))]
     .filter(({ check, level }) => level !== 'ok' || !failed.has(check))
-    .map(
-      (verdict): Verdict =>
-        verdict.override && overrides.includes(verdict.override) ? { ...verdict, level: 'warning' } : verdict,
-    );
+    .map(allowedBy(overrides));
   return { survey, selection, speed, vhosts: planned.map(({ plan }) => plan), verdicts };
 }
 
@@ -104,12 +102,13 @@ export const affectsClients = ({ check, level }: Verdict): boolean => check === 
 function retryWarnings({ name, permissions, policies }: VhostSurvey, plan: VhostPlan): readonly Verdict[] {
   const queues = convertedQueues(plan).map((queue) => queue.name);
   const warnings = [...refusedRetries(permissions, name, queues), ...federatedEntrances(policies, queues)];
-  return warnings.map((message) => ({ check: 'retries', level: 'warning', message }));
+  return toVerdicts('retries', warnings, '');
 }
 
 /** A misspelt name must not look like a finished migration. */
 function unknownPolicy({ vhosts }: MigrationSurvey, { policy }: Selection): readonly Verdict[] {
   const all = vhosts.flatMap(({ policies, operatorPolicies }) => [...policies, ...operatorPolicies]);
   if (policy === undefined || all.some(({ name }) => name === policy)) return [];
-  return [{ check: 'selection', level: 'blocker', message: `policy ${policy} does not exist: correct --policy` }];
+  const problem = `policy ${policy} does not exist`;
+  return [{ check: 'selection', level: 'blocker', problem, advice: 'correct --policy', separator: ': ' }];
 }

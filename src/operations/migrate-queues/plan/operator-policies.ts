@@ -12,7 +12,7 @@ import {
 } from '../../../queues/quorum/policies.js';
 import { deliveryLimitOf } from '../../../queues/rules/delivery-limit.js';
 import { policyDefinitionOf } from '../../../queues/rules/policy.js';
-import { about } from './findings.js';
+import { about, advisingSelection } from './findings.js';
 import { isTemporary, temporaryName } from './record.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
 import { convertedQueues, type VhostPlan } from './vhost-plan.js';
@@ -36,7 +36,7 @@ export function operatorPolicyFindings(
             vhost,
             holdingQueuesOf(convertedQueues(plan)),
             'A run with --into needs no holding queue for a classic queue.',
-          ),
+          ).map(advisingSelection),
           ...about(
             'warning',
             vhost.operatorPolicies.filter(({ definition }) => definition?.['ha-sync-mode'] === 'manual'),

@@ -1,7 +1,7 @@
 import { printJson } from '../../../api/json.js';
 import type { RunFinding } from '../../../checks/preflight/verdict.js';
 import { counted } from '../../../format/prose.js';
-import { finding } from './findings.js';
+import { advisingSelection, finding } from './findings.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
 import { bindingsOf, convertedQueues, sizeText, type VhostPlan } from './vhost-plan.js';
 
@@ -27,8 +27,9 @@ export function recordSizeFindings(
   return finding(
     bytes > limit,
     'blocker',
-    `the record of a run with ${counted(queues.length, 'queue')} needs ${sizeText(bytes)}, and the broker accepts ${sizeText(limit)} in a request\nConvert the queues in place in ${Math.ceil(bytes / limit)} or more runs with --pattern, or raise management.http.max_body_size.`,
-  );
+    `the record of a run with ${counted(queues.length, 'queue')} needs ${sizeText(bytes)}, and the broker accepts ${sizeText(limit)} in a request`,
+    `Convert the queues in place in ${Math.ceil(bytes / limit)} or more runs with --pattern, or raise management.http.max_body_size.`,
+  ).map(advisingSelection);
 }
 
 /** Stands for the entries of one queue in `buffered` and `expected`. */

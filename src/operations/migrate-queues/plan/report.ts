@@ -1,6 +1,7 @@
-import { commandToType } from '../../../advice.js';
+import { commandToType, type Text } from '../../../advice.js';
 import { printJson } from '../../../api/json.js';
 import { joinNames } from '../../../checks/finding.js';
+import { toStored } from '../../../checks/preflight/verdict.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../../definitions/mirroring-policies.js';
 import { counted, folded } from '../../../format/prose.js';
@@ -71,16 +72,16 @@ export function migrationJson(plan: MigrationPlan): object {
     blocked: isBlocked(plan),
     speed,
     vhosts: vhosts.map(({ notInherited: _, ...vhost }) => vhost),
-    verdicts,
+    verdicts: verdicts.map(toStored),
   };
 }
 
-export function migrationText(plan: MigrationPlan, leftovers: readonly string[] = []): string {
+export function migrationText(plan: MigrationPlan, leftovers: readonly Text[] = []): string {
   const { survey, selection, vhosts, verdicts } = plan;
   const withWork = vhosts.filter((vhost) => convertedQueues(vhost).length > 0);
   const isBrief = vhosts.length > mostDescribed;
   const commands = firstLines(isBrief ? largestFirst(withWork) : withWork, ({ name }) =>
-    migrationCommandLine({ ...selection, vhost: name }),
+    String(migrationCommandLine({ ...selection, vhost: name })),
   );
   const next =
     withWork.length === 0 ? 'Nothing to convert.' : ['To start:', ...commands.map((line) => `  ${line}`)].join('\n');
@@ -90,14 +91,7 @@ export function migrationText(plan: MigrationPlan, leftovers: readonly string[] 
       lines.join('\n'),
     ),
     withWork.length === 0 ? '' : speedText(plan.speed),
-    verdictsText(
-      isBrief
-        ? foldWarnings(
-            verdicts,
-            vhosts.map(({ name }) => name),
-          )
-        : verdicts,
-    ),
+    verdictsText(isBrief ? foldWarnings(verdicts) : verdicts),
     isBlocked(plan) ? '' : next,
     leftovers.join('\n'),
   ]

@@ -10,7 +10,7 @@ import {
   voidBindings,
   voidProblem,
 } from '../../../queues/rules/routes.js';
-import { about, finding } from './findings.js';
+import { about, advisingSelection, finding } from './findings.js';
 import type { VhostSurvey } from './survey.js';
 import { convertedQueues, isCopied, type VhostPlan } from './vhost-plan.js';
 
@@ -43,8 +43,9 @@ function lostBindings({ routes, queues }: VhostSurvey, plan: VhostPlan): readonl
 function manyFedQueues({ routes }: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
   const fed = new Set(federatedExchanges(routes).flatMap((exchange) => reachedQueues(routes, { exchange })));
   const count = convertedQueues(plan).filter(({ name }) => fed.has(name)).length;
-  const message = `federated exchanges lead to ${count} queues, and each gets a shovel with two connections at the same time\nTo lower that load, convert them in parts with --pattern.`;
-  return finding(count > 50, 'warning', message);
+  const problem = `federated exchanges lead to ${count} queues, and each gets a shovel with two connections at the same time`;
+  const advice = 'To lower that load, convert them in parts with --pattern.';
+  return finding(count > 50, 'warning', problem, advice).map(advisingSelection);
 }
 
 const isFederated = (queue: Queue): boolean => isCopied(queue) && typeOfQueue(queue) !== 'stream';

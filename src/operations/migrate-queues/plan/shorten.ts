@@ -1,7 +1,7 @@
 // The text of a large plan has totals and the largest few. Its JSON has everything.
 
 import { joinNames } from '../../../checks/finding.js';
-import type { Verdict } from '../../../checks/preflight/verdict.js';
+import { type Verdict, withAdvice } from '../../../checks/preflight/verdict.js';
 import { andMore } from '../../../first-few.js';
 import { counted } from '../../../format/prose.js';
 import type { Backlog } from './speed.js';
@@ -25,20 +25,15 @@ export function largestFirst<T extends Backlog>(items: readonly T[]): readonly T
 }
 
 /** Shows a warning that many virtual hosts share for the first of them. Every blocker stays. */
-export function foldWarnings(verdicts: readonly Verdict[], vhosts: readonly string[]): readonly Verdict[] {
+export function foldWarnings(verdicts: readonly Verdict[]): readonly Verdict[] {
   const groups = new Map<unknown, { readonly first: Verdict; readonly others: string[] }>();
   for (const verdict of verdicts) {
-    const { check, level, message } = verdict;
-    const vhost = level === 'warning' ? vhosts.find((name) => message.startsWith(`in ${name}, `)) : undefined;
-    const problem = message
-      .slice(`in ${vhost}, `.length)
-      .replace(/\n.*/s, '')
-      .replace(/^(.*): .*/, '$1');
-    const key = vhost === undefined ? verdict : `${check} ${problem}`;
-    if (groups.get(key)?.others.push(vhost ?? '') === undefined) groups.set(key, { first: verdict, others: [] });
+    const { check, level, vhost = '', summary } = verdict;
+    const key = level === 'warning' && vhost && summary ? `${check} ${summary}` : verdict;
+    if (groups.get(key)?.others.push(vhost) === undefined) groups.set(key, { first: verdict, others: [] });
   }
   return [...groups.values()].map(({ first, others }) => {
     const also = `This also applies in ${counted(others.length, 'other virtual host')}: ${joinNames(others)}`;
-    return others.length === 0 ? first : { ...first, message: `${first.message}\n${also}` };
+    return others.length === 0 ? first : withAdvice(first, also);
   });
 }

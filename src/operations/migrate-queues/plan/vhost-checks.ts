@@ -1,4 +1,4 @@
-import { commandToType } from '../../../advice.js';
+import { commandToType, say } from '../../../advice.js';
 import { printJson } from '../../../api/json.js';
 import type { Queue } from '../../../api/queues.js';
 import { hasStaleMirror } from '../../../checks/mirrors.js';
@@ -11,13 +11,13 @@ import { limitOf } from '../../../queues/rules/policy.js';
 import { overflowInMove } from '../../../queues/rules/room.js';
 import { hasFeature } from '../../../versions/capabilities.js';
 import { clientFindings } from './client-checks.js';
-import { about, finding } from './findings.js';
+import { about, advisingSelection, finding, inVhost } from './findings.js';
 import { operatorPolicyFindings } from './operator-policies.js';
 import { recordSizeFindings } from './record-size.js';
 import { routeFindings } from './route-checks.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
 import { bytesPerEntry, convertedQueues, type VhostPlan } from './vhost-plan.js';
-import { windowBlockers } from './window-checks.js';
+import { limitAdvice, windowBlockers } from './window-checks.js';
 
 /** Checks that the plan for one virtual host loses no message, and reports what its clients will notice. */
 export function vhostVerdicts(survey: MigrationSurvey, vhost: VhostSurvey, plan: VhostPlan): readonly Verdict[] {
@@ -43,7 +43,7 @@ export function vhostVerdicts(survey: MigrationSurvey, vhost: VhostSurvey, plan:
     ),
     ...toVerdicts('clients', clientFindings(survey, vhost, plan), 'clients need no change', survey.hasStatistics),
   ];
-  return verdicts.map((verdict) => ({ ...verdict, message: `in ${vhost.name}, ${verdict.message}` }));
+  return verdicts.map((verdict) => inVhost(vhost.name, verdict));
 }
 
 /** `argument x-message-ttl=5000`, `policy key ha-mode="all"`. */
@@ -70,7 +70,8 @@ function conversion({ version }: MigrationSurvey, { queues, notInherited }: Vhos
     if (effect === 'differs') return about('warning', affected, `${reason} (${key})`);
     const feature = droppableFeatures.find((name) => value !== undefined && name === featureOf(key));
     const advice = feature && `Leave these queues out with --pattern, or give the feature up with --drop ${feature}.`;
-    return about('blocker', affected, `${reason} (${key})`, advice);
+    const found = about('blocker', affected, `${reason} (${key})`, advice);
+    return feature ? found.map(advisingSelection) : found;
   });
   const staying = queues.filter(({ outcome, mirrored }) => outcome === 'stays' && mirrored);
   return [
@@ -101,13 +102,15 @@ function queueStates(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[]
     ({ name, exclusive, auto_delete }) => exclusive || (auto_delete && consumed.has(name)),
   );
   return [
-    ...about('blocker', down, 'queues are not running', `For the cause: ${commandToType('health')}`),
-    ...about('blocker', unaddressable, 'HTTP cannot address the names of queues', 'Leave them out with --pattern.'),
+    ...about('blocker', down, 'queues are not running', say`For the cause: ${commandToType('health')}`),
+    ...about('blocker', unaddressable, 'HTTP cannot address the names of queues', 'Leave them out with --pattern.').map(
+      advisingSelection,
+    ),
     ...about(
       'warning',
       converted.filter(hasStaleMirror),
       'mirrors are not synchronised, so a node failure during the move can lose messages',
-      `Synchronise each queue: ${commandToType('sync_queue', ['NAME'], { vhost: vhost.name })}`,
+      say`Synchronise each queue: ${commandToType('sync_queue', ['NAME'], { vhost: vhost.name })}`,
     ),
     ...about(
       'warning',
@@ -134,7 +137,6 @@ function limits(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
     (queue) => queue.messages === null || (queue.bytes === null && Number.isFinite(limit('max-length-bytes', queue))),
   );
   const withTtl = converted.filter((queue) => queue.messages !== 0 && Number.isFinite(limit('message-ttl', queue)));
-  const change = `Change the limit: ${commandToType('set_vhost_limits', ['DEFINITION'], { vhost: vhost.name })}`;
   const connections = Number(vhost.limits['max-connections'] ?? -1);
   return [
     ...about(
@@ -150,7 +152,8 @@ function limits(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
     ...finding(
       connections >= 0 && connections < 2,
       'blocker',
-      `max-connections is ${connections}, which keeps the shovels out\n${change}`,
+      `max-connections is ${connections}, which keeps the shovels out`,
+      limitAdvice(vhost),
     ),
   ];
 }
@@ -218,7 +221,7 @@ function expiry({ version }: MigrationSurvey, vhost: VhostSurvey, plan: VhostPla
       [...endangered],
       `queues expire in less than ${duration(seconds)}, and could be deleted while clients are out`,
       'Raise expires, or move the queues to a new virtual host with --into.',
-    ),
+    ).map(advisingSelection),
     ...about(
       'warning',
       others,
@@ -249,7 +252,7 @@ function access({ user, vhostNames }: MigrationSurvey, vhost: VhostSurvey, { int
   const inner = connections.filter(({ name }) => name?.startsWith('<'));
   const sharing = [...connections.filter((connection) => !inner.includes(connection)), ...links];
   return [
-    ...finding(!hasAll, 'blocker', `user ${user} lacks full permissions\nGrant them: ${grant}`),
+    ...finding(!hasAll, 'blocker', `user ${user} lacks full permissions`, say`Grant them: ${grant}`),
     ...about(
       into === undefined ? 'blocker' : 'warning',
       sharing,
@@ -265,7 +268,8 @@ function access({ user, vhostNames }: MigrationSurvey, vhost: VhostSurvey, { int
     ...finding(
       into !== undefined && vhostNames.includes(into),
       'blocker',
-      `the queues cannot move to ${into}, which exists already: give --into a new name`,
-    ),
+      `the queues cannot move to ${into}, which exists already`,
+      'give --into a new name',
+    ).map((found) => ({ ...found, separator: ': ' })),
   ];
 }

@@ -1,4 +1,4 @@
-import { commandToType } from '../../../advice.js';
+import { type Advice, commandToType } from '../../../advice.js';
 import type { Queue } from '../../../api/queues.js';
 import type { Binding } from '../../../api/topology.js';
 import { flagsOf } from '../../../cluster/runs/command-line.js';
@@ -37,7 +37,7 @@ export function migrationCommandLine({
   into,
   'skip-federation': skipFederation,
   drop,
-}: Selection): string {
+}: Selection): Advice {
   return commandToType('migrate-queues run', [], flagsOf({ vhost, pattern, policy, into, skipFederation, drop }));
 }
 

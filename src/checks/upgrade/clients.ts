@@ -1,0 +1,79 @@
+import { type Connection, connectionItems } from '../../api/connections.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { asRecord } from '../../api/shapes.js';
+import { compareVersions, type Feature, gainsFeature, hasFeature } from '../../versions/capabilities.js';
+import type { Severity } from './findings.js';
+
+interface ClientChange {
+  readonly comesWith: Feature;
+  readonly affects: (connection: Connection) => boolean;
+  readonly problem: string;
+  readonly advice: string;
+  /** A blocker if the affected clients cannot connect. */
+  readonly level: Severity;
+}
+
+export const clientChangesBetween = (from: string, to: string): readonly ClientChange[] =>
+  clientChanges.filter(({ comesWith }) => gainsFeature(from, to, comesWith));
+
+const clientChanges: readonly ClientChange[] = [
+  {
+    comesWith: 'minimum_frame_of_8192',
+    affects: hasSmallFrames,
+    level: 'blocker',
+    problem: 'clients with a frame_max below 8192, the default of amqplib before 0.10.7, cannot connect any more',
+    advice: 'upgrade them or raise their frame_max (release notes 4.1.0)',
+  },
+  {
+    comesWith: 'amqp10_transient_by_default',
+    affects: speaksAmqp10,
+    level: 'warning',
+    problem: 'AMQP 1.0 messages without a header section are not durable any more',
+    advice: 'make sure that publishers set durable (release notes 4.2.0)',
+  },
+];
+
+function speaksAmqp10({ protocol = '' }: Connection): boolean {
+  return /AMQP 1[-.]0/.test(protocol);
+}
+
+export const oldAddressesText = 'RabbitMQ 3 has only the old AMQP 1.0 addresses, such as /queue/NAME';
+
+/** Names the clients that certainly use amqp_address_v1. From 4.0 on, only the logs show its use. Throws API errors. */
+export async function oldAddressClients(api: ManagementApi, version: string): Promise<readonly string[]> {
+  if (hasFeature(version, 'native_amqp10')) return [];
+  const { groups } = await findAffectedClients(api, [{ affects: speaksAmqp10 }]);
+  return groups.flatMap(({ names }) => [...names]);
+}
+
+/** An old amqplib keeps working if the application has raised its frame_max. */
+function hasSmallFrames({ protocol = '', frame_max: size, client_properties: properties }: Connection): boolean {
+  if (!protocol.startsWith('AMQP 0')) return false;
+  if (typeof size === 'number') return size > 0 && size < 8192;
+  const { product, version } = asRecord(properties);
+  return product === 'amqplib' && compareVersions(String(version), '0.10.7') < 0;
+}
+
+const columns = ['name', 'user', 'peer_host', 'protocol', 'frame_max', 'client_properties'];
+
+/** Returns each change with the names of its clients, and counts the connections without details. Throws API errors. */
+export async function findAffectedClients<Change extends Pick<ClientChange, 'affects'>>(
+  api: ManagementApi,
+  changes: readonly Change[],
+) {
+  const groups = changes.map((change) => ({ ...change, names: new Set<string>() }));
+  let undescribed = 0;
+  for await (const connections of connectionItems(api, columns)) {
+    for (const connection of connections) {
+      if (connection.protocol === undefined) undescribed++;
+      for (const { affects, names } of groups) if (affects(connection)) names.add(clientName(connection));
+    }
+  }
+  return { groups, undescribed };
+}
+
+function clientName({ name, user, peer_host: host, client_properties: properties }: Connection): string {
+  const { product, version } = asRecord(properties);
+  const library = [product, version].filter((part) => typeof part === 'string').join(' ');
+  return `${user} from ${host ?? name}${library && ` (${library.slice(0, 60)})`}`;
+}

@@ -1,0 +1,16 @@
+import { entersSpan } from '../../versions/upgrade-path.js';
+import { deniedSince } from '../../versions/version-requirements.js';
+import type { Severity } from './findings.js';
+import type { Hop } from './path.js';
+
+export function becomesDenied(feature: string, { from, to }: Hop): boolean {
+  const denial = deniedSince[feature];
+  return denial !== undefined && entersSpan(denial, from, to);
+}
+
+/** Judges the use of a feature that the target denies. A broker that denies global_qos refuses no client. */
+export const levelOfUse = (feature: string, isPermitted: boolean): Severity =>
+  feature === 'global_qos' || (isPermitted && deniedSince[feature]?.gone === undefined) ? 'warning' : 'blocker';
+
+export const prefetchText = (to: string): string =>
+  `${to} applies a global prefetch to each consumer instead of the channel`;
