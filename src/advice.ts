@@ -1,6 +1,5 @@
 import { Advice, say, type Text } from './advice-text.js';
 import type { Container } from './ssh/container.js';
-import { quoteWords } from './ssh/quote.js';
 
 export { type Advice, commandsIn, lines, say, type Text, toCopy } from './advice-text.js';
 
@@ -59,9 +58,6 @@ export function commandToType(command: string, words: readonly string[] = [], op
     ...words,
   ]);
 }
-
-/** Formats options by themselves: `--put 90-new.conf --sync-mirrors`. */
-export const optionsToType = (options: AdviceOptions): string => quoteWords(optionArgs(options));
 
 const optionArgs = (options: AdviceOptions): readonly string[] =>
   Object.entries(options).flatMap(([name, value]) => {

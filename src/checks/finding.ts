@@ -1,4 +1,5 @@
 import type { Text } from '../advice.js';
+import type { Override } from '../cluster/runs/run-options.js';
 import { isWorse, type Threshold, type ThresholdName, thresholds } from '../config/health-thresholds.js';
 import type { CliError } from '../errors.js';
 import { joinFirst } from '../first-few.js';
@@ -122,6 +123,20 @@ export const subjectsNamed = (kind: Subject['kind'], names: readonly string[]): 
 /** The key `names` of JSON and journals. */
 export const namesOf = (objects: readonly Subject[]): readonly string[] =>
   objects.map(({ vhost, name }) => queueName(vhost, name));
+
+/** A finding before a run. A blocker stops the run before it changes anything. */
+export interface RunFinding extends Finding<'ok' | 'warning' | 'blocker'> {
+  /** All queues that would be lost. `messages` is null if unknown. */
+  readonly queues?: readonly { vhost: string; name: string; type: string; messages: number | null }[];
+  /** The option that turns this blocker into a warning. */
+  readonly override?: Override;
+  /** The lines of rabbitmq.conf that it advises. `withSettingsFile` adds the commands. */
+  readonly settings?: readonly string[];
+  /** A warning that needs no action. The text of a long plan only counts it. */
+  readonly minor?: true;
+  /** The check lacked its data, so its result is unknown. */
+  readonly unchecked?: true;
+}
 
 /** A problem of a running cluster. `health` reports it as it is; the preflight gives it its own level. */
 export interface HealthFinding extends Finding<Exclude<Level, 'ok'>> {

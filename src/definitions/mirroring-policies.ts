@@ -23,7 +23,7 @@ export interface MirroringPolicy {
   /** Its other classic queues. */
   readonly staying: readonly string[];
   /** Those of `staying` that only the lack of a feature keeps from becoming quorum queues, such as priorities. */
-  readonly lacking: readonly { readonly name: string; readonly reason: string }[];
+  readonly lacking: readonly { readonly name: string; readonly reason: string; readonly key: string }[];
   /** The quorum queues and streams that would get its other keys if only the ha-* keys were removed. */
   readonly gaining: readonly string[];
   /** The lower policies with keys for exchanges, which it may hide from them. */
@@ -95,7 +95,9 @@ function analyse(policies: readonly FullPolicy[], queues: readonly Queue[], vers
       convertible: named('convertible'),
       staying: named('staying'),
       gaining: named('gaining'),
-      lacking: users.flatMap(({ name, lack }) => (lack === undefined ? [] : { name, reason: lack })),
+      lacking: users.flatMap(({ name, lack }) =>
+        lack === undefined ? [] : { name, reason: lack.reason, key: lack.key },
+      ),
       replacements: withoutMirroring(policy, policies, hidesOthers),
     };
   });
@@ -152,11 +154,12 @@ export function leftoverPolicyAdvice(found: readonly MirroringPolicy[], version:
 /** Returns a sentence for each feature that keeps durable queues of a policy classic. Plans and `check-upgrade` share it. */
 export function lackWarnings({ vhost, lacking }: MirroringPolicy): readonly string[] {
   return [...new Set(lacking.map(({ reason }) => reason))].map((reason) => {
+    const queues = lacking.filter((one) => one.reason === reason);
     const names = joinFirst(
-      lacking.filter((one) => one.reason === reason).map(({ name }) => name),
+      queues.map(({ name }) => name),
       10,
     );
-    const later = reason.includes('priorities') ? '. On 4.x, migrate-queues can convert them' : '';
+    const later = queues[0]?.key === 'x-max-priority' ? '. On 4.x, migrate-queues can convert them' : '';
     return `${names} in ${vhost} will have no replica, because ${reason}${later}`;
   });
 }

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Text } from '../../src/advice.js';
 import { splitCommandLine } from '../../src/cli/bridge.js';
 import { parseInput } from '../../src/cli/parse.js';
-import { upgradeCommand } from '../../src/cluster/runs/command-line.js';
+import { inSeveralHops, upgradeCommand } from '../../src/cluster/runs/command-line.js';
 import RollingUpgrade from '../../src/commands/rolling-upgrade.js';
 import { type UpgradeFlags, upgradeOptionsOf } from '../../src/operations/rolling-upgrade/options.js';
 import { commandLinesIn } from '../cli/example-words.js';
@@ -64,9 +64,35 @@ it('adds no option that was not given, and no consent', async () => {
   );
 });
 
-it('does not repeat the arguments of a hook', async () => {
-  const options = await optionsOf(['--to=4.3.6', '--hook-before=/opt/notify s3cret']);
-  expect(String(upgradeCommand(options, { put: 'a b.conf', nodes: false }))).toBe(
-    "repeat your command with --put 'a b.conf'",
-  );
+const commands = ['install', 'stage', 'stop', 'start', 'version'].map(
+  (name) => `--${name}-command=/opt/${name} {node}`,
+);
+
+it.each([
+  ['--hook-before=/opt/lb "take out" {node}', '--hook-after=/opt/lb', '--hook-on=node'],
+  ['--packages=command', ...commands, '--commands-on=local'],
+])("the advised upgrade keeps the operator's programs: %s", async (...given) => {
+  const options = await optionsOf(['--to=4.3.6', ...given]);
+  expect(await typedAgain(upgradeCommand(options, {}))).toEqual(options);
+});
+
+it('hides a secret of a hook, as the JSON of a plan does', async () => {
+  const options = await optionsOf(['--to=4.3.6', '--hook-before=/opt/notify --password s3cret']);
+  expect(String(upgradeCommand(options, {}))).toContain(`--hook-before '["/opt/notify","--password","***"]'`);
+});
+
+it.each([
+  [['--nodes=mq1', '--hook-before=/opt/lb', '--feature-flags=leave'], 'ask'],
+  [['--all-at-once', '--drain-queues', '--feature-flags=enable'], 'enable'],
+])('%j becomes a valid upgrade in several hops', async (given, featureFlags) => {
+  const options = await optionsOf(['--to=4.3.6', ...given]);
+  expect(await typedAgain(upgradeCommand(options, inSeveralHops(options)))).toMatchObject({
+    via: 'auto',
+    featureFlags,
+  });
+});
+
+it('does not advise the feature flags that a way enables after a hop', async () => {
+  const hop = { ...(await optionsOf(['--to=4.3.6', '--via=auto'])), kind: 'upgrade', featureFlags: 'enable' } as const;
+  expect(String(upgradeCommand(hop, {}))).not.toContain('--feature-flags');
 });

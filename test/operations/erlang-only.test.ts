@@ -48,7 +48,7 @@ test('warns if the hosts get different versions', async () => {
 
 test.each([rollingUpgradeChecks, allAtOnceChecks])('never starts another RabbitMQ: %#', async ({ versions }) => {
   expect((await versions?.(three({ ...having(old), version: '4.0.4' }), optionsOf()))?.map(toStored)).toMatchObject([
-    { level: 'blocker', message: expect.stringMatching(/--to 4.0.5 --erlang 27 --feature-flags leave plan$/) },
+    { level: 'blocker', message: expect.stringMatching(/--to 4.0.5 --erlang 27 plan$/) },
   ]);
 });
 

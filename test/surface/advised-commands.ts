@@ -79,7 +79,7 @@ function declarationsOfFindings(): ReadonlySet<ts.Statement> {
 function returnsText(statement: ts.Statement): boolean {
   const value = ts.isVariableStatement(statement) ? statement.declarationList.declarations[0]?.initializer : statement;
   if (value === undefined || !ts.isFunctionLike(value)) return false;
-  return value.type === undefined || /\bstring\b/.test(value.type.getText());
+  return value.type === undefined || /\b(string|Text|Advice)\b/.test(value.type.getText());
 }
 
 const scopes = new Map<string, ReadonlyMap<string, ts.Statement>>();

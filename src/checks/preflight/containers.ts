@@ -1,4 +1,4 @@
-import { commandOnEngine, commandToType, lines, optionsToType, say, type Text } from '../../advice.js';
+import { commandOnEngine, commandToType, lines, say, type Text } from '../../advice.js';
 import { flagsOf } from '../../cluster/runs/command-line.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -51,7 +51,7 @@ export function insteadOnContainers(container: Container, options: RunOptions): 
 export function optionNeedingMachine(options: RunOptions): string | undefined {
   const names = ['erlang', 'put', 'coldBackup', 'hookStopped', 'reboot', 'ifNeeded'];
   const [name] = Object.entries(options).find(([key, value]) => value && names.includes(key)) ?? [];
-  return name && optionsToType(flagsOf({ [name]: true }));
+  return name && `--${Object.keys(flagsOf({ [name]: true }))}`;
 }
 
 /** A drain stops the node's replicas, and `await_online_quorum_plus_one` in the hook then waits for them. */

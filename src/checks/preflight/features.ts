@@ -118,7 +118,7 @@ async function reportedFinding(
     return finding('warning', `${name} is in use, and ${to} allows it only while ${permitKey(name)} is true`);
   if (name === 'global_qos') return prefetchFinding(to, 'global_qos is in use');
   if (name === 'classic_queue_mirroring') {
-    const changes = { ...inSeveralHops, to: options.target ?? to, 'migrate-queues': true };
+    const changes = { ...inSeveralHops(options), to: options.target ?? to, 'migrate-queues': true };
     const inOneRun = upgradeCommand(options, changes, ['plan']);
     return denied(name, to, survey, say`${await mirroringRemedy(via)}\nOr let the upgrade do this: ${inOneRun}`);
   }

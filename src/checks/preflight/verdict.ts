@@ -1,24 +1,12 @@
 import { lines, type Text } from '../../advice.js';
-import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { CliError } from '../../errors.js';
 import { type Feature, hasFeature } from '../../versions/capabilities.js';
-import { type Finding, type HealthFinding, messageOf, namesOf } from '../finding.js';
+import { type HealthFinding, messageOf, namesOf, type RunFinding } from '../finding.js';
 import { askEach } from '../node-queries.js';
 import type { MemberSurvey, Survey } from '../survey/survey.js';
 
-/** A finding before a run. A blocker stops the run before it changes anything. */
-export interface RunFinding extends Finding<'ok' | 'warning' | 'blocker'> {
-  /** All queues that would be lost. `messages` is null if unknown. */
-  readonly queues?: readonly { vhost: string; name: string; type: string; messages: number | null }[];
-  /** The option that turns this blocker into a warning. */
-  readonly override?: Override;
-  /** The lines of rabbitmq.conf that it advises. `withSettingsFile` adds the commands. */
-  readonly settings?: readonly string[];
-  /** A warning that needs no action. The text of a long plan only counts it. */
-  readonly minor?: true;
-  /** The check lacked its data, so its result is unknown. */
-  readonly unchecked?: true;
-}
+export type { RunFinding };
 
 /** A finding with the name of its check. */
 export interface Verdict extends RunFinding {

@@ -36,7 +36,9 @@ export const versions: Check = (survey, options) => {
   }
   const present = distinctVersions([...running, ...survey.members.map(({ installed }) => installed?.rabbitmq)]);
   if (isErlangOnly(options) && present.length > 1) {
-    const both = upgradeCommand(options, { to: present.at(-1) }, ['plan']);
+    // An upgrade of Erlang alone leaves the flags without being told to.
+    const flags = options.featureFlags === 'leave' && { 'feature-flags': false };
+    const both = upgradeCommand(options, { to: present.at(-1), ...flags }, ['plan']);
     const problem = `members run or have installed RabbitMQ ${present.join(' and ')}, so Erlang cannot be upgraded alone`;
     return toVerdicts('versions', [finding('blocker', problem, say`Upgrade both: ${both}`)], '');
   }
@@ -83,7 +85,7 @@ export const path: Check = (survey, options) => {
     }
     const label = isBeyondTables(to) ? 'the path, whose last hop is unknown' : 'the supported path';
     const way = verdict.chain.length > 0 ? `; ${label}: ${verdict.chain.join(' → ')}` : '';
-    const inHops = upgradeCommand(options, inSeveralHops, ['plan']);
+    const inHops = upgradeCommand(options, inSeveralHops(options), ['plan']);
     const how = options.byEngine ? 'Run one upgrade for each hop' : say`To take these hops with one command: ${inHops}`;
     const advice = way === '' || options.via === 'auto' ? undefined : how;
     return [{ ...blocker, problem: `${blocker.problem}${way}`, advice, override: 'unsupported-path' }, ...caveats];

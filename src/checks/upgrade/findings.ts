@@ -1,6 +1,6 @@
 import type { Text } from '../../advice.js';
 import type { Override } from '../../cluster/runs/run-options.js';
-import type { RunFinding } from '../preflight/verdict.js';
+import type { RunFinding } from '../finding.js';
 
 export type Severity = 'blocker' | 'warning';
 

@@ -1,37 +1,47 @@
-import { type AdviceOptions, commandToType, optionsToType, type Text } from '../../advice.js';
+import { type Advice, type AdviceOptions, commandToType } from '../../advice.js';
+import { redactArguments } from '../../ssh/redact.js';
 import { defaultOptions, type RunOptions } from './run-options.js';
 
-/**
- * Returns the command line of an upgrade with these options, and with `changes` to its flags. The arguments of hooks and
- * custom commands may be secret, so for a run that has them it names only the changes.
- */
-export function upgradeCommand(options: RunOptions, changes: AdviceOptions, words: readonly string[] = []): Text {
-  const { hookBefore, hookAfter, commands, trial, byEngine } = options;
-  if (hookBefore ?? hookAfter ?? commands) return `repeat your command with ${optionsToType(changes)}`;
+/** Returns the command line of an upgrade with these options, and with `changes` to its flags. `false` removes a flag. */
+export function upgradeCommand(options: RunOptions, changes: AdviceOptions, words: readonly string[] = []): Advice {
   const versions = { to: options.target, erlang: options.erlang, via: undefined };
-  const skipsTrial = !trial && !byEngine && !words.includes('plan');
+  const skipsTrial = !options.trial && !options.byEngine && !words.includes('plan');
   const flags = { ...versions, ...flagsOfRun(options), 'skip-trial': skipsTrial, ...changes };
   return commandToType('rolling-upgrade', words, flags);
 }
 
-/** The changes that lead to `--via auto`, which takes none of the other options here. */
-export const inSeveralHops = {
-  via: 'auto',
+/** The changes that lead to `--via`, without the options that it refuses. Custom commands cannot list versions. */
+export const inSeveralHops = ({ commands, featureFlags }: RunOptions): AdviceOptions => ({
+  via: commands === undefined ? 'auto' : 'VERSIONS',
   nodes: false,
   'all-at-once': false,
   'drain-queues': false,
-  'feature-flags': false,
-};
+  ...(featureFlags === 'leave' && { 'feature-flags': false }),
+});
 
 /** An option is spelt like its field, `parallelStage` as `--parallel-stage`, unless this function says otherwise. */
 function flagsOfRun(options: RunOptions): AdviceOptions {
   // Advice never carries the consent of --yes.
-  const { kind, target, trial, partOf, yes, byEngine, timeouts, overrides, ...fields } = options;
-  const defaults: Readonly<Record<string, unknown>> = { ...defaultOptions, ...(byEngine && { packages: 'command' }) };
+  const { kind, target, trial, partOf, yes, byEngine, timeouts, overrides, ...others } = options;
+  const { hookBefore, hookAfter, commands: { where, ...commands } = {}, ...fields } = others;
+  const defaults: Readonly<Record<string, unknown>> = {
+    ...defaultOptions,
+    ...(byEngine && { packages: 'command' }),
+    // A way, not the operator, chooses this for its hops.
+    ...(kind === 'upgrade' && options.via !== undefined && { featureFlags: options.featureFlags }),
+  };
+  const program = (argv: readonly string[] | undefined) => argv && JSON.stringify(redactArguments(argv));
   return flagsOf({
     ...Object.fromEntries(Object.entries(fields).filter(([field, value]) => value !== defaults[field])),
     allAtOnce: kind === 'upgrade-all-at-once',
     stateTimeout: Object.entries(timeouts).map((pair) => pair.join('=')),
+    hookBefore: program(hookBefore?.argv),
+    hookAfter: program(hookAfter?.argv),
+    hookOn: (hookBefore ?? hookAfter)?.where === 'node' && 'node',
+    ...Object.fromEntries(
+      Object.entries(commands).map(([name, argv]) => [`${name}Command`, program(argv as string[])]),
+    ),
+    commandsOn: where === 'local' && where,
     ...Object.fromEntries(overrides.map((name) => [`allow-${name}`, true])),
   });
 }

@@ -5,7 +5,7 @@ import { type Rollout, restartWith } from '../../checks/preflight/advised-settin
 import { mirrorSync } from '../../checks/preflight/cluster-health.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Survey } from '../../checks/survey/survey.js';
-import { upgradeCommand } from '../../cluster/runs/command-line.js';
+import { inSeveralHops, upgradeCommand } from '../../cluster/runs/command-line.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { denyGlobalQos, relaxCheck } from '../migrate-queues/plan/client-checks.js';
 import { rolloutByUpgrade } from '../rolling-upgrade/plan.js';
@@ -16,7 +16,7 @@ const correctsBootFile = ({ rule }: Verdict): boolean => rule === 'boot-file';
 export function afterBoot(verdict: Verdict, options: RunOptions, version: string | false | undefined): Verdict {
   if (!correctsBootFile(verdict)) return verdict;
   const first = version
-    ? say`Upgrade to ${version} before you type the commands below: ${upgradeCommand(options, { to: version, via: 'auto', erlang: false, 'migrate-queues': false, khepri: false })}`
+    ? say`Upgrade to ${version} before you type the commands below: ${upgradeCommand(options, { ...inSeveralHops(options), to: version, erlang: false, 'migrate-queues': false, khepri: false })}`
     : say`Roll out the settings before you type the commands below: ${restartWith(options.put ?? '', options.syncMirrors)}`;
   return { ...verdict, advice: lines(first, verdict.advice) };
 }

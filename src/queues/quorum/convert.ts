@@ -198,8 +198,8 @@ export function reasonToStay({
 }
 
 /** Returns the feature that a queue declares and that the quorum queues of this version lack, such as priorities. */
-export const lackingFeature = ({ arguments: args = {} }: Queue, version: string): string | undefined =>
-  convertSettings(args, 'argument', { version }).changes.find(({ effect }) => effect === 'blocks')?.reason;
+export const lackingFeature = ({ arguments: args = {} }: Queue, version: string): Change | undefined =>
+  convertSettings(args, 'argument', { version }).changes.find(({ effect }) => effect === 'blocks');
 
 function draftPolicy(
   queue: Queue,
