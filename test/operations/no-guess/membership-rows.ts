@@ -63,6 +63,26 @@ export const membershipRows = [
     resumed: [['a replica that stays is behind', fallsBehind(mq3), /mq3 has 2 replicas behind/]],
   }),
   row<Scene>({
+    step: 'remove-node --allow-queue-loss deletes a queue with its last replica',
+    open: () => {
+      const scene = removing.open({ overrides: ['queue-loss'] });
+      gainsQueue('quorum')(scene);
+      return scene;
+    },
+    act: inState('shrink'),
+    isTaken: ({ world }) => !world.queues.some(({ name }) => name === 'late'),
+    versions: [newerMember],
+    silent: [secondIsOff],
+    unread: [replicasUnread],
+    resumed: [
+      [
+        'the queue has gained a replica, whose node is off',
+        both(({ world }) => void world.queues.at(-1)?.members.push(mq2), losesPower(mq2)),
+        /mq2 is down/,
+      ],
+    ],
+  }),
+  row<Scene>({
     step: 'remove-node resets the node',
     open: () => removing.open(),
     act: inState('leave'),
