@@ -193,3 +193,9 @@ export const shippedPlugins: ReadonlySet<string> = new Set([
   ...['rabbitmq_web_dispatch', 'rabbitmq_web_mqtt', 'rabbitmq_web_mqtt_examples', 'rabbitmq_web_stomp'],
   ...['rabbitmq_web_stomp_examples', 'rabbitmq_trust_store', 'cowboy', 'cowlib'],
 ]);
+
+/** The MQTT plugin checks its packet size at boot. */
+export const mqttPacketLimit = { since: '4.1.0' };
+
+/** Plugins can no longer use Mnesia. */
+export const withoutMnesia = { since: '4.3.0' };

@@ -5,8 +5,10 @@ import {
   type ConfigChange,
   configDefaults,
   configRules,
+  mqttPacketLimit,
   pluginChangesBetween,
   shippedPlugins,
+  withoutMnesia,
 } from '../../versions/config-rules.js';
 import { type Setting, settingsOf } from '../../versions/config-settings.js';
 import { entersSpan, type VersionSpan } from '../../versions/upgrade-path.js';
@@ -47,7 +49,7 @@ export function configFindings(
     .filter(({ plugin }) => plugin === undefined || plugins.includes(plugin))
     .filter(({ key }) => !settings.some(({ name }) => key.test(name)))
     .map((change) => withSource('', { ...change, level: 'warning' }));
-  const limitsMqtt = isNewInTarget({ since: '4.1.0' }) && plugins.some((name) => mqttPlugins.includes(name));
+  const limitsMqtt = isNewInTarget(mqttPacketLimit) && plugins.some((name) => mqttPlugins.includes(name));
   return [...set, ...(limitsMqtt ? mqttSizeFindings(settings) : []), ...unset];
 }
 
@@ -80,7 +82,7 @@ export function pluginFindings(plugins: readonly string[], from: string, to: str
     return change.plugin === 'rabbitmq_amqp1_0' ? { ...found, rule: 'amqp10-plugin' } : found;
   });
   if (seriesOf(from) === seriesOf(to)) return changed;
-  const mnesia = entersSpan({ since: '4.3.0' }, from, to);
+  const mnesia = entersSpan(withoutMnesia, from, to);
   const problem = `does not ship with RabbitMQ: without a build for ${seriesOf(to)} the broker starts without it or does not boot${mnesia ? ', and a plugin that uses Mnesia does not work' : ''}`;
   const source = `docs/upgrade, docs/plugins${mnesia ? ', release notes 4.3.0' : ''}`;
   const thirdParty = plugins

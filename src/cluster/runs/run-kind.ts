@@ -80,3 +80,13 @@ export const isUpgrade = (kind: RunKind): kind is 'upgrade' | 'upgrade-all-at-on
 
 /** True if such a run needs nothing from a container while it is stopped. */
 export const worksByEngine = (kind: RunKind): boolean => ['upgrade', 'restart', 'restart-node'].includes(kind);
+
+/** Whether such a run may stop the node that stores its lock. Other runs have a lock on the machines then, or need none. */
+export const mayStopLockNode = (kind: RunKind): boolean =>
+  ['upgrade', 'upgrade-via', 'restart', 'restart-node', 'backup'].includes(kind);
+
+/** Whether the run consists of other runs. */
+export const hasParts = (kind: RunKind): boolean => kind === 'upgrade-via';
+
+/** Whether the command's actions are commands of their own, so that no option may precede them. */
+export const hasSubcommands = (command: string): boolean => command === 'migrate-queues';

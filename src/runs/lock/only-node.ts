@@ -3,7 +3,7 @@
 import type { Cluster } from '../../cluster/cluster.js';
 import { memberNames } from '../../cluster/discovery.js';
 import { type LockRecord, lockParameter, parentParameters, thisOwner } from '../../cluster/runs/lock-record.js';
-import type { RunKind } from '../../cluster/runs/run-kind.js';
+import { hasParts, mayStopLockNode } from '../../cluster/runs/run-kind.js';
 import { isFullName } from '../../config/addresses.js';
 import { ifUnreachable } from '../nodes/unreachable.js';
 import { isFinished, type RecordedRun, recordedRuns, withProgress } from '../records/journal.js';
@@ -11,10 +11,7 @@ import type { Plan } from '../records/plan.js';
 import { liveHolder } from './machine-lock.js';
 import type { ClusterLock } from './run-lock.js';
 
-/** Other runs that stop the last node have a lock on the machines, or need none. */
-const kinds: readonly RunKind[] = ['upgrade', 'upgrade-via', 'restart', 'restart-node', 'backup'];
-
-const stopsOnlyNode = ({ members, options }: Plan): boolean => members.length === 1 && kinds.includes(options.kind);
+const stopsOnlyNode = ({ members, options }: Plan): boolean => members.length === 1 && mayStopLockNode(options.kind);
 
 /** If a run of this machine has left the only node down, returns a view of the cluster with its member and its locks. */
 export async function withStoppedNode(cluster: Cluster, stateDirectory: string, now: number): Promise<Cluster> {
@@ -23,7 +20,7 @@ export async function withStoppedNode(cluster: Cluster, stateDirectory: string, 
     const isOfCluster = given.length === 0 ? plan.cluster === cluster.name : given.join() === plan.members.join();
     return isOfCluster && stopsOnlyNode(plan);
   });
-  const last = runs.findLast(({ plan }) => plan.options.kind !== 'upgrade-via');
+  const last = runs.findLast(({ plan }) => !hasParts(plan.options.kind));
   if (last === undefined || isFinished(last)) return cluster;
   if (withProgress(last.plan, last, undefined).nodes[0]?.standing !== 'half-way') return cluster;
   if (await memberNames(cluster.api).catch(ifUnreachable(undefined))) return cluster;

@@ -1,4 +1,5 @@
 import { commandToType } from '../../advice.js';
+import { hasSubcommands } from '../../cluster/runs/run-kind.js';
 import type { RunCommands } from './renderer.js';
 
 /** How the user named the run. Where several runs can be open, the advice must name the same one. */
@@ -16,8 +17,7 @@ export function runCommands(
   const line = (action: keyof RunCommands, allowed: readonly string[]) => {
     const words = run === undefined ? [] : [run];
     const options = { node, ...Object.fromEntries(allowed.map((name) => [`allow-${name}`, true])) };
-    // Its subcommands are commands of their own, so no option may precede them.
-    if (command === 'migrate-queues') return String(commandToType(`${command} ${action}`, words, options));
+    if (hasSubcommands(command)) return String(commandToType(`${command} ${action}`, words, options));
     return String(commandToType(command, [action, ...words], options));
   };
   return { resume: line('resume', overrides), abort: line('abort', overrides), status: line('status', []) };

@@ -77,7 +77,7 @@ export const membershipRows = [
     resumed: [
       [
         'the queue has gained a replica, whose node is off',
-        both(({ world }) => void world.queues.at(-1)?.members.push(mq2), losesPower(mq2)),
+        both(({ world }) => void Object.assign(world.queues.at(-1) ?? {}, { members: [mq4, mq2] }), losesPower(mq2)),
         /mq2 is down/,
       ],
     ],

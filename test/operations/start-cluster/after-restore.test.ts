@@ -110,7 +110,7 @@ describe('start-cluster', () => {
     await scene.useWith('run', start, { killedIn: 'start' });
     scene.world.node(mq1).isChanged = true;
     expect(await scene.useWith('resume', start)).toMatchObject({ code: 75 });
-    expect(endedOf(scene)).toMatch(/mq1 was started after the restore.*start-cluster abort/);
+    expect(endedOf(scene)).toMatch(/mq1 was started after the restore.*Abort this run and plan a new one/);
     expect(await scene.useWith('abort', start)).toMatchObject({ code: 76 });
     await scene.useWith('run', start, { killedIn: 'start-all' });
     expect(JSON.stringify(scene.events)).toContain('the newest copy cannot start first');

@@ -62,6 +62,7 @@ function lookAtNode({ probe, installed = old, jobs = {}, drained = false }: Show
   const plan = { name: 'rabbit@mq1', instance: 'b:1:1', candidate: '4.0.9-1' } as NodePlan;
   const engine = {
     spec: { upgradesPackages: true },
+    cluster: {},
     ...{ run: 'r', members: [member, peer], plan: { options: { kind: 'upgrade', timeouts: {} } } },
   } as unknown as Engine;
   return inspectNode(nodeContext(engine, member, plan, 'gate'));

@@ -86,7 +86,7 @@ test('remove-node warns that it did not run the stop command', async () => {
   const warnings: string[] = [];
   const context = {
     member: await unseenMember(down, down),
-    engine: { plan: { options } },
+    engine: { plan: { options, members: [] }, members: [] },
     warn: (text: string) => warnings.push(text),
   };
   const stop = leaveSteps.find(({ state }) => state === 'stop');
