@@ -67,7 +67,7 @@ export async function drainedNodes(via: NamedNode, views?: readonly NodeView[]):
 /**
  * True if a running node is under maintenance. Asks the first peer that sees the node, since a partitioned peer cannot
  * know. Falls back to the node tool. If that fails while a peer sees the node down, the broker is still starting.
- * Throws if nobody can tell, or the machine is unreachable.
+ * Throws if neither a peer nor the node tool knows, or the machine is unreachable.
  */
 export async function isDrained(member: NamedNode, peers: readonly NamedNode[]): Promise<boolean> {
   let mayBeStarting = peers.length === 0;
