@@ -43,7 +43,7 @@ export const sweepFiles = [
   'hosts/boot-definitions.test.ts',
   'hosts/booting.test.ts',
   'hosts/certificate-files.test.ts',
-  'hosts/change-queue-crash.test.ts',
+  'hosts/change-queue-',
   'hosts/compose-file.test.ts',
   'hosts/delete-vhost.test.ts',
   'hosts/doctor-faults.test.ts',

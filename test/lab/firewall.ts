@@ -19,12 +19,17 @@ export async function rejectBetween(host: Peer, ...peers: readonly Peer[]): Prom
   for (const peer of peers) await reject(peer, [host]);
 }
 
+/** Rejects the connections of a host to a port at its own address. Its peers and 127.0.0.1 still reach the port. */
+export async function rejectOwnPort({ name, address }: Peer, port: number): Promise<void> {
+  await iptables(name, '-I', 'INPUT', '-i', 'lo', '-p', 'tcp', '-d', address, '--dport', String(port), '-j', 'REJECT');
+}
+
 interface Peer {
   readonly name: string;
   readonly address: string;
 }
 
-/** Undoes closePort and rejectBetween, for all ports. */
+/** Undoes the functions above, for all ports. */
 export async function openPorts(host: string): Promise<void> {
   await iptables(host, '-F', 'INPUT');
 }
