@@ -92,9 +92,9 @@ export function describeRoutes(lab: () => Lab): void {
         () => 200,
         (error) => error.code,
       );
-      expect.soft(code, name).toBe(output.includes('A new durable queue') ? 406 : 200);
+      expect.soft(code, name).toBe(output.includes('or no name (Logstash) is refused') ? 406 : 200);
     }
-    expect(output.includes('A new durable queue')).toBe(isAtLeast(scene.version, '3.11.17'));
+    expect(output.includes('or no name (Logstash) is refused')).toBe(isAtLeast(scene.version, '3.11.17'));
   });
 
   sweep('a busy federated exchange neither stops a run nor loses a message', async () => {
