@@ -1,6 +1,6 @@
 'use strict';
 const { readFileSync } = require('node:fs');
-const { basename, join } = require('node:path');
+const { basename, join, sep } = require('node:path');
 const { cachingCompiler } = require('./compile-cache.js');
 
 const file = join(__dirname, '../dist/rabbitctl.chunks');
@@ -19,7 +19,9 @@ function loadProgram(cacheDirectory) {
     const loaded = { exports: {} };
     modules.set(name, loaded);
     try {
-      const run = compile(basename(name), chunks.get(name), join(file, name)).runInThisContext();
+      const base = basename(name);
+      // With `join` for each chunk, V8 optimises that function, which costs more than it saves.
+      const run = compile(base, chunks.get(name), file + sep + base).runInThisContext();
       run.call(loaded.exports, loaded.exports, load, loaded);
     } catch (error) {
       modules.delete(name);

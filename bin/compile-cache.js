@@ -1,6 +1,6 @@
 'use strict';
 const fs = require('node:fs');
-const { join } = require('node:path');
+const { join, sep } = require('node:path');
 const vm = require('node:vm');
 const { crc32 } = require('node:zlib');
 
@@ -21,7 +21,7 @@ function cachingCompiler(directory) {
   return (name, source, filename) => {
     const code = `(function(exports,require,module){${source.toString()}\n})`;
     if (directory === undefined) return new vm.Script(code, { filename });
-    const entry = { file: join(directory, `${prefix}-${name}`), sourceSum: crc32(source) };
+    const entry = { file: `${directory}${sep}${prefix}-${name}`, sourceSum: crc32(source) };
     const cachedData = read(entry);
     isStale ||= cachedData === undefined;
     const script = new vm.Script(code, { filename, cachedData });
