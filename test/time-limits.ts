@@ -1,4 +1,5 @@
-// No test compares an elapsed time with a limit, because the machine may be busy. These limits only end a test that hangs.
+// The machine may be busy, so these limits only end a test that hangs. No test compares an elapsed time with a limit,
+// except those of upgrades under traffic, which take a long gap between confirms for an outage.
 
 export const timeLimits = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 60_000 } } };
 

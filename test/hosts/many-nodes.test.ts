@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { findTraffic, loseTraffic } from '../lab/network.js';
+import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { Operator } from './operator.js';
 import { Watched } from './processes.js';
@@ -41,12 +42,14 @@ withLab('trixie', 'many nodes at once', (lab: () => Lab) => {
     }));
 
   test('three nodes work at the same time', async () => {
-    const { code, stdout, stderr } = await operator.run('eval', span, '--nodes', names.join(','));
+    const waiting = 'register(waiting, self()), receive go -> done end.';
+    const running = operator.run('eval', waiting, '--nodes', names.join(','));
+    const waits = async (host: LabHost) => (await host.ctl('eval', 'true = is_pid(whereis(waiting)).')).code === 0;
+    for (const host of hosts) await until(`${host.node} to wait`, () => waits(host));
+    for (const host of hosts) await host.ctl('eval', 'waiting ! go.');
+    const { code, stdout, stderr } = await running;
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-    expect(names.filter((name) => stdout.includes(`${name}: {`))).toEqual(names);
-    const found = spans(stdout);
-    expect(found).toHaveLength(3);
-    expect(Math.max(...found.map(({ start }) => start))).toBeLessThan(Math.min(...found.map(({ end }) => end)));
+    expect(names.filter((name) => stdout.includes(`${name}: done`))).toEqual(names);
   });
 
   test('--parallel 1 runs one node at a time', async () => {

@@ -36,7 +36,7 @@ withLab('trixie', 'the advice about a node that leaves', (lab) => {
 
     const removal = new Watched(start('remove-node', leaving.node, '--yes'));
     let sent = 0;
-    while (removal.child.exitCode === null) {
+    while (removal.child.exitCode === null && removal.child.signalCode === null) {
       const message = { routing_key: '', properties: {}, payload: String(++sent), payload_encoding: 'string' };
       expect(await there('POST', 'exchanges/%2F/amq.fanout/publish', message)).toEqual({ routed: true });
       await sleep(100);
