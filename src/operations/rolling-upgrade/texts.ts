@@ -19,7 +19,7 @@ export const upgradeTexts: RunTexts = {
   nothing: () => 'every node has the target version and was started after its installation',
 };
 
-/** `RabbitMQ 4.2.5 runs on all 3 nodes, and their replicas have caught up`. */
+/** `RabbitMQ 4.2.5 runs on every node, and all replicas have caught up`. */
 function doneText({ options, nodes, members }: Plan): string {
   const { candidate = '', erlang } = nodes[0] ?? {};
   const version = isErlangOnly(options)
