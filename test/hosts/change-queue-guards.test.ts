@@ -7,7 +7,9 @@ import { type AfterWrite, bodies, enablePlugins, numbers, Scene } from './migrat
 for (const [suite, prefix] of Object.entries({ '3.13': 'guardold', forky: 'guardnew' }))
   withOwnLab({ suite, hosts: 1, prefix }, 'the guards of change-queue', (lab) => {
     let scene: Scene;
-    beforeAll(() => enablePlugins(lab()));
+    beforeAll(async () => {
+      await enablePlugins(lab());
+    });
     beforeEach(async () => {
       scene = await new Scene(lab()).open();
       scene.command = 'change-queue';
