@@ -29,7 +29,7 @@ withLab('trixie', 'the advice about a node that leaves', (lab) => {
     const loss = 'These federated exchanges would lose messages';
     const plan = ['remove-node', 'plan', leaving.node];
     await awaitText(['replace-node', 'plan', leaving.node, upstream.node], loss);
-    await follow(['set_cluster_name', 'declare_upstream'], plan);
+    await follow(['set_cluster_name', 'declare_upstream --resource-cleanup-mode'], plan);
     await expectGone(loss, plan);
     const links = async () => (await leaving.ctl('eval', 'rabbit_federation_status:status().')).stdout;
     await until('the link on the leaving node', async () => (await links()).includes('{status,running}'));
