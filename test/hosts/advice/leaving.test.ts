@@ -52,13 +52,19 @@ withLab('trixie', 'the advice about a node that leaves', (lab) => {
     await leaving.reset();
     for (const step of [['stop_app'], ['join_cluster', host(0).node, '--yes'], ['start_app'], ['stop_app']])
       await run('-n', leaving.node, ...step);
+    const killed = new Watched(start('remove-node', leaving.node, '--yes', '--json'));
+    await killed.says('"state":');
+    killed.child.kill('SIGKILL');
+    await killed.ended;
     await rejectOwnPort(leaving, 4369);
     onTestFinished(() => openPorts(leaving.name));
-    const { code, stdout, stderr } = await new Watched(start('remove-node', leaving.node, '--yes')).ended;
+    const { code, stdout, stderr } = await new Watched(start('remove-node', 'resume', '--yes')).ended;
     expect([code, stdout + stderr]).toEqual([75, expect.stringContaining('no epmd answers')]);
     expect(await members(host(0))).toContain(leaving.node);
-    await openPorts(leaving.name);
-    await run('remove-node', 'resume', '--yes');
+
+    expect(await new Watched(start('remove-node', 'abort', '--yes')).ended).toMatchObject({ code: 76 });
+    await follow('stop-node --allow-unavailable-queues', ['remove-node', 'plan', leaving.node], { confirm: true });
+    await run('remove-node', leaving.node, '--yes');
     expect(await members(host(0))).toEqual([host(0).node]);
   });
 });
