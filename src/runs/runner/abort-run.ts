@@ -1,4 +1,4 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import { drainedNodes, viewFrom } from '../../checks/views.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
@@ -73,7 +73,7 @@ async function planNodeRollbacks(engine: Engine, procedure: Procedure, takeOver:
     ),
   );
   const go = async () => {
-    for (const rollback of rollbacks) await rollback.go();
+    for (const rollback of rollbacks) await rollback.go().catch(withNextStep);
     const ends = await Promise.all(
       plan.nodes.map(async (node) => ({
         name: node.name,
@@ -95,6 +95,14 @@ async function planNodeRollbacks(engine: Engine, procedure: Procedure, takeOver:
       ? 'If you have started the node yourself since this run stopped it, a return to its old data loses all that it has stored since. To keep that, resume instead.'
       : 'Nodes that are done stay as they are.';
   return { lines: [...rollbacks.flatMap(({ words }) => words ?? []), last], go };
+}
+
+/** The error of a program does not say what has become of the run. */
+function withNextStep(error: unknown): never {
+  if (!(error instanceof CheckFailed) || error.accept !== undefined) throw error;
+  const { message, node, exitCode, details } = error;
+  const hint = lines(error.hint, 'The run is still open. Fix the cause, then abort or resume it.');
+  throw new CheckFailed(message, { hint, exitCode, details, cause: error, ...(node !== undefined && { node }) });
 }
 
 /** Names the nodes that are out of service: those of the plan, and the members that have no turn in it. */

@@ -62,7 +62,13 @@ withLab('trixie', 'the advice about a node that leaves', (lab) => {
     expect([code, stdout + stderr]).toEqual([75, expect.stringContaining('no epmd answers')]);
     expect(await members(host(0))).toContain(leaving.node);
 
-    await follow('abort --allow-unreached-node', ['remove-node', 'abort', '--yes'], { confirm: true, code: 76 });
+    const abort = () => new Watched(start('remove-node', 'abort', '--yes')).ended;
+    expect(await abort()).toMatchObject({ code: 69, stderr: expect.stringContaining('The run is still open') });
+    await openPorts(leaving.name);
+    expect(await abort()).toMatchObject({ code: 76 });
+
+    await run('-n', leaving.node, 'stop_app');
+    await rejectOwnPort(leaving, 4369);
     await follow('stop-node --allow-unavailable-queues', ['remove-node', 'plan', leaving.node], { confirm: true });
     await run('remove-node', leaving.node, '--yes');
     expect(await members(host(0))).toEqual([host(0).node]);
