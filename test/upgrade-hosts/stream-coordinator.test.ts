@@ -3,6 +3,7 @@ import { toolSays } from '../hosts/states.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
+import { runsTier } from '../tiers.js';
 import { declareAndPublish } from '../traffic/declare-again.js';
 import { countMessages } from '../traffic/messages-kept.js';
 import { expectDone } from './run-with-fault.js';
@@ -29,6 +30,30 @@ for (const [suite, prefix] of Object.entries({ '4.2': 'cokhepri', '3.12': 'comne
       }
 
       expect(await one.run(['systemctl', 'restart', 'rabbitmq-server'])).toMatchObject({ code: 0 });
+      expect(await countMessages(broker, 'before', { expected: 10, isStream: true })).toBe(10);
+      for (const stream of ['before', 'after']) await declareAndPublish(broker, stream, 'stream');
+    });
+  });
+}
+
+for (const [suite, prefix] of Object.entries({ trixie: 'cotwo', bookworm: 'cotwoold', forky: 'cotwonew' })) {
+  if (!runsTier('all')) break;
+  withOwnLab({ suite, hosts: 2, prefix }, 'the stream coordinator of two nodes', (lab) => {
+    test('survives the removal of its leader', async ({ onTestFinished }) => {
+      await lab().formCluster();
+      const [leaving, staying] = lab().hosts as [LabHost, LabHost];
+      const operator = new UpgradeOperator(lab());
+      onTestFinished(() => operator.leave());
+      const broker = { address: staying.address, username: lab().username, password: lab().password };
+      const removal = (...words: string[]) => ['-n', staying.node, 'remove-node', ...words];
+      await declareAndPublish(broker, 'before', 'stream', 10);
+      await operator.awaitUnblocked(...removal('plan', leaving.node));
+      const lead = 'Own = {rabbit_stream_coordinator, node()}, already_leader = ra:transfer_leadership(Own, Own).';
+      await until('the leaving node to lead', () => toolSays(leaving, 'eval', lead));
+
+      expectDone(await operator.run(...removal(leaving.node, '--yes')));
+
+      expect(await staying.run(['systemctl', 'restart', 'rabbitmq-server'])).toMatchObject({ code: 0 });
       expect(await countMessages(broker, 'before', { expected: 10, isStream: true })).toBe(10);
       for (const stream of ['before', 'after']) await declareAndPublish(broker, stream, 'stream');
     });
