@@ -4,9 +4,11 @@ import { DataError } from '../errors.js';
 
 export default class ChangeClusterNodeType extends NodeToolCommand<typeof ChangeClusterNodeType> {
   static override readonly section = 'cluster_management';
-  static override summary = 'Changes a stopped node to a disc or RAM node, if the version supports it';
+  static override summary =
+    'After stop_app: resets the node, which deletes its messages, and rejoins it as a disc or RAM node';
   static override readonly tool = 'rabbitmqctl';
   static override hasData = false;
+  static override risky = true;
   static override readonly target = 'node';
   static override args = { 'disc|ram': text('disc or ram') };
   static override examples = ['rabbitctl -n rabbit@mq1 change_cluster_node_type disc'];

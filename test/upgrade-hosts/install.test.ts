@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { tagsOf } from '../../src/api/users.js';
+import { asAdministrator } from '../hosts/as-administrator.js';
 import { makeAuthority, makeCertificate } from '../lab/certificates.js';
 import { tryRun } from '../lab/child-process.js';
 import type { LabHost } from '../lab/lab-host.js';
@@ -160,7 +161,7 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
   });
 }
 
-withOwnLab({ suite: 'bookworm', hosts: 2, prefix: 'nipd', bare: true }, '--install with peer discovery', (lab) => {
+withOwnLab({ suite: 'bookworm', hosts: 3, prefix: 'nipd', bare: true }, '--install with peer discovery', (lab) => {
   test('pauses at a wrong setting, and does not reset a node that joins at its first start', async ({
     onTestFinished,
   }) => {
@@ -189,6 +190,19 @@ cluster_formation.discovery_retry_limit = 1
     expectDone(resumed);
     expect(resumed.events.filter((event) => isAt(event, { event: 'state', state: 'reset' }))).toEqual([]);
     expect(await shell(second, 'cat /etc/rabbitmq/rabbitmq.conf')).toBe(settings);
+  });
+
+  test('--ram does not reset a node that has a queue by then', async ({ onTestFinished }) => {
+    const third = lab().hosts[2] as LabHost;
+    const operator = new UpgradeOperator(lab());
+    onTestFinished(() => operator.leave());
+    const ask = asAdministrator(lab(), third);
+    const declare = () => third.awaitBroker().then(() => ask('PUT', 'queues/%2F/early', { durable: true }));
+    const add = ['add-node', third.name, '--install', '--ram', '--yes'];
+    const added = await runWithFault(operator, add, { event: 'state', state: 'start-app' }, declare);
+    expectDone(added);
+    expect(added.stdout).toContain('is a disc node despite --ram');
+    expect(await ask('GET', 'queues/%2F/early')).toMatchObject({ node: third.node });
   });
 });
 

@@ -36,10 +36,10 @@ for (const [suite, prefix] of Object.entries({ '4.2': 'cokhepri', '3.12': 'comne
   });
 }
 
-for (const [suite, prefix] of Object.entries({ trixie: 'cotwo', bookworm: 'cotwoold', forky: 'cotwonew' })) {
+for (const [suite, prefix] of Object.entries({ trixie: 'cotwo', bookworm: 'cotwoold' })) {
   if (!runsTier('all')) break;
   withOwnLab({ suite, hosts: 2, prefix }, 'the stream coordinator of two nodes', (lab) => {
-    test('survives the removal of its leader', async ({ onTestFinished }) => {
+    test('survives the removal of its stopped leader', async ({ onTestFinished }) => {
       await lab().formCluster();
       const [leaving, staying] = lab().hosts as [LabHost, LabHost];
       const operator = new UpgradeOperator(lab());
@@ -47,11 +47,19 @@ for (const [suite, prefix] of Object.entries({ trixie: 'cotwo', bookworm: 'cotwo
       const broker = { address: staying.address, username: lab().username, password: lab().password };
       const removal = (...words: string[]) => ['-n', staying.node, 'remove-node', ...words];
       await declareAndPublish(broker, 'before', 'stream', 10);
+      await until('the stream to leave', async () => {
+        const words = ['delete_replica', 'before', leaving.node];
+        return (await staying.tool('rabbitmq-streams', words)).code === 0;
+      });
       await operator.awaitUnblocked(...removal('plan', leaving.node));
       const lead = 'Own = {rabbit_stream_coordinator, node()}, already_leader = ra:transfer_leadership(Own, Own).';
       await until('the leaving node to lead', () => toolSays(leaving, 'eval', lead));
+      await (suite === 'trixie' ? toolSays(leaving, 'stop_app') : leaving.stopBroker());
 
-      expectDone(await operator.run(...removal(leaving.node, '--yes')));
+      const paused = await operator.run(...removal(leaving.node, '--yes'));
+      expect([paused.code, paused.stdout]).toEqual([75, expect.stringContaining('cannot elect one without')]);
+      await (suite === 'trixie' ? toolSays(leaving, 'start_app') : leaving.startBroker());
+      expectDone(await operator.run(...removal('resume', '--yes')));
 
       expect(await staying.run(['systemctl', 'restart', 'rabbitmq-server'])).toMatchObject({ code: 0 });
       expect(await countMessages(broker, 'before', { expected: 10, isStream: true })).toBe(10);

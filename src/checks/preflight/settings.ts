@@ -66,12 +66,13 @@ const removesNodes = ({ name, value }: { readonly name: string; readonly value: 
 export const ramNodes: Check = (survey, options) => {
   const views = survey.members.find(({ view }) => view !== undefined)?.view ?? [];
   const { level, names } = judgeRamNodes(views, targetVersion(survey, options));
+  const discNode = views.find(({ type }) => type !== 'ram')?.name;
   const found = names.map((node) => {
     const advice = lines(
-      'To make it a disc node (one node at a time; this disconnects its clients):',
-      say`  ${commandToType('stop_app', [], { node })}`,
-      say`  ${commandToType('change_cluster_node_type', ['disc'], { node })}`,
-      say`  ${commandToType('start_app', [], { node })}`,
+      'change_cluster_node_type would delete its messages. To make it a disc node, remove it and add it again (one node at a time; this disconnects its clients):',
+      say`  ${commandToType('remove-node', [node], { node: discNode })}`,
+      say`  ${commandToType('start-node', [node])}`,
+      say`  ${commandToType('add-node', [node], { node: discNode, 'with-replicas': true })}`,
     );
     return overridable({ ...finding(level, 'is a RAM node', advice), node }, 'ram-nodes');
   });

@@ -103,7 +103,8 @@ export function ramNodes({ from, to, nodes }: Facts): readonly Verdict[] {
   if (!losesFeature(from, to, 'ram_nodes')) return [];
   const { level, names } = judgeRamNodes(nodes, to);
   if (names.length === 0) return orPassed('ram-nodes', []);
-  const advice = 'Make them disc nodes with change_cluster_node_type, or ask the provider of the cluster to do so.';
+  const advice =
+    'Make them disc nodes with remove-node and add-node, or ask the provider of the cluster. change_cluster_node_type would delete their messages.';
   return [{ check: 'ram-nodes', level, problem: `${to} has no RAM nodes`, objects: names.map(toSubject), advice }];
 }
 

@@ -12,6 +12,7 @@ import { runJob } from '../engine/job.js';
 import { type NodeContext, nodeConditions, type Step, type Turn } from '../engine/node-turn.js';
 import { withTimeLimit } from '../engine/wait-until.js';
 import { copyCookie, isRamNode, type JoinFacts, readJoinFacts } from '../membership/join-steps.js';
+import { readLiveCopies } from '../membership/leave-steps.js';
 import { runStepTool } from '../steps/node-tool.js';
 import { secretHider } from '../trial/config-files.js';
 import { readConfiguration } from './configuration.js';
@@ -218,8 +219,11 @@ const countMessages = `Count = ${countQuestion},
   ' ',
 );
 
+/** The change of type resets the node, so one that clients have already given a queue stays a disc node. */
 const needsRamType = async (context: NodeContext): Promise<boolean> =>
-  context.engine.plan.options.ram === true && !(await isRamNode(context));
+  context.engine.plan.options.ram === true &&
+  !(await isRamNode(context)) &&
+  (await readLiveCopies(context)).length === 0;
 
 const isUnfinished = async (context: NodeContext): Promise<boolean> =>
   !(await readJoinFacts(context)).runs || needsRamType(context);

@@ -152,14 +152,11 @@ const awaitJoined: Step<JoinFacts> = {
   state: 'await-rejoin',
   isDone: () => false,
   perform: async (context) => {
-    const { engine, member } = context;
+    const { engine } = context;
     await awaitSeenByAll(context);
     await clearGivenUp(context);
     if (!engine.plan.options.ram || (await isRamNode(context))) return;
-    const change = commandToType('change_cluster_node_type', ['ram'], { node: member.name });
-    context.warn(
-      `is a disc node despite --ram. If the settings permit RAM nodes, stop its application and run: ${change}`,
-    );
+    context.warn('is a disc node despite --ram. If the settings permit RAM nodes, remove it and add it again');
   },
 };
 

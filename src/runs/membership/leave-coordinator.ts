@@ -32,6 +32,32 @@ export async function leaveCoordinator(context: NodeContext, report: (reason: st
   }
 }
 
+/**
+ * A coordinator of two nodes can drop one only while the other leads it. A drain sees to that, but a plain stop does not.
+ * Throws Paused if the leaving node's data is still needed for an election.
+ */
+export async function assertCoordinatorSurvives({ engine, member, peers, state }: NodeContext): Promise<void> {
+  const { kind, overrides } = engine.plan.options;
+  const [last, another] = peers;
+  if (!last || another || kind === 'repair-node' || overrides.includes('unavailable-queues')) return;
+  const { code, stdout, stderr } = await runCtl(last, ['eval', hasLeader]);
+  if (code === 0) return;
+  const problem = `the stream coordinator on ${last.name} names no leader, and cannot elect one without ${member.name}`;
+  // start-node refuses while this run has the lock.
+  const start =
+    state === 'leave'
+      ? `To start it: ${commandToType('start_app', [], { node: member.name })}`
+      : 'Start its broker on its machine.';
+  throw new Paused(state, `${problem}: ${reasonIn(stderr || stdout)}`, {
+    node: member.name,
+    hint: `Resume when ${member.name} runs again: its drain hands the leadership over. ${start}`,
+    accept: { override: 'unavailable-queues', lead: 'To remove it, although no stream will work afterwards' },
+  });
+}
+
+const hasLeader =
+  'whereis(rabbit_stream_coordinator) =:= undefined orelse ({ok, _, _} = ra:members({rabbit_stream_coordinator, node()}, 10000)).';
+
 const members = 'ra:members({local, {rabbit_stream_coordinator, node()}}).';
 
 const reasonIn = (output: string): string => output.replace(/\s+/g, ' ').trim().slice(0, 120);

@@ -28,6 +28,7 @@ import { runStepTool } from '../steps/node-tool.js';
 import { noteConsumers } from '../steps/watch-consumers.js';
 import { askEveryMember, assertPlannedCluster, fromCluster, type Membership, readMembership } from './ask-members.js';
 import { changeReplicas, deleteQueues, type ReplicaChangeFailure, successTracker } from './change-replicas.js';
+import { assertCoordinatorSurvives } from './leave-coordinator.js';
 
 /** A leaving node's progress, as its peers see it. */
 export interface LeaveFacts extends Membership {
@@ -229,6 +230,7 @@ const leave: Step<LeaveFacts> = {
       });
     }
     await assertNoSoleCopies(context, isOnlyOn);
+    await assertCoordinatorSurvives(context);
     await engine.lock.check();
     try {
       await runStepTool(context, member, 'rabbitmqctl', 'reset');
@@ -278,6 +280,7 @@ async function forgetIfListed(context: NodeContext): Promise<void> {
   if (!isMember) return;
   if (runs) throw new Paused('forget', `${member.name} is running again`, { node: member.name });
   await assertNoSoleCopies(context, isOnlyOn);
+  await assertCoordinatorSurvives(context);
   await engine.lock.check();
   await engine.fromPeers(member, (peer) =>
     runStepTool(context, peer, 'rabbitmqctl', 'forget_cluster_node', member.name),
@@ -355,5 +358,6 @@ export const leaveSteps: readonly Step<LeaveFacts>[] = [
 export const leaveStates: readonly StateName[] = [...leaveSteps.map(({ state }) => state), 'start-app'];
 
 export const leaveOverrides: DeclaredOverrides = {
-  'unavailable-queues': 'continue even if the lag of the replicas that stay cannot be measured: they may lack messages',
+  'unavailable-queues':
+    'continue even if the replicas that stay may lack messages, because their lag cannot be measured, or if the stream coordinator has no leader',
 };

@@ -30,8 +30,8 @@ withLab('trixie', 'the advice about nodes that join', (lab) => {
     const { node } = host(2);
     await killIn('gate', ['add-node', node, '--ram']);
     for (const step of [['stop_app'], ['join_cluster', host(0).node], ['start_app']]) await toolSays(host(2), ...step);
-    await follow('change_cluster_node_type ram', resume, { after: 'done', before: () => run('-n', node, 'stop_app') });
-    await run('-n', node, 'start_app');
+    expect(await run(...resume, '--json')).toContain('remove it and add it again');
+    for (const step of [['remove-node'], ['start-node'], ['add-node', '--ram']]) await run(...step, node, '--yes');
     expect(JSON.parse(await run('cluster_status', '--formatter', 'json')).ram_nodes).toEqual([node]);
   });
 

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import type { LabHost } from '../../lab/lab-host.js';
 import { removeSecondBroker, startSecondBroker } from '../../lab/second-broker.js';
+import { until } from '../../lab/until.js';
 import { withLab } from '../../lab/with-lab.js';
+import { declareAndPublish } from '../../traffic/declare-again.js';
+import { countMessages } from '../../traffic/messages-kept.js';
 import { members, outputOf, toolSays } from '../states.js';
 import { adviceFollower } from './follow.js';
 
@@ -71,13 +74,18 @@ withLab('trixie', 'the advice of the preflight about joining and leaving nodes',
     await expectGone('cluster_partition_handling', restart);
   });
 
-  test('a RAM node', async () => {
-    const [, { node }] = lab().hosts as [LabHost, LabHost];
-    for (const step of [['stop_app'], ['change_cluster_node_type', 'ram'], ['start_app']])
-      await run('-n', node, ...step);
+  test('a RAM node keeps its messages', async () => {
+    const { node, address } = host(1);
+    for (const step of [['remove-node'], ['start-node'], ['add-node', '--ram']]) await run(...step, node, '--yes');
+    const broker = { address, username: lab().username, password: lab().password };
+    const types = ['quorum', 'stream'];
+    for (const type of types) await declareAndPublish(broker, type, type, 10);
+    await until('both replicas of each', () => run(...leaving()), { every: 1000 });
     const upgrade = ['rolling-upgrade', 'plan', '--to', lab().version];
-    await follow(['stop_app', 'change_cluster_node_type disc', 'start_app'], upgrade);
+    await follow(['remove-node', 'start-node', 'add-node --with-replicas'], upgrade, { confirm: true });
     await expectGone('RAM node.', upgrade);
+    for (const type of types)
+      expect(await countMessages(broker, type, { expected: 10, isStream: type === 'stream' })).toBe(10);
   });
 
   test('the joining node is in another cluster', async () => {
