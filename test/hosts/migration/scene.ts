@@ -97,7 +97,7 @@ export class Scene {
   /** Runs an action of `command`. `elsewhere` uses the other machine and administrator. A kill gives code 137. */
   async migrate(
     argv: readonly string[],
-    { afterWrite, elsewhere = false }: { afterWrite?: AfterWrite; elsewhere?: boolean } = {},
+    { afterWrite, elsewhere = false }: { afterWrite?: AfterWrite | undefined; elsewhere?: boolean } = {},
   ) {
     const child = (this.#operators[Number(elsewhere)] as Operator).start(this.command, ...argv, '--api-only', '--yes');
     [this.#child, this.#afterWrite] = [child, afterWrite];
