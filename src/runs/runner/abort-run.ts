@@ -99,10 +99,13 @@ async function planNodeRollbacks(engine: Engine, procedure: Procedure, takeOver:
 
 /** The error of a program does not say what has become of the run. */
 function withNextStep(error: unknown): never {
-  if (!(error instanceof CheckFailed) || error.accept !== undefined) throw error;
+  const isFailure = error instanceof CheckFailed || error instanceof TimedOut || error instanceof Unavailable;
+  if (!isFailure || error.accept !== undefined) throw error;
   const { message, node, exitCode, details } = error;
   const hint = lines(error.hint, 'The run is still open. Fix the cause, then abort or resume it.');
-  throw new CheckFailed(message, { hint, exitCode, details, cause: error, ...(node !== undefined && { node }) });
+  // JSON names the class.
+  const SameClass = error.constructor as typeof CheckFailed;
+  throw new SameClass(message, { hint, exitCode, details, cause: error, ...(node !== undefined && { node }) });
 }
 
 /** Names the nodes that are out of service: those of the plan, and the members that have no turn in it. */

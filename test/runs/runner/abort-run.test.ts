@@ -158,6 +158,21 @@ it('reports which nodes an aborted restart has restarted', async () => {
   expect(endedOf(scene)).toContain('"nodes":{"rabbit@mq3":"done","rabbit@mq1":"to-do","rabbit@mq2":"to-do"}');
 });
 
+it('says that the run is still open if a rollback times out, and keeps the kind of the error', async () => {
+  const scene = open();
+  await scene.use('run', { killedIn: 'verify-drain' });
+  const answers = () => {
+    powerOff(scene.world, firstOf(scene));
+    return true;
+  };
+  const { error } = await scene.use('abort', { answers });
+  expect(error).toMatchObject({
+    name: 'TimedOut',
+    exitCode: 75,
+    hint: expect.stringContaining('The run is still open'),
+  });
+});
+
 it('says that the run is still open after Ctrl-C while it waits for a job', async () => {
   const scene = open();
   await scene.use('run', { killedOn: '"event":"waiting","node":"rabbit@mq3","state":"install"' });
