@@ -65,6 +65,14 @@ it.each([
   expectGone(scene);
 });
 
+it('only warns of a stream coordinator that keeps the node, with --allow-unavailable-queues', async () => {
+  const scene = open({ overrides: ['unavailable-queues'] });
+  for (const node of scene.world.members) node.mishaps.add('coordinator-fails');
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expect(JSON.stringify(scene.events)).toContain(`the stream coordinator has not removed ${mq4}`);
+  expectGone(scene);
+});
+
 it('does nothing the second time', async () => {
   const scene = open();
   await scene.use('run');

@@ -1,19 +1,21 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { lineWithWords } from '../hosts/advice/advised-line.js';
 import { toolSays } from '../hosts/states.js';
+import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
 import { runsTier } from '../tiers.js';
 import { declareAndPublish } from '../traffic/declare-again.js';
 import { countMessages } from '../traffic/messages-kept.js';
-import { expectDone } from './run-with-fault.js';
+import { expectDone, pausedIn } from './run-with-fault.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
 const question = '{ok, Members, _} = ra:members({local, {rabbit_stream_coordinator, node()}}), Members.';
 
 for (const [suite, prefix] of Object.entries({ '4.2': 'cokhepri', '3.12': 'comnesia' })) {
   withOwnLab({ suite, hosts: 3, prefix }, 'the stream coordinator', (lab) => {
-    test('has forgotten each node when remove-node ends, down to the last one', async ({ onTestFinished }) => {
+    test('has forgotten each node when remove-node ends, down to the last one', async () => {
       await lab().formCluster();
       const [one, two, three] = lab().hosts as [LabHost, LabHost, LabHost];
       const operator = new UpgradeOperator(lab());
@@ -36,34 +38,72 @@ for (const [suite, prefix] of Object.entries({ '4.2': 'cokhepri', '3.12': 'comne
   });
 }
 
-for (const [suite, prefix] of Object.entries({ trixie: 'cotwo', bookworm: 'cotwoold' })) {
-  if (!runsTier('all')) break;
-  withOwnLab({ suite, hosts: 2, prefix }, 'the stream coordinator of two nodes', (lab) => {
-    test('survives the removal of its stopped leader', async ({ onTestFinished }) => {
-      await lab().formCluster();
-      const [leaving, staying] = lab().hosts as [LabHost, LabHost];
-      const operator = new UpgradeOperator(lab());
-      onTestFinished(() => operator.leave());
-      const broker = { address: staying.address, username: lab().username, password: lab().password };
-      const removal = (...words: string[]) => ['-n', staying.node, 'remove-node', ...words];
-      await declareAndPublish(broker, 'before', 'stream', 10);
-      await until('the stream to leave', async () => {
-        const words = ['delete_replica', 'before', leaving.node];
-        return (await staying.tool('rabbitmq-streams', words)).code === 0;
+/** Stops the leader of a coordinator of two nodes, and lets its removal pause. The other node has a stream. */
+async function pauseRemovalOfLeader(lab: Lab, stop: (leaving: LabHost) => Promise<unknown>, ...options: string[]) {
+  await lab.formCluster();
+  const [leaving, staying] = lab.hosts as [LabHost, LabHost];
+  const operator = new UpgradeOperator(lab);
+  onTestFinished(() => operator.leave());
+  const broker = { address: staying.address, username: lab.username, password: lab.password };
+  const removal = (...words: string[]) => ['-n', staying.node, 'remove-node', ...words];
+  await declareAndPublish(broker, 'before', 'stream', 10);
+  await until('the stream to leave', async () => {
+    const words = ['delete_replica', 'before', leaving.node];
+    return (await staying.tool('rabbitmq-streams', words)).code === 0;
+  });
+  await operator.awaitUnblocked(...removal('plan', leaving.node));
+  const lead = 'Own = {rabbit_stream_coordinator, node()}, already_leader = ra:transfer_leadership(Own, Own).';
+  await until('the leaving node to lead', () => toolSays(leaving, 'eval', lead));
+  await stop(leaving);
+  await operator.awaitUnblocked(...removal('plan', leaving.node, ...options));
+  const paused = await operator.run(...removal(leaving.node, '--yes', ...options));
+  expect([paused.code, paused.stdout]).toEqual([75, expect.stringContaining('cannot elect one without')]);
+
+  const expectStreamsToWork = async () => {
+    expect(await staying.run(['systemctl', 'restart', 'rabbitmq-server'])).toMatchObject({ code: 0 });
+    expect(await countMessages(broker, 'before', { expected: 10, isStream: true })).toBe(10);
+    for (const stream of ['before', 'after']) await declareAndPublish(broker, stream, 'stream');
+  };
+  const remove = (...words: string[]) => operator.run(...removal(...words, '--yes'));
+  return { leaving, staying, operator, paused, remove, expectStreamsToWork };
+}
+
+const stopApp = (host: LabHost) => toolSays(host, 'stop_app');
+
+if (runsTier('all')) {
+  const title = 'the stream coordinator of two nodes';
+  for (const [suite, prefix] of Object.entries({ trixie: 'cotwo', bookworm: 'cotwoold' }))
+    withOwnLab({ suite, hosts: 2, prefix }, title, (lab) => {
+      test('survives the removal of its stopped leader', async () => {
+        const stop = suite === 'trixie' ? stopApp : (host: LabHost) => host.stopBroker();
+        const { leaving, remove, expectStreamsToWork } = await pauseRemovalOfLeader(lab(), stop);
+        await (suite === 'trixie' ? toolSays(leaving, 'start_app') : leaving.startBroker());
+        expectDone(await remove('resume'));
+        await expectStreamsToWork();
       });
-      await operator.awaitUnblocked(...removal('plan', leaving.node));
-      const lead = 'Own = {rabbit_stream_coordinator, node()}, already_leader = ra:transfer_leadership(Own, Own).';
-      await until('the leaving node to lead', () => toolSays(leaving, 'eval', lead));
-      await (suite === 'trixie' ? toolSays(leaving, 'stop_app') : leaving.stopBroker());
+    });
 
-      const paused = await operator.run(...removal(leaving.node, '--yes'));
-      expect([paused.code, paused.stdout]).toEqual([75, expect.stringContaining('cannot elect one without')]);
-      await (suite === 'trixie' ? toolSays(leaving, 'start_app') : leaving.startBroker());
-      expectDone(await operator.run(...removal('resume', '--yes')));
+  withOwnLab({ suite: 'trixie', hosts: 2, prefix: 'cogone' }, title, (lab) => {
+    test('survives a leader that is gone for good, by the advised repair', async () => {
+      const unreached = '--allow-unreached-node';
+      const scene = await pauseRemovalOfLeader(lab(), (host) => host.powerOff(), unreached);
+      const repair = ['repair-node', scene.staying.node, '--gone', scene.leaving.node];
+      expect(lineWithWords(pausedIn(scene.paused, 'forget').hint ?? '', 'repair-node --gone')).toContain(
+        repair.slice(2).join(' '),
+      );
+      expect(await scene.remove('abort', unreached)).toMatchObject({ code: 76 });
+      expectDone(await scene.operator.run(...repair, '--allow-lost-majority', '--yes'));
+      await scene.expectStreamsToWork();
+    });
+  });
 
-      expect(await staying.run(['systemctl', 'restart', 'rabbitmq-server'])).toMatchObject({ code: 0 });
-      expect(await countMessages(broker, 'before', { expected: 10, isStream: true })).toBe(10);
-      for (const stream of ['before', 'after']) await declareAndPublish(broker, stream, 'stream');
+  withOwnLab({ suite: 'trixie', hosts: 2, prefix: 'colost' }, title, (lab) => {
+    test('is given up with the advised override, and the run ends with a warning', async () => {
+      const { paused, remove } = await pauseRemovalOfLeader(lab(), stopApp);
+      expect(paused.stdout).toContain('--allow-unavailable-queues');
+      const resumed = await remove('resume', '--allow-unavailable-queues');
+      expectDone(resumed);
+      expect(resumed.stdout).toContain('streams will stop working');
     });
   });
 }

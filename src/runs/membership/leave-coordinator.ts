@@ -1,4 +1,5 @@
-import { commandToType } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
+import { goneForGoodAdvice } from '../../checks/lost-majority.js';
 import { TimedOut } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 import { Paused } from '../engine/engine.js';
@@ -27,7 +28,9 @@ export async function leaveCoordinator(context: NodeContext, report: (reason: st
     const command = commandToType('eval', [members], { node: peers[0]?.name });
     const hint = error.hint ?? `It may have no leader, and streams need one. To see its members: ${command}`;
     // A repair must not leave the node stopped because of a coordinator that was broken before.
-    if (engine.plan.options.kind === 'repair-node') return context.warn(`${error.message}. ${hint}`);
+    const { kind, overrides } = engine.plan.options;
+    if (kind === 'repair-node' || overrides.includes('unavailable-queues'))
+      return context.warn(`${error.message}. ${hint}`);
     throw new Paused('verify', error.message, { node: member.name, hint, cause: error });
   }
 }
@@ -36,27 +39,37 @@ export async function leaveCoordinator(context: NodeContext, report: (reason: st
  * A coordinator of two nodes can drop one only while the other leads it. A drain sees to that, but a plain stop does not.
  * Throws Paused if the leaving node's data is still needed for an election.
  */
-export async function assertCoordinatorSurvives({ engine, member, peers, state }: NodeContext): Promise<void> {
+export async function assertCoordinatorSurvives(context: NodeContext): Promise<void> {
+  const { engine, member, peers, state } = context;
   const { kind, overrides } = engine.plan.options;
   const [last, another] = peers;
-  if (!last || another || kind === 'repair-node' || overrides.includes('unavailable-queues')) return;
+  if (!last || another || kind === 'repair-node') return;
   const { code, stdout, stderr } = await runCtl(last, ['eval', hasLeader]);
   if (code === 0) return;
   const problem = `the stream coordinator on ${last.name} names no leader, and cannot elect one without ${member.name}`;
+  if (overrides.includes('unavailable-queues')) return context.warn(`${problem}: streams will stop working`);
+  const resume = `Resume when ${member.name} runs again: its drain hands the leadership over.`;
   // start-node refuses while this run has the lock.
-  const start =
+  const hint =
     state === 'leave'
-      ? `To start it: ${commandToType('start_app', [], { node: member.name })}`
-      : 'Start its broker on its machine.';
+      ? `${resume} To start it: ${commandToType('start_app', [], { node: member.name })}`
+      : lines(
+          `${resume} Start its broker on its machine. If it does not start, abort this run.`,
+          goneForGoodAdvice([last.name], [last.name, member.name]),
+        );
   throw new Paused(state, `${problem}: ${reasonIn(stderr || stdout)}`, {
     node: member.name,
-    hint: `Resume when ${member.name} runs again: its drain hands the leadership over. ${start}`,
-    accept: { override: 'unavailable-queues', lead: 'To remove it, although no stream will work afterwards' },
+    hint,
+    accept: { override: 'unavailable-queues', lead: 'To remove it, although streams will stop working' },
   });
 }
 
-const hasLeader =
-  'whereis(rabbit_stream_coordinator) =:= undefined orelse ({ok, _, _} = ra:members({rabbit_stream_coordinator, node()}, 10000)).';
+// If the cluster has a stream and this node has no coordinator, only the leaving node has one.
+const hasLeader = [
+  'Streams = [Q || Q <- rabbit_amqqueue:list(), amqqueue:get_type(Q) =:= rabbit_stream_queue],',
+  '{whereis(rabbit_stream_coordinator), Streams} =:= {undefined, []} orelse',
+  '({ok, _, _} = ra:members({rabbit_stream_coordinator, node()}, 10000)).',
+].join(' ');
 
 const members = 'ra:members({local, {rabbit_stream_coordinator, node()}}).';
 
