@@ -73,6 +73,7 @@ export const ramNodes: Check = (survey, options) => {
       say`  ${commandToType('remove-node', [node], { node: discNode })}`,
       say`  ${commandToType('start-node', [node])}`,
       say`  ${commandToType('add-node', [node], { node: discNode, 'with-replicas': true })}`,
+      'With peer discovery, first delete cluster_formation.node_type = ram from its settings.',
     );
     return overridable({ ...finding(level, 'is a RAM node', advice), node }, 'ram-nodes');
   });

@@ -234,7 +234,8 @@ async function finishFirstStart(context: NodeContext): Promise<void> {
   if ((await member.service.probe()).service !== 'active') await runJob(context, 'start', member.service.startArgv);
   if (!(await needsRamType(context))) return;
   await runStepTool(context, member, 'rabbitmqctl', 'stop_app');
-  await runStepTool(context, member, 'rabbitmqctl', 'change_cluster_node_type', 'ram');
+  // A client may have declared a queue before the stop.
+  if (await needsRamType(context)) await runStepTool(context, member, 'rabbitmqctl', 'change_cluster_node_type', 'ram');
 }
 
 /** Includes the first node of a new cluster, whose claim must outlast its own turn. */

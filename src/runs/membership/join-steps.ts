@@ -156,7 +156,9 @@ const awaitJoined: Step<JoinFacts> = {
     await awaitSeenByAll(context);
     await clearGivenUp(context);
     if (!engine.plan.options.ram || (await isRamNode(context))) return;
-    context.warn('is a disc node despite --ram. If the settings permit RAM nodes, remove it and add it again');
+    context.warn(
+      'is a disc node despite --ram: it had joined already, or the settings deny RAM nodes. To change that, remove it and add it again; with peer discovery, first set cluster_formation.node_type = ram',
+    );
   },
 };
 

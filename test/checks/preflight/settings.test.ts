@@ -53,7 +53,7 @@ test('a RAM node blocks only 4.3', async () => {
   const judge = async (target: string) =>
     verdictLines(await ramNodes(three({ version: '4.2.9', view }), upgradeTo(target)))[0];
   expect(await judge('4.3.5')).toMatch(
-    /^blocker rabbit@mq2: .*remove-node rabbit@mq2\n.*start-node rabbit@mq2\n.*mq1 add-node --with-replicas rabbit@mq2 \[ram-nodes\]$/s,
+    /^blocker rabbit@mq2: .*remove-node rabbit@mq2\n.*start-node rabbit@mq2\n.*mq1 add-node --with-replicas rabbit@mq2\n.*node_type.* \[ram-nodes\]$/s,
   );
   expect(await judge('4.2.10')).toMatch(/^warning rabbit@mq2/);
   expect(verdictLines(await ramNodes(three(), restart()))).toEqual(['ok: no RAM nodes']);
