@@ -1,4 +1,4 @@
-// The machine may be busy, so these limits only end a test that hangs. No test compares an elapsed time with a limit,
+// The machine may be busy, so these limits only end a test that hangs. No test sets an upper limit on an elapsed time,
 // except those of upgrades under traffic, which take a long gap between confirms for an outage.
 
 export const timeLimits = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 60_000 } } };

@@ -51,7 +51,7 @@ const leftOut: readonly (readonly [reason: string, lines: RegExp])[] = [
 
 const notInStory: Readonly<Record<string, readonly string[]>> = {
   'RabbitMQ 4.0.5, on which the examples run, lacks or ignores them': words(`
-    activate_stream_consumer await_online_synchronized_mirror cancel_sync_queue change_cluster_node_type
+    activate_stream_consumer await_online_synchronized_mirror cancel_sync_queue
     check_for_quorum_queues_without_an_elected_leader check_if_cluster_has_classic_queue_mirroring_policy
     check_if_metadata_store_is_initialized check_if_metadata_store_is_initialized_with_data decommission_mqtt_node
     disable_vhost_deletion_protection enable_vhost_deletion_protection force_checkpoint grow_to_count
@@ -69,7 +69,7 @@ const notInStory: Readonly<Record<string, readonly string[]>> = {
     restart_federation_link restart_shovel set_parameter clear_parameter generate_prometheus`),
   'they restart, stop, add or reset nodes, which test/upgrade-hosts and test/hosts/lifecycle.test.ts cover': words(`
     add-node create-cluster replace-node rolling-upgrade start-node stop-node force_boot force_reset force_standalone_khepri_boot
-    forget_cluster_node shutdown stop`),
+    change_cluster_node_type forget_cluster_node shutdown stop`),
   'test/hosts/repair-node.test.ts and test/hosts/support-bundle.test.ts run them': ['repair-node', 'support-bundle'],
   'they need no node, and test/commands/output-schema.test.ts runs them': ['output-schema'],
   'they need no node, and test/commands/generate-cluster.test.ts covers them': words(
