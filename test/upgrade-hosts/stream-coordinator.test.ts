@@ -92,7 +92,7 @@ if (runsTier('all')) {
         repair.slice(2).join(' '),
       );
       expect(await scene.remove('abort', unreached)).toMatchObject({ code: 76 });
-      expectDone(await scene.operator.run(...repair, '--allow-lost-majority', '--yes'));
+      expectDone(await scene.operator.run(...repair, '--allow-lost-majority', unreached, '--yes'));
       await scene.expectStreamsToWork();
     });
   });

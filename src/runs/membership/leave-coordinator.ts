@@ -35,20 +35,29 @@ export async function leaveCoordinator(context: NodeContext, report: (reason: st
   }
 }
 
-/**
- * A coordinator of two nodes can drop one only while the other leads it. A drain sees to that, but a plain stop does not.
- * Throws Paused if the leaving node's data is still needed for an election.
- */
+/** A coordinator of two nodes can drop one only while the other leads it. The drain of 3.10 does not see to that. */
+export async function handOverCoordinator(context: NodeContext): Promise<void> {
+  const last = lastNode(context);
+  if (last === undefined) return;
+  const poll = async () =>
+    (await runCtl(last, ['eval', takesLead])).code === 0 || `${last.name} does not lead the stream coordinator`;
+  // `assertCoordinatorSurvives` follows, and pauses with the ways out.
+  await context.wait(poll, { timeout: 60 }).catch((error: unknown) => {
+    if (!(error instanceof TimedOut)) throw error;
+  });
+}
+
+/** Throws Paused if the last node still needs the leaving node's data to elect a leader of the coordinator. */
 export async function assertCoordinatorSurvives(context: NodeContext): Promise<void> {
-  const { engine, member, peers, state } = context;
-  const { kind, overrides } = engine.plan.options;
-  const [last, another] = peers;
-  if (!last || another || kind === 'repair-node') return;
+  const { engine, member, state } = context;
+  const last = lastNode(context);
+  if (last === undefined) return;
   const { code, stdout, stderr } = await runCtl(last, ['eval', hasLeader]);
   if (code === 0) return;
   const problem = `the stream coordinator on ${last.name} names no leader, and cannot elect one without ${member.name}`;
-  if (overrides.includes('unavailable-queues')) return context.warn(`${problem}: streams will stop working`);
-  const resume = `Resume when ${member.name} runs again: its drain hands the leadership over.`;
+  if (engine.plan.options.overrides.includes('unavailable-queues'))
+    return context.warn(`${problem}: streams will stop working`);
+  const resume = `Resume when ${member.name} runs again: the run then hands the leadership over.`;
   // start-node refuses while this run has the lock.
   const hint =
     state === 'leave'
@@ -64,12 +73,18 @@ export async function assertCoordinatorSurvives(context: NodeContext): Promise<v
   });
 }
 
+/** The only node that stays. In a repair, the leaving node comes back. */
+const lastNode = ({ engine, peers }: NodeContext) =>
+  peers.length === 1 && engine.plan.options.kind !== 'repair-node' ? peers[0] : undefined;
+
 // If the cluster has a stream and this node has no coordinator, only the leaving node has one.
-const hasLeader = [
+const unlessNoCoordinator = [
+  'Own = {rabbit_stream_coordinator, node()},',
   'Streams = [Q || Q <- rabbit_amqqueue:list(), amqqueue:get_type(Q) =:= rabbit_stream_queue],',
   '{whereis(rabbit_stream_coordinator), Streams} =:= {undefined, []} orelse',
-  '({ok, _, _} = ra:members({rabbit_stream_coordinator, node()}, 10000)).',
 ].join(' ');
+const hasLeader = `${unlessNoCoordinator} ({ok, _, _} = ra:members(Own, 10000)).`;
+const takesLead = `${unlessNoCoordinator} (already_leader = ra:transfer_leadership(Own, Own)).`;
 
 const members = 'ra:members({local, {rabbit_stream_coordinator, node()}}).';
 

@@ -28,7 +28,7 @@ import { runStepTool } from '../steps/node-tool.js';
 import { noteConsumers } from '../steps/watch-consumers.js';
 import { askEveryMember, assertPlannedCluster, fromCluster, type Membership, readMembership } from './ask-members.js';
 import { changeReplicas, deleteQueues, type ReplicaChangeFailure, successTracker } from './change-replicas.js';
-import { assertCoordinatorSurvives } from './leave-coordinator.js';
+import { assertCoordinatorSurvives, handOverCoordinator } from './leave-coordinator.js';
 
 /** A leaving node's progress, as its peers see it. */
 export interface LeaveFacts extends Membership {
@@ -206,6 +206,7 @@ const stopApp: Step<LeaveFacts> = {
     const { engine, member } = context;
     await engine.lock.check();
     await context.wait(() => checkPeersHealthy(context));
+    await handOverCoordinator(context);
     await assertNoSoleCopies(context, ({ online }, node) => online.every((name) => name === node));
     await noteConsumers(context, 'stop');
     await runStepTool(context, member, 'rabbitmqctl', 'stop_app');
