@@ -40,6 +40,10 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'hoc' }, 'check-upgrade behind HAP
     const patiently = { timeout: 60_000, interval: 2000 };
 
     const ask = asAdministrator(lab(), first);
+    // Without SSH, only the statistics name the plugins, and they lag.
+    await expect
+      .poll(() => ask('GET', 'nodes'), patiently)
+      .toMatchObject(hosts.map(() => ({ enabled_plugins: expect.arrayContaining(['rabbitmq_shovel']) })));
     await ask('PUT', 'vhosts/shop');
     await ask('PUT', 'users/app', { password, tags: '' });
     await ask('PUT', 'permissions/shop/app', { configure: '.*', write: '.*', read: '.*' });
