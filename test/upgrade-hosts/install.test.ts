@@ -8,6 +8,7 @@ import { tryRun } from '../lab/child-process.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { patchedPackages, presentPackages } from '../lab/packages.js';
 import { publish } from '../lab/repository.js';
+import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
 import { expectDone, isAt, pausedIn, runWithFault } from './run-with-fault.js';
 import { toldBy, UpgradeOperator } from './upgrade-operator.js';
@@ -197,12 +198,20 @@ cluster_formation.discovery_retry_limit = 1
     const operator = new UpgradeOperator(lab());
     onTestFinished(() => operator.leave());
     const ask = asAdministrator(lab(), third);
-    const declare = () => third.awaitBroker().then(() => ask('PUT', 'queues/%2F/early', { durable: true }));
+    const declare = () => until('a queue', () => ask('PUT', 'queues/%2F/early', { durable: true }).then(() => true));
     const add = ['add-node', third.name, '--install', '--ram', '--yes'];
     const added = await runWithFault(operator, add, { event: 'state', state: 'start-app' }, declare);
     expectDone(added);
     expect(added.stdout).toContain('is a disc node despite --ram');
     expect(await ask('GET', 'queues/%2F/early')).toMatchObject({ node: third.node });
+
+    // The advice of that warning.
+    await ask('DELETE', 'queues/%2F/early');
+    await shell(third, 'echo cluster_formation.node_type = ram >>/etc/rabbitmq/rabbitmq.conf');
+    await operator.awaitUnblocked('remove-node', 'plan', third.node);
+    for (const step of [['remove-node'], ['start-node'], ['add-node', '--ram']])
+      expect(await operator.run(...step, third.node, '--yes')).toMatchObject({ code: 0 });
+    expect(await ask('GET', `nodes/${third.node}`)).toMatchObject({ type: 'ram', running: true });
   });
 });
 
