@@ -9,17 +9,23 @@ import { asAdministrator } from '../as-administrator.js';
 import { adviceFollower } from './follow.js';
 
 withLab('trixie', 'the advice about applications', (lab) => {
-  const { run, addVhost, awaitText, follow } = adviceFollower(lab, { members: 1 });
+  const { run, addVhost, follow } = adviceFollower(lab, { members: 1 });
   const host = () => lab().hosts[0] as LabHost;
   const migrate = (vhost: string, ...options: string[]) => ['migrate-queues', 'run', '-p', vhost, ...options, '--yes'];
   const client = (vhost: string, setUp: (channel: Channel) => Promise<unknown>) =>
     startApplication({ hostname: host().address, username: 'app', password: lab().password, vhost }, setUp);
 
+  /** A run counts the consumers in the statistics, which lag. */
+  const awaitConsumers = (vhost: string, count: number) =>
+    expect
+      .poll(() => asAdministrator(lab(), host())('GET', `consumers/${vhost}`), { timeout: 60_000 })
+      .toHaveLength(count);
+
   async function workerIn(vhost: string, setUp = consuming('orders')) {
     await addVhost(vhost);
     await run('set_permissions', '-p', vhost, 'app', '^orders', '.*', '.*');
     const worker = client(vhost, setUp);
-    await awaitText(['list_consumers', '-p', vhost], 'orders');
+    await awaitConsumers(vhost, 1);
     return worker;
   }
 
@@ -52,12 +58,12 @@ withLab('trixie', 'the advice about applications', (lab) => {
   test('a migration that leaves a classic queue pauses, and its last lines still warn after the override', async () => {
     const worker = await workerIn('mixed');
     await asAdministrator(lab(), host())('PUT', 'queues/mixed/stays', { durable: true });
+    await follow([], migrate('mixed', '--pattern', '^orders'), { after: 'paused' });
+    await awaitConsumers('mixed', 0);
     await follow(
       ['list_queues --all-vhosts name consumers', 'migrate-queues resume --allow-refused-clients'],
-      migrate('mixed', '--pattern', '^orders'),
-      {
-        after: 'paused',
-      },
+      ['migrate-queues', 'resume', '--yes'],
+      { after: 'paused' },
     );
     expect(await lastWarnings()).toEqual([
       expect.stringMatching(/^In mixed, .* without a type will get error 406/),
