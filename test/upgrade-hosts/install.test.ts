@@ -10,7 +10,7 @@ import { patchedPackages, presentPackages } from '../lab/packages.js';
 import { publish } from '../lab/repository.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
-import { expectDone, isAt, pausedIn, runWithFault } from './run-with-fault.js';
+import { expectDone, isAt, pausedIn, runAndAct, runWithFault } from './run-with-fault.js';
 import { toldBy, UpgradeOperator } from './upgrade-operator.js';
 
 const installStates = ['host-names', 'install', 'configure', 'start'];
@@ -193,14 +193,20 @@ cluster_formation.discovery_retry_limit = 1
     expect(await shell(second, 'cat /etc/rabbitmq/rabbitmq.conf')).toBe(settings);
   });
 
-  test('--ram does not reset a node that has a queue by then', async ({ onTestFinished }) => {
+  test('--ram does not reset a node that gets a queue just before its stop', async ({ onTestFinished }) => {
     const third = lab().hosts[2] as LabHost;
     const operator = new UpgradeOperator(lab());
     onTestFinished(() => operator.leave());
     const ask = asAdministrator(lab(), third);
-    const declare = () => until('a queue', () => ask('PUT', 'queues/%2F/early', { durable: true }).then(() => true));
+    const holdStop =
+      'case "$*" in *stop_app*) touch /tmp/stopping; until [ -e /tmp/declared ]; do sleep 1; done;; esac';
     const add = ['add-node', third.name, '--install', '--ram', '--yes'];
-    const added = await runWithFault(operator, add, { event: 'state', state: 'start-app' }, declare);
+    const added = await runAndAct(operator, add, { event: 'state', state: 'start' }, async () => {
+      await shell(third, `sed -i --follow-symlinks '1a ${holdStop}' /usr/lib/rabbitmq/bin/rabbitmqctl`);
+      await until('stop_app', () => shell(third, 'ls /tmp/stopping'), { seconds: 300 });
+      await until('a queue', () => ask('PUT', 'queues/%2F/early', { durable: true }).then(() => true));
+      await shell(third, 'touch /tmp/declared');
+    });
     expectDone(added);
     expect(added.stdout).toContain('is a disc node despite --ram');
     expect(await ask('GET', 'queues/%2F/early')).toMatchObject({ node: third.node });

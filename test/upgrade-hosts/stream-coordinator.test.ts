@@ -83,6 +83,19 @@ if (runsTier('all')) {
       });
     });
 
+  withOwnLab({ suite: 'trixie', hosts: 2, prefix: 'cosole' }, title, (lab) => {
+    test('survives the removal of the only node that has it', async () => {
+      // A node that has just joined has no coordinator yet.
+      const other = `{rabbit_stream_coordinator, '${lab().hosts[1]?.node}'}`;
+      const shrinkAndStop = `ok = ra:leave_and_delete_server(coordination, {rabbit_stream_coordinator, node()}, ${other}), rabbit:stop().`;
+      const scene = await pauseRemovalOfLeader(lab(), (host) => toolSays(host, 'eval', shrinkAndStop));
+      expect(pausedIn(scene.paused, 'leave').message).toContain('noproc');
+      await toolSays(scene.leaving, 'start_app');
+      expectDone(await scene.remove('resume'));
+      await scene.expectStreamsToWork();
+    });
+  });
+
   withOwnLab({ suite: 'trixie', hosts: 2, prefix: 'cogone' }, title, (lab) => {
     test('survives a leader that is gone for good, by the advised repair', async () => {
       const unreached = '--allow-unreached-node';
