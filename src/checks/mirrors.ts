@@ -24,6 +24,19 @@ export function staleMirrorsFinding(queues: readonly MirroredQueue[]): HealthFin
   };
 }
 
+/** Describes queues that have no mirror, although their policy asks for one. */
+export const missingMirrorsFinding = (queues: readonly MirroredQueue[]): HealthFinding => ({
+  check: 'mirrors',
+  level: 'warning',
+  objects: queueSubjects(queues),
+  problem: `mirrored queues have no mirror: ${joinNames(queueNames(queues))}`,
+  advice: addMirrorsAdvice,
+});
+
+/** A queue that is declared while the other nodes boot can stay without mirrors, and sync_queue adds none (3.13.7). */
+export const addMirrorsAdvice =
+  'To give a queue a mirror, let its policy ask for a second running node (ha-mode, ha-params). If it does, change any of its keys: RabbitMQ then applies it again.';
+
 /** Returns indented lines with the commands that synchronise the first few queues. */
 export const syncCommands = (queues: readonly MirroredQueue[]): readonly Text[] => [
   ...queues
@@ -48,6 +61,13 @@ export const syncsAutomatically = ({ effective_policy_definition: policy }: Queu
 /** True if the queue has an unsynchronised mirror. */
 export const hasStaleMirror = ({ slave_nodes: all, synchronised_slave_nodes: synchronised }: Queue): boolean =>
   Array.isArray(all) && all.length > (Array.isArray(synchronised) ? synchronised.length : 0);
+
+/** True if the queue lists no mirror, although its policy asks for one on any other node. */
+export function lacksMirrors({ slave_nodes: mirrors, exclusive, effective_policy_definition: policy }: Queue): boolean {
+  if (!Array.isArray(mirrors) || mirrors.length > 0 || exclusive) return false;
+  const { 'ha-mode': mode, 'ha-params': copies } = asRecord(policy);
+  return mode === 'all' || (mode === 'exactly' && Number(copies) > 1);
+}
 
 /** True if the queue's mirrors are synchronising, or were 5 s ago. Needs the columns state and sync_messages. */
 export const isSyncing = ({ state = '', sync_messages: sent }: Queue): boolean =>

@@ -22,7 +22,13 @@ import {
   thresholdText,
 } from './finding.js';
 import { expiringFinding, leaseColumns, leaseOf } from './leases.js';
-import { hasStaleMirror, type MirroredQueue, staleMirrorsFinding } from './mirrors.js';
+import {
+  hasStaleMirror,
+  lacksMirrors,
+  type MirroredQueue,
+  missingMirrorsFinding,
+  staleMirrorsFinding,
+} from './mirrors.js';
 import { hiddenVhosts, hiddenVhostsReason, queueWithoutStatistics, statisticsOff } from './missing-data.js';
 import { askEach, firstNode, type NamedNode } from './node-queries.js';
 import { flowWatcher } from './queue-flow.js';
@@ -82,6 +88,8 @@ async function judgeQueues(member: AnsweringNode, checks: readonly QueueCheck[],
   const flow = flowWatcher(member, snapshot);
   const leaderless: QueueId[] = [];
   const mirrors: MirroredQueue[] = [];
+  const unmirrored: MirroredQueue[] = [];
+  const canMirror = answering(snapshot.nodes).length > 1;
   const expiring: Queue[] = [];
   const large = { 'queue-length': [] as Amount[], unacknowledged: [] as Amount[] };
   const unknown: Record<QueueCheck, string[]> = {
@@ -104,6 +112,7 @@ async function judgeQueues(member: AnsweringNode, checks: readonly QueueCheck[],
     if (isLeaderless(queue)) leaderless.push(queue);
     else if (queue.state === undefined || isStreamWithoutPlacement(queue)) unknown.leaders.push(name);
     if (hasStaleMirror(queue)) mirrors.push({ name: queue.name ?? '', vhost: queue.vhost ?? '/' });
+    else if (canMirror && lacksMirrors(queue)) unmirrored.push({ name: queue.name ?? '', vhost: queue.vhost ?? '/' });
     else if (!hasStatistics && mayHaveUnlistedMirrors(queue)) unknown.mirrors.push(name);
     const lease = leaseOf(queue);
     if (lease === 'runs out') expiring.push(queue);
@@ -117,6 +126,7 @@ async function judgeQueues(member: AnsweringNode, checks: readonly QueueCheck[],
     [
       ...(leaderless.length === 0 ? [] : [leaderlessFinding(leaderless)]),
       ...(mirrors.length === 0 ? [] : [staleMirrorsFinding(mirrors)]),
+      ...(unmirrored.length === 0 ? [] : [missingMirrorsFinding(unmirrored)]),
       ...(expiring.length === 0 ? [] : [expiringFinding(expiring)]),
       ...thresholdFindings('queue-length', large['queue-length'], limits),
       ...thresholdFindings('unacknowledged', large.unacknowledged, limits),

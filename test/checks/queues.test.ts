@@ -68,6 +68,18 @@ test('reports unsynchronised mirrors', async () => {
   ]);
 });
 
+test('reports a queue without the mirror that its policy asks for', async () => {
+  const alone = (name: string, mode: string, copies?: number, exclusive = false) =>
+    queue(name, { slave_nodes: [], exclusive, effective_policy_definition: { 'ha-mode': mode, 'ha-params': copies } });
+  const report = await healthWith(
+    alone('all', 'all'),
+    alone('two', 'exactly', 2),
+    alone('one', 'exactly', 1),
+    alone('exclusive', 'all', undefined, true),
+  );
+  expect(findingLines(report)).toEqual(['warning mirrors: mirrored queues have no mirror: all, two']);
+});
+
 test('reports a failed queue list and skips a forbidden one', async () => {
   const late = new ApiUnavailable('timeout', 'no answer from mq1:15672 within 10 s', { reached: true });
   expect(findingLines(await healthOf([{ answers: { 'GET queues': late } }]))).toEqual([

@@ -69,6 +69,8 @@ describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
   test('stage 1: the applications run on 3.13.7', async () => {
     await buildCluster(lab);
     await type('await_online_nodes 3 --timeout 300');
+    // A queue that one node imports while the others boot may get no mirrors until its policy changes.
+    for (const priority of [1, 0]) await type(`update_policy -p shop ha --priority ${priority} --yes`);
     await applications.run('seed');
     await expectWorkingApplications();
   });

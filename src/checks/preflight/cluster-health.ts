@@ -9,7 +9,7 @@ import { checkDeadReplicas, withDeadReplicas } from '../dead-replicas.js';
 import { type HealthFinding, joinNames, namesOf, queueName, queueNames, queueSubjects } from '../finding.js';
 import { goneForGoodAdvice, hasLostMajority, lostMajorityMessage } from '../lost-majority.js';
 import { checkMaintenance, compareViews, type Disagreement, disagreementFinding } from '../membership.js';
-import { mirrorCritical, syncCommands, syncsAutomatically } from '../mirrors.js';
+import { addMirrorsAdvice, mirrorCritical, syncCommands, syncsAutomatically } from '../mirrors.js';
 import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../queues.js';
 import {
   type CriticalQueue,
@@ -250,7 +250,7 @@ function mirrorAdvice(queues: readonly CriticalQueue[], survey: Survey): Text {
   return lines(
     mirrored.length > 0 && 'To synchronise their mirrors:',
     ...syncCommands(mirrored),
-    mirrored.length < queues.length && 'To give a queue a mirror, set a policy with ha-mode.',
+    mirrored.length < queues.length && addMirrorsAdvice,
   );
 }
 

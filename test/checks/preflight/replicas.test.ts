@@ -134,7 +134,7 @@ test('mirrors: up to 3.13', async () => {
     `${found}To synchronise their mirrors:\n  rabbitctl sync_queue ha.q`,
   ]);
   expect(verdictLines(await mirrors(survey(old), restart()))).toEqual([
-    `${found}To give a queue a mirror, set a policy with ha-mode.`,
+    expect.stringContaining(`${found}To give a queue a mirror, let its policy ask for a second running node`),
   ]);
   expect(verdictLines(await mirrors(three({ version: '3.10.8' }), restart()))).toEqual([
     'ok: every mirrored queue has a synchronised mirror',

@@ -7,7 +7,7 @@ import { toolSays } from '../states.js';
 import { adviceFollower, health } from './follow.js';
 
 withLab('bookworm', 'the advice about mirrored queues', (lab) => {
-  const { run, addVhost, follow, expectGone } = adviceFollower(lab);
+  const { run, addVhost, follow, awaitText, expectGone } = adviceFollower(lab);
   const host = (index: number) => lab().hosts[index] as LabHost;
 
   /** Declares a queue whose mirror lacks its message. */
@@ -33,6 +33,18 @@ withLab('bookworm', 'the advice about mirrored queues', (lab) => {
     const restart = ['restart-node', 'plan', host(0).node];
     await follow('sync_queue', restart);
     await expectGone('sync_queue', restart);
+  });
+
+  test('of both, for a queue without mirrors', async () => {
+    await run('set_policy', 'bare', '^bare$', '{"ha-mode":"all"}');
+    await asAdministrator(lab(), host(0))('PUT', 'queues/%2F/bare', { durable: true });
+    const dropMirrors = `{ok, Q} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"bare">>)),
+      [exit(Mirror, {shutdown, dropped}) || Mirror <- [_, _] = amqqueue:get_slave_pids(Q)].`;
+    await until('both mirrors to end', () => toolSays(host(0), 'eval', dropMirrors));
+    await awaitText(['restart-node', 'plan', host(0).node], 'change any of its keys');
+    await awaitText(health(), 'have no mirror: bare');
+    await run('update_policy', 'bare', '--set', 'ha-sync-mode=manual');
+    await expectGone('have no mirror', health());
   });
 
   test('of the verification after a restart', async () => {
