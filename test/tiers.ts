@@ -84,6 +84,7 @@ export const sweepFiles = [
   'upgrade-hosts/migrated-release.test.ts',
   'upgrade-hosts/mirrored-release.test.ts',
   'upgrade-hosts/missing-data.test.ts',
+  'upgrade-hosts/mixed-consumers.test.ts',
   'upgrade-hosts/move-to-another-cluster.test.ts',
   'upgrade-hosts/node-by-node.test.ts',
   'upgrade-hosts/not-starting.test.ts',

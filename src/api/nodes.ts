@@ -107,3 +107,9 @@ export async function resetAuthAttempts(api: ManagementApi, node: string): Promi
 export async function getEffectiveConfiguration(api: ManagementApi): Promise<string> {
   return String(await api.request('GET', path`config/effective`, { asText: true }));
 }
+
+/** A node's version by its statistics. Needs the column applications. */
+export function listedVersion({ applications }: ClusterNode): string | undefined {
+  const version = applications?.find(({ name }) => name === 'rabbit')?.version;
+  return typeof version === 'string' ? version : undefined;
+}

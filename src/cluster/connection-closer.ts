@@ -2,10 +2,12 @@ import { commandToType } from '../advice.js';
 import { closeClientConnection, listClientConnections } from '../api/connections.js';
 import { ApiUnavailable } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
+import { listedVersion, listNodes } from '../api/nodes.js';
 import { hasStatisticsDisabled } from '../api/overview.js';
 import { type Clock, systemClock } from '../clock.js';
-import { DataError, TimedOut } from '../errors.js';
+import { DataError, NotPermitted, TimedOut } from '../errors.js';
 import { hasFeature } from '../versions/capabilities.js';
+import type { Cluster } from './cluster.js';
 
 export interface CloserOptions {
   /** The version of the node that answers. */
@@ -24,15 +26,30 @@ const statisticsWaitMs = 90_000;
  * Returns a function that closes a connection by name, and answers false if there is none. Where the server finds a
  * connection only in its statistics, the function waits until a new one is there, or throws TimedOut.
  */
-export function connectionCloser(api: ManagementApi, options: CloserOptions): (name: string) => Promise<boolean> {
+export function connectionCloser(
+  cluster: Pick<Cluster, 'api' | 'named'>,
+  options: CloserOptions,
+): (name: string) => Promise<boolean> {
+  const { api } = cluster;
   const { rabbitmq, explanation, signal, clock = systemClock } = options;
-  const openNames = sharedListing(api, clock);
+  const nodesByConnection = sharedListing(api, clock);
   let throughStatistics = !hasFeature(rabbitmq, 'connection_lookup_across_nodes');
+  let upgraded: Promise<readonly string[]> | undefined;
+
+  /** During an upgrade, 3.13 reports success for a connection on a node of 4.x, and leaves it open. */
+  const apiFor = async (name: string): Promise<ManagementApi> => {
+    if (hasFeature(rabbitmq, 'closes_connections_of_next_series')) return api;
+    upgraded ??= listUpgradedNodes(api);
+    const nodes = await upgraded;
+    const home = nodes.length === 0 ? undefined : (await nodesByConnection()).get(name);
+    if (home === undefined || !nodes.includes(home)) return api;
+    return (await cluster.named([home]))[0]?.api ?? api;
+  };
 
   const closeThroughStatistics = async (name: string): Promise<boolean> => {
     const deadline = clock.now() + statisticsWaitMs;
-    while (!(await closeClientConnection(api, name, explanation, { throughStatistics: true }))) {
-      if (!(await openNames()).has(name)) return false;
+    while (!(await closeClientConnection(await apiFor(name), name, explanation, { throughStatistics: true }))) {
+      if (!(await nodesByConnection()).has(name)) return false;
       if (clock.now() >= deadline)
         throw new TimedOut(`connection "${name}" is still open: the statistics do not list it`, { hint: byPidHint() });
       await clock.sleep(pollMs, signal);
@@ -58,20 +75,34 @@ export function connectionCloser(api: ManagementApi, options: CloserOptions): (n
   };
 }
 
+/** A user without the tag monitoring may close its own connections, but cannot list the nodes. */
+async function listUpgradedNodes(api: ManagementApi): Promise<readonly string[]> {
+  const nodes = await listNodes(api, ['name', 'applications']).catch((error: unknown) => {
+    if (error instanceof NotPermitted) return [];
+    throw error;
+  });
+  return nodes.flatMap((node) => {
+    const version = listedVersion(node);
+    return version === undefined || hasFeature(version, 'connections_closable_by_3_13') ? [] : (node.name ?? []);
+  });
+}
+
 const byPidHint = (): string =>
   `Pass its pid to close_connection. To find the pid: ${commandToType('list_connections', ['pid', 'name'])}`;
 
 const isCrash = (error: unknown): boolean => error instanceof ApiUnavailable && error.why === 'server';
 
-/** Lists the names of the open connections at most once per poll, however many connections wait. */
-function sharedListing(api: ManagementApi, clock: Clock): () => Promise<ReadonlySet<string | undefined>> {
-  let names: Promise<ReadonlySet<string | undefined>> | undefined;
+type NodesByConnection = ReadonlyMap<string | undefined, string | undefined>;
+
+/** Lists the open connections at most once per poll, however many connections wait. */
+function sharedListing(api: ManagementApi, clock: Clock): () => Promise<NodesByConnection> {
+  let names: Promise<NodesByConnection> | undefined;
   let expires = 0;
   return () => {
     if (names !== undefined && clock.now() < expires) return names;
     expires = Number.POSITIVE_INFINITY;
     names = listClientConnections(api)
-      .then((connections) => new Set(connections.map(({ name }) => name)))
+      .then((connections) => new Map(connections.map(({ name, node }) => [name, node])))
       .finally(() => {
         expires = clock.now() + pollMs;
       });

@@ -51,7 +51,7 @@ export default class CloseAllConnections extends BaseCommand<typeof CloseAllConn
       note('HTTP does not list connections opened in the last few seconds: they stay open.');
     }
     const target = flags.global ? (await cluster.target()).name : undefined;
-    const closed = await closeConnections(cluster.api, {
+    const closed = await closeConnections(cluster, {
       list: async () => {
         const all = await listClientConnections(cluster.api);
         if (target !== undefined) return all.filter(({ node }) => node === target);

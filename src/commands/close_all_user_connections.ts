@@ -23,7 +23,7 @@ export default class CloseAllUserConnections extends BaseCommand<typeof CloseAll
   async run(): Promise<Result> {
     const { signal, version } = this.context;
     const { username, explanation } = this.args;
-    await closeConnections(this.cluster.api, {
+    await closeConnections(this.cluster, {
       list: () => mapNotFound(listUserConnections(this.cluster.api, username), unsupportedError),
       rabbitmq: (await version()).rabbitmq,
       explanation,

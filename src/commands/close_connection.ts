@@ -29,7 +29,7 @@ export default class CloseConnection extends BaseCommand<typeof CloseConnection>
     if (/^<.*>$/.test(connection)) throw new NotOverHttp('HTTP does not support pids');
     checkCloseReason(explanation);
     const { rabbitmq } = await this.context.version();
-    const close = connectionCloser(this.cluster.api, { rabbitmq, explanation, signal: this.context.signal });
+    const close = connectionCloser(this.cluster, { rabbitmq, explanation, signal: this.context.signal });
     if (connection === '' || !(await close(connection)))
       throw new NothingToRemove(`there is no connection "${connection}", and it is not a valid pid`, { exitCode: 69 });
     return nothing;

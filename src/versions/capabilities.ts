@@ -96,6 +96,9 @@ export const features = {
   connections_listed_at_once: { until: '4.3.0' },
   // rabbit_connection_tracking calls lookup/2 on other nodes without exporting it.
   connection_lookup_across_nodes: { except: { since: '3.11.0', until: '4.0.4' } },
+  // rabbit_networking:close_connection/2 asks the other nodes for connections_local/0, which 4.0 has dropped.
+  closes_connections_of_next_series: { except: { since: '3.13.0', until: '4.0.0' } },
+  connections_closable_by_3_13: { until: '4.0.0' },
   // check_if_node_is_quorum_critical_command.ex: the banner and messages say queues/streams.
   quorum_check_of_streams: { since: '3.11.4' },
   // list_channels_command.ex: the column global_prefetch_count.

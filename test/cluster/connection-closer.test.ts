@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
 import { systemClock } from '../../src/clock.js';
+import type { Node } from '../../src/cluster/cluster.js';
 import { connectionCloser } from '../../src/cluster/connection-closer.js';
 import closeAllUserConnections from '../../src/commands/close_all_user_connections.js';
 import { NotFound, NotOverHttp } from '../../src/errors.js';
@@ -11,6 +12,7 @@ function cluster(rabbitmq: string, { listedAfter = 0, statistics = true } = {}) 
   const state = { now: 0, crashes: 0, closed: false };
   const api = fakeApi({
     'GET overview': { disable_stats: !statistics },
+    'GET nodes': [],
     'GET connections': [{ name: 'client' }],
     'DELETE connections/client': ({ query }: Seen) => {
       if (query?.disable_stats || !statistics) {
@@ -25,7 +27,7 @@ function cluster(rabbitmq: string, { listedAfter = 0, statistics = true } = {}) 
     state.now += ms;
   };
   const clock = { ...systemClock, now: () => state.now, sleep };
-  return { state, close: connectionCloser(api, { rabbitmq, explanation: 'x', clock }) };
+  return { state, close: connectionCloser({ api, named: async () => [] }, { rabbitmq, explanation: 'x', clock }) };
 }
 
 it.each(['3.11.0', '3.13.7', '4.0.3'])('closes a new connection on %s without a crash report', async (version) => {
@@ -45,6 +47,18 @@ it('fails if an open connection never reaches the statistics', async () => {
 it('uses the statistics after the first crash in a cluster of mixed versions', async () => {
   const { close, state } = cluster('4.2.5');
   expect([await close('client'), await close('client'), state.crashes]).toEqual([true, true, 1]);
+});
+
+it('asks a node of 4.x to close its own connection if 3.13 answers', async () => {
+  const node = (name: string, version: string) => ({ name, applications: [{ name: 'rabbit', version }] });
+  const api = fakeApi({
+    'GET nodes': [node('old', '3.13.7'), node('new', '4.2.5')],
+    'GET connections': ['old', 'new'].map((name) => ({ name, node: name })),
+    'DELETE connections/old': {},
+  });
+  const named = async () => [{ api: fakeApi({ 'DELETE connections/new': {} }) } as unknown as Node];
+  const close = connectionCloser({ api, named }, { rabbitmq: '3.13.7', explanation: 'x' });
+  expect([await close('old'), await close('new')]).toEqual([true, true]);
 });
 
 it('explains the crash if statistics are disabled', async () => {

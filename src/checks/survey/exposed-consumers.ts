@@ -2,7 +2,7 @@
 
 import { type Connection, consumerItems, listConnections, listSessions } from '../../api/connections.js';
 import type { ManagementApi } from '../../api/management-api.js';
-import { listQueues, type Queue } from '../../api/queues.js';
+import { listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import { asUnknown } from '../../errors.js';
 import { joinFirst } from '../../first-few.js';
@@ -103,6 +103,22 @@ export async function listConsumers(api: ManagementApi): Promise<readonly Subscr
       host: channel?.peer_host,
     }))
     .filter(({ connection, vhost, queue }) => !connection?.startsWith('<') && !isLinkQueue(`${vhost}\0${queue}`));
+}
+
+/**
+ * Lists the consumers after a stop. If a client declares a non-durable queue again at once, the other nodes may still delete it.
+ * Its consumer then stays listed and is not cancelled, but gets no message, so this omits it. Throws API errors.
+ */
+export async function listLiveConsumers(
+  api: ManagementApi,
+  exposed: readonly ExposedConsumer[],
+  list = listSubscriptions,
+): Promise<readonly Subscription[]> {
+  const all = await list(api);
+  const deleted = new Set(exposed.filter(({ isDurable }) => !isDurable).map(keys.queue));
+  if (!all.some((one) => deleted.has(keys.queue(one)))) return all;
+  for (const { vhost, name } of await listQueueRecords(api, undefined, [])) deleted.delete(`${vhost}\0${name}`);
+  return all.filter((one) => !deleted.has(keys.queue(one)));
 }
 
 export const listClients = (api: ManagementApi): Promise<readonly Connection[]> =>

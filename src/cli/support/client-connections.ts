@@ -80,7 +80,8 @@ export interface CloseConnectionsOptions extends CloserOptions {
  * Closes client connections and returns their count, including any that closed in the meantime. Throws NotOverHttp if
  * the user cannot see all connections or HTTP cannot carry the explanation. Other errors report how many were closed.
  */
-export async function closeConnections(api: ManagementApi, options: CloseConnectionsOptions): Promise<number> {
+export async function closeConnections(cluster: Cluster, options: CloseConnectionsOptions): Promise<number> {
+  const { api } = cluster;
   const { list, rabbitmq, explanation, signal, delay = 0 } = options;
   checkCloseReason(explanation);
   const user = await getCurrentUser(api);
@@ -88,7 +89,7 @@ export async function closeConnections(api: ManagementApi, options: CloseConnect
   if (await lacksConnectionLookup(api, rabbitmq))
     throw new NotOverHttp(`HTTP cannot close connections in a RabbitMQ ${rabbitmq} cluster without statistics`);
   const connections = await list();
-  const closeByName = connectionCloser(api, options);
+  const closeByName = connectionCloser(cluster, options);
   const batchSize = delay === 0 ? 8 : 1;
   let closed = 0;
   const close = async ({ name = '' }: ClientConnection): Promise<void> => {

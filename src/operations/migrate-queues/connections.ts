@@ -19,7 +19,7 @@ const explanation = 'queues are being migrated';
 export async function disconnect(run: MigrationRun, vhost: string, selects: (connection: ClientConnection) => boolean) {
   const permissions = run.record.access?.permissions ?? [];
   const { clock, signal } = run.engine;
-  const close = connectionCloser(run.api, { rabbitmq: run.version, explanation, clock, signal });
+  const close = connectionCloser(run.engine.cluster, { rabbitmq: run.version, explanation, clock, signal });
   const isSelected = (connection: ClientConnection) => connection.vhost === vhost && selects(connection);
   const [triedUsers, closing] = [new Set<string>(), new Set<string | undefined>()];
   let before = 0;

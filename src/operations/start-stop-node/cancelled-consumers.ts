@@ -1,5 +1,5 @@
 import { joinNames } from '../../checks/finding.js';
-import { consumerTexts, listSubscriptions, readExposure, stillMissing } from '../../checks/survey/exposed-consumers.js';
+import { consumerTexts, listLiveConsumers, readExposure, stillMissing } from '../../checks/survey/exposed-consumers.js';
 import { systemClock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { asUnknown } from '../../errors.js';
@@ -34,7 +34,7 @@ export async function announceConsumers({ cluster, flags, signal, note }: StopIn
     if (cancelled.connections.length > 0) note(await closeConnections(watch, cancelled));
     if (cancelled.spared.length > 0) note(`warning: ${sparedText(cancelled)}`);
     await awaitConsumers(watch, cancelled.consumers, 30);
-    return stillMissing(consumers, await listSubscriptions(cluster.api));
+    return stillMissing(consumers, await listLiveConsumers(cluster.api, consumers));
   };
   return async () => {
     const missing = (flags['keep-connections'] ? undefined : await reconnect().catch(asUnknown)) ?? consumers;

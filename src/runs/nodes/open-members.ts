@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ManagementApi } from '../../api/management-api.js';
-import { type ClusterNode, listNodes } from '../../api/nodes.js';
+import { type ClusterNode, listedVersion, listNodes } from '../../api/nodes.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -225,6 +225,6 @@ async function findNodeRow(anyNode: ManagementApi, name: string, alone: boolean)
 }
 
 function toRunningBroker(node: ClusterNode, pid: string): RunningBroker {
-  const version = String(node.applications?.find((application) => application.name === 'rabbit')?.version ?? '');
+  const version = listedVersion(node) ?? '';
   return { version, startedAt: Math.floor((Date.now() - (node.uptime ?? 0)) / 1000), pid };
 }

@@ -9,6 +9,7 @@ import {
   findCancelled,
   listClients,
   listConsumers,
+  listLiveConsumers,
   listSubscriptions,
   readQueueOwners,
   stillMissing,
@@ -33,7 +34,12 @@ export async function awaitCancelled(watch: Watch, exposure: Exposure): Promise<
   const { api } = watch.cluster;
   if (exposure.consumers.length === 0 || (await awaitConsumers(watch, exposure.consumers, graceSeconds)))
     return { consumers: [], connections: [], spared: [] };
-  return findCancelled(exposure, await listSubscriptions(api), await listClients(api), await readQueueOwners(api));
+  return findCancelled(
+    exposure,
+    await listLiveConsumers(api, exposure.consumers),
+    await listClients(api),
+    await readQueueOwners(api),
+  );
 }
 
 /** Keeps the consumers that can return while their node is down: Mnesia frees the name of a non-durable queue. Throws API errors. */
@@ -52,7 +58,7 @@ export async function awaitConsumers(
   // Only a consumer that may return with another queue is recognised by its user, which can cost a request per connection.
   const list = consumers.some(({ ends }) => ends !== undefined) ? listSubscriptions : listConsumers;
   const ask = async () => {
-    const missing = stillMissing(consumers, await list(cluster.api));
+    const missing = stillMissing(consumers, await listLiveConsumers(cluster.api, consumers, list));
     const queues = [...new Set(missing.map(({ vhost, queue }) => queueName(vhost, queue)))];
     return (
       queues.length === 0 || { reason: `consumers have not come back to ${joinNames(queues)}`, left: queues.length }
@@ -74,7 +80,7 @@ export async function closeConnections(
 ): Promise<string> {
   const { rabbitmq_version: rabbitmq = '' } = await getOverview(cluster.api, identityColumns);
   const explanation = 'the node of your queue was stopped: reconnect and declare the queue again';
-  const close = connectionCloser(cluster.api, { rabbitmq, explanation, clock, signal });
+  const close = connectionCloser(cluster, { rabbitmq, explanation, clock, signal });
   await mapSideBySide(connections, ({ name = '' }) => close(name));
   return `closed ${counted(connections.length, 'connection')}, so that cancelled consumers reconnect: ${clientsOf(connections)}`;
 }

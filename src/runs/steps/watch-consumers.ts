@@ -7,6 +7,7 @@ import {
   clientText,
   type ExposedConsumer,
   type Exposure,
+  listLiveConsumers,
   listSubscriptions,
   readExposure,
   stillMissing,
@@ -88,7 +89,7 @@ export async function watchConsumers(engine: Engine, node?: string): Promise<voi
     const notes = readNotes<ConsumerNotes>(fileOf(engine));
     if (notes === undefined) return;
     await stopwatch.waiting(() => awaitConsumers({ cluster, clock, signal, report }, notes.consumers, timeout));
-    const lost = stillMissing(notes.consumers, await listSubscriptions(cluster.api), 'none');
+    const lost = stillMissing(notes.consumers, await listLiveConsumers(cluster.api, notes.consumers), 'none');
     if (lost.length > 0) {
       const message = `the stop of ${notes.node} cancelled consumers that have not come back:\n${await lostText(engine, lost)}`;
       if (!plan.options.overrides.includes('lost-consumers')) {
