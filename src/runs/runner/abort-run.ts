@@ -101,11 +101,9 @@ async function planNodeRollbacks(engine: Engine, procedure: Procedure, takeOver:
 function withNextStep(error: unknown): never {
   const isFailure = error instanceof CheckFailed || error instanceof TimedOut || error instanceof Unavailable;
   if (!isFailure || error.accept !== undefined) throw error;
-  const { message, node, exitCode, details } = error;
   const hint = lines(error.hint, 'The run is still open. Fix the cause, then abort or resume it.');
-  // JSON names the class.
-  const SameClass = error.constructor as typeof CheckFailed;
-  throw new SameClass(message, { hint, exitCode, details, cause: error, ...(node !== undefined && { node }) });
+  // JSON names the class, and the constructors of the subclasses differ.
+  throw Object.assign(error, { hint: String(hint) });
 }
 
 /** Names the nodes that are out of service: those of the plan, and the members that have no turn in it. */

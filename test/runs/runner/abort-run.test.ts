@@ -1,5 +1,7 @@
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
+import { ApiUnavailable } from '../../../src/api/errors.js';
 import { CheckFailed, ConfigError, Interrupted, NotPermitted } from '../../../src/errors.js';
+import { rollingUpgrade } from '../../../src/operations/rolling-upgrade/procedure.js';
 import { Paused } from '../../../src/runs/engine/engine.js';
 import * as nodeFacts from '../../../src/runs/engine/node-facts.js';
 import { checkAborted } from '../../operations/simulation/final-checks.js';
@@ -169,6 +171,19 @@ it('says that the run is still open if a rollback times out, and keeps the kind 
   expect(error).toMatchObject({
     name: 'TimedOut',
     exitCode: 75,
+    hint: expect.stringContaining('The run is still open'),
+  });
+});
+
+it('keeps the message of an API that fails during a rollback', async () => {
+  const scene = open();
+  await scene.use('run', { killedIn: 'verify-drain' });
+  const go = () => Promise.reject(new ApiUnavailable('server', 'HTTP 503', { reached: true }));
+  const planning = vi.spyOn(rollingUpgrade, 'planRollback').mockResolvedValue({ words: undefined, go });
+  onTestFinished(() => planning.mockRestore());
+  const { error } = await scene.use('abort');
+  expect(error).toMatchObject({
+    message: 'HTTP 503',
     hint: expect.stringContaining('The run is still open'),
   });
 });
