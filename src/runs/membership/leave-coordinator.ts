@@ -39,11 +39,14 @@ export async function leaveCoordinator(context: NodeContext, report: (reason: st
 export async function handOverCoordinator(context: NodeContext): Promise<void> {
   const last = lastNode(context);
   if (last === undefined) return;
-  const poll = async () =>
-    (await runCtl(last, ['eval', takesLead])).code === 0 || `${last.name} does not lead the stream coordinator`;
+  const poll = async () => {
+    const { code, stdout, stderr } = await runCtl(last, ['eval', takesLead]);
+    return code === 0 || `${last.name} does not lead the stream coordinator: ${reasonIn(stderr || stdout)}`;
+  };
   // `assertCoordinatorSurvives` follows, and pauses with the ways out.
   await context.wait(poll, { timeout: 60 }).catch((error: unknown) => {
     if (!(error instanceof TimedOut)) throw error;
+    context.warn(error.message);
   });
 }
 
