@@ -5,9 +5,9 @@ import type { ManagementApi } from '../api/management-api.js';
 import { listedVersion, listNodes } from '../api/nodes.js';
 import { hasStatisticsDisabled } from '../api/overview.js';
 import { type Clock, systemClock } from '../clock.js';
-import { DataError, NotPermitted, TimedOut } from '../errors.js';
+import { CheckFailed, DataError, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { hasFeature } from '../versions/capabilities.js';
-import type { Cluster } from './cluster.js';
+import type { Cluster, Node } from './cluster.js';
 
 export interface CloserOptions {
   /** The version of the node that answers. */
@@ -37,18 +37,31 @@ export function connectionCloser(
   let upgraded: Promise<readonly string[]> | undefined;
 
   /** During an upgrade, 3.13 reports success for a connection on a node of 4.x, and leaves it open. */
-  const apiFor = async (name: string): Promise<ManagementApi> => {
-    if (hasFeature(rabbitmq, 'closes_connections_of_next_series')) return api;
+  const upgradedHome = async (name: string): Promise<Node | undefined> => {
+    if (hasFeature(rabbitmq, 'closes_connections_of_next_series')) return undefined;
     upgraded ??= listUpgradedNodes(api);
     const nodes = await upgraded;
     const home = nodes.length === 0 ? undefined : (await nodesByConnection()).get(name);
-    if (home === undefined || !nodes.includes(home)) return api;
-    return (await cluster.named([home]))[0]?.api ?? api;
+    return (await cluster.named(nodes.filter((node) => node === home)))[0];
+  };
+
+  const closeIfListed = async (name: string): Promise<boolean> => {
+    const home = await upgradedHome(name);
+    try {
+      return await closeClientConnection(home?.api ?? api, name, explanation, { throughStatistics: true });
+    } catch (cause) {
+      if (home === undefined || !(cause instanceof Unavailable) || cause.reached) throw cause;
+      // Unavailable would fall back to the node tool of 3.13.
+      throw new CheckFailed(`cannot ask ${home.name} to close its connection "${name}": ${cause.message}`, {
+        hint: 'RabbitMQ 3.13 cannot close a connection on 4.x. Pass the --url of an upgraded node, which can close all.',
+        cause,
+      });
+    }
   };
 
   const closeThroughStatistics = async (name: string): Promise<boolean> => {
     const deadline = clock.now() + statisticsWaitMs;
-    while (!(await closeClientConnection(await apiFor(name), name, explanation, { throughStatistics: true }))) {
+    while (!(await closeIfListed(name))) {
       if (!(await nodesByConnection()).has(name)) return false;
       if (clock.now() >= deadline)
         throw new TimedOut(`connection "${name}" is still open: the statistics do not list it`, { hint: byPidHint() });
@@ -77,13 +90,16 @@ export function connectionCloser(
 
 /** A user without the tag monitoring may close its own connections, but cannot list the nodes. */
 async function listUpgradedNodes(api: ManagementApi): Promise<readonly string[]> {
-  const nodes = await listNodes(api, ['name', 'applications']).catch((error: unknown) => {
+  const nodes = await listNodes(api, ['name', 'running', 'applications']).catch((error: unknown) => {
     if (error instanceof NotPermitted) return [];
     throw error;
   });
+  const hasStatistics = nodes.some(listedVersion);
   return nodes.flatMap((node) => {
     const version = listedVersion(node);
-    return version === undefined || hasFeature(version, 'connections_closable_by_3_13') ? [] : (node.name ?? []);
+    // A node that has just started lists no version yet.
+    const mayBeNewer = version ? !hasFeature(version, 'connections_closable_by_3_13') : hasStatistics && node.running;
+    return mayBeNewer ? (node.name ?? []) : [];
   });
 }
 

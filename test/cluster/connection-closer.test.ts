@@ -49,16 +49,31 @@ it('uses the statistics after the first crash in a cluster of mixed versions', a
   expect([await close('client'), await close('client'), state.crashes]).toEqual([true, true, 1]);
 });
 
-it('asks a node of 4.x to close its own connection if 3.13 answers', async () => {
-  const node = (name: string, version: string) => ({ name, applications: [{ name: 'rabbit', version }] });
+/** 3.13 answers, and each node has a connection of its own name. `answer` is that of the other node's own API. */
+function mixedCluster(otherVersion: string | undefined, answer: object) {
+  const node = (name: string, version?: string) => ({
+    name,
+    running: true,
+    applications: [{ name: 'rabbit', version }],
+  });
   const api = fakeApi({
-    'GET nodes': [node('old', '3.13.7'), node('new', '4.2.5')],
+    'GET nodes': [node('old', '3.13.7'), node('new', otherVersion)],
     'GET connections': ['old', 'new'].map((name) => ({ name, node: name })),
     'DELETE connections/old': {},
   });
-  const named = async () => [{ api: fakeApi({ 'DELETE connections/new': {} }) } as unknown as Node];
-  const close = connectionCloser({ api, named }, { rabbitmq: '3.13.7', explanation: 'x' });
+  const own = fakeApi({ 'DELETE connections/new': answer });
+  const named = async (names: readonly string[]) => names.map((name) => ({ name, api: own }) as unknown as Node);
+  return connectionCloser({ api, named }, { rabbitmq: '3.13.7', explanation: 'x' });
+}
+
+it.each(['4.2.5', undefined])('asks a node of version %s to close its own connection', async (version) => {
+  const close = mixedCluster(version, {});
   expect([await close('old'), await close('new')]).toEqual([true, true]);
+});
+
+it('does not leave the connection of an unreachable node of 4.x to the node tool', async () => {
+  const close = mixedCluster('4.2.5', new ApiUnavailable('timeout', 'no connection', { reached: false }));
+  await expect(close('new')).rejects.toMatchObject({ name: 'CheckFailed', hint: expect.stringContaining('--url') });
 });
 
 it('explains the crash if statistics are disabled', async () => {
