@@ -30,12 +30,12 @@ export const missingMirrorsFinding = (queues: readonly MirroredQueue[]): HealthF
   level: 'warning',
   objects: queueSubjects(queues),
   problem: `mirrored queues have no mirror: ${joinNames(queueNames(queues))}`,
-  advice: addMirrorsAdvice,
+  advice: addMirrorsAdvice(),
 });
 
 /** A queue that is declared while the other nodes boot can stay without mirrors, and sync_queue adds none (3.13.7). */
-export const addMirrorsAdvice =
-  'To give a queue a mirror, let its policy ask for a second running node (ha-mode, ha-params). If it does, change any of its keys: RabbitMQ then applies it again.';
+export const addMirrorsAdvice = (): Text =>
+  say`RabbitMQ adds missing mirrors when their policy changes. Add a key that it lacks, with the default value, such as: ${commandToType('update_policy', ['POLICY'], { vhost: 'VHOST', set: 'ha-promote-on-shutdown=when-synced' })}`;
 
 /** Returns indented lines with the commands that synchronise the first few queues. */
 export const syncCommands = (queues: readonly MirroredQueue[]): readonly Text[] => [

@@ -89,7 +89,7 @@ async function judgeQueues(member: AnsweringNode, checks: readonly QueueCheck[],
   const leaderless: QueueId[] = [];
   const mirrors: MirroredQueue[] = [];
   const unmirrored: MirroredQueue[] = [];
-  const canMirror = answering(snapshot.nodes).length > 1;
+  const canMirror = member.view.filter(({ running }) => running).length > 1;
   const expiring: Queue[] = [];
   const large = { 'queue-length': [] as Amount[], unacknowledged: [] as Amount[] };
   const unknown: Record<QueueCheck, string[]> = {

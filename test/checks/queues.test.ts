@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
 import { NotPermitted } from '../../src/errors.js';
 import { findingJson } from '../../src/health/report.js';
-import { failed, findingLines, healthOf } from './clusters.js';
+import { downRow, failed, findingLines, healthOf, row, three } from './clusters.js';
 
 const queue = (name: string, more: object) => ({
   name,
@@ -78,6 +78,13 @@ test('reports a queue without the mirror that its policy asks for', async () => 
     alone('exclusive', 'all', undefined, true),
   );
   expect(findingLines(report)).toEqual(['warning mirrors: mirrored queues have no mirror: all, two']);
+
+  const answers = { 'GET queues': [alone('all', 'all')] };
+  const unreached = { silent: new ApiUnavailable('timeout', 'no answer', { reached: false }) };
+  const seenByOne = async (view: readonly object[]) =>
+    findingLines(await healthOf([{ answers, view }, unreached, unreached])).join();
+  expect(await seenByOne(three.map((name) => row(name)))).toContain('no mirror');
+  expect(await seenByOne([row(three[0]), ...three.slice(1).map(downRow)])).not.toContain('no mirror');
 });
 
 test('reports a failed queue list and skips a forbidden one', async () => {

@@ -250,7 +250,11 @@ function mirrorAdvice(queues: readonly CriticalQueue[], survey: Survey): Text {
   return lines(
     mirrored.length > 0 && 'To synchronise their mirrors:',
     ...syncCommands(mirrored),
-    mirrored.length < queues.length && addMirrorsAdvice,
+    mirrored.length < queues.length &&
+      lines(
+        'To give a queue a mirror, let its policy ask for a second running node (ha-mode, ha-params).',
+        addMirrorsAdvice(),
+      ),
   );
 }
 

@@ -41,9 +41,9 @@ withLab('bookworm', 'the advice about mirrored queues', (lab) => {
     const dropMirrors = `{ok, Q} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"bare">>)),
       [exit(Mirror, {shutdown, dropped}) || Mirror <- [_, _] = amqqueue:get_slave_pids(Q)].`;
     await until('both mirrors to end', () => toolSays(host(0), 'eval', dropMirrors));
-    await awaitText(['restart-node', 'plan', host(0).node], 'change any of its keys');
+    await awaitText(['restart-node', 'plan', host(0).node], 'adds missing mirrors');
     await awaitText(health(), 'have no mirror: bare');
-    await run('update_policy', 'bare', '--set', 'ha-sync-mode=manual');
+    await follow('update_policy --set', health(), { fill: { VHOST: '/', POLICY: 'bare' } });
     await expectGone('have no mirror', health());
   });
 
