@@ -37,6 +37,9 @@ const tail = `
 - rabbitctl supports RabbitMQ 3.8 and later. On older versions many commands work over HTTP, and the others name this limit.
 - From 3.11.0 to 4.0.3, HTTP can close only a connection that the statistics list, so rabbitctl waits a few seconds for a new one.
   In a cluster without statistics, \`close_connection\` needs the pid, and the other two commands use the node tool.
+- During an upgrade, a node of 3.13 reports success for a connection on a node of 4.x, and leaves it open. So rabbitctl asks the API
+  of the connection's own node. With a pid, without the tag \`monitoring\`, or through a load balancer, the connection can still stay
+  open: send the command to an upgraded node.
 - \`on-node\` and commands that change a node require \`-n\`, unless the node is this machine's default node.
 - On a terminal, control characters in names are made visible, so they cannot move the cursor.
 - \`trace_on\` and \`trace_off\` exit with 64 on an extra argument; the tool of 4.0.5 ignores it.
